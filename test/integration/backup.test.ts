@@ -65,7 +65,8 @@ it('restores the stored changes that are older than the log, and leaves out thos
   await writeFile(at('data/changes/v1', within), 'within');
   assert.equal((await restore(await backup(), { folder: at('without') })).backup, 1);
   await writeFile(at('data/changes/v1', before), 'before');
-  assert.equal((await restore(await backup(), { folder: at('new') })).backup, 3);
+  const { backup: format, missingChanges } = await restore(await backup(), { folder: at('new') });
+  assert.deepEqual([format, missingChanges], [3, [`changes/v1/${before}`]]);
   assert.deepEqual(await readdir(at('new/changes/v1')), [before]);
   assert.equal(await readFile(at('new/changes/v1', before), 'utf8'), 'before');
 });

@@ -18,6 +18,7 @@ import {
   headerName,
   unpackEntries,
 } from './backup-file.ts';
+import { checkChanges } from './change-file-check.ts';
 
 export interface BackupContents extends BackupHeader {
   readonly events: number;
@@ -25,6 +26,8 @@ export interface BackupContents extends BackupHeader {
   readonly files: readonly string[];
   /** Paths of DNSSEC keys that the log refers to, and that are missing or damaged. A node does not start without them. */
   readonly missingKeys: readonly string[];
+  /** Paths of stored changes that are missing, cut or damaged. Only questions about their time need them. */
+  readonly missingChanges: readonly string[];
 }
 
 /** Receives the parts of a backup. They are valid only if `readBackup` resolves. */
@@ -44,6 +47,7 @@ export function startOf({ first, previousHash }: BackupHeader): ChainStart {
 export async function readBackup(content: AsyncIterable<Uint8Array>, file: string, receiver: BackupReceiver): Promise<BackupContents> {
   const entries = unpackEntries(content, file);
   const files: string[] = [];
+  const changes = checkChanges();
   const [usedKeys, validKeys] = [new Set<string>(), new Set<string>()];
 
   /** Ends after the last entry, or earlier without closing `entries`. */
@@ -55,6 +59,7 @@ export async function readBackup(content: AsyncIterable<Uint8Array>, file: strin
       else if (!isDataFile(name)) throw damagedBackup(file, `it has the unexpected entry ${name}`);
       else {
         files.push(name);
+        changes.add(next.value);
         if (name.startsWith(keyFolder) && isPrivateKey(bytes)) validKeys.add(name);
         receiver.onFile?.(next.value);
       }
@@ -76,7 +81,8 @@ export async function readBackup(content: AsyncIterable<Uint8Array>, file: strin
       receiver.onProgress?.(((links.at(-1)?.last ?? first) - first) / events);
     }
     for await (const _ of batches()) throw damagedBackup(file, `it has events after position ${position}`);
-    return { ...header, events, files, missingKeys: [...usedKeys].filter((path) => !validKeys.has(path)) };
+    const missingKeys = [...usedKeys].filter((path) => !validKeys.has(path));
+    return { ...header, events, files, missingKeys, missingChanges: changes.lacking(first) };
   } catch (error) {
     throw error instanceof LogError && error.code === 'log-broken' ? damagedBackup(file, error.message) : error;
   } finally {

@@ -44,6 +44,8 @@ export interface AvailabilityRecord {
   readonly outages: Set<OutageSpan>;
   /** When the node did not run. */
   readonly gaps: { readonly from: number; readonly to: number }[];
+  /** Earlier records of the requested time, if the stored changes lack the time between them. The first one may be empty. */
+  readonly detached?: readonly AvailabilityRecord[];
 }
 
 /** Changes within this time are graded together. */

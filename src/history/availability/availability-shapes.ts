@@ -4,6 +4,13 @@ import { isoTime } from '../../base/values/scalars.ts';
 
 const count = z.int().nonnegative();
 
+const missing = z
+  .array(z.strictObject({ from: isoTime, to: isoTime }))
+  .optional()
+  .describe(
+    'Times before the log that the result leaves out, because their stored changes have expired, or their file is missing or cut. Copy it from a backup to `changes/v1`. Omitted: none.',
+  );
+
 export const outagesSchema = z.strictObject({
   outages: z
     .array(
@@ -17,6 +24,7 @@ export const outagesSchema = z.strictObject({
     )
     .describe('One for each cause, in the order of their beginnings.'),
   omitted: count.optional().describe('Number of outages that are not in the list: those of the fewest services. Omitted: none.'),
+  missing,
 });
 export type Outages = z.output<typeof outagesSchema>;
 export type Outage = Outages['outages'][number];
@@ -24,6 +32,7 @@ export type Outage = Outages['outages'][number];
 export const availabilitySchema = z.strictObject({
   from: isoTime,
   to: isoTime,
+  missing,
   services: z.array(
     z.strictObject({
       service: z.string(),

@@ -16,11 +16,11 @@ export interface TimeRange {
 export function outagesIn(records: readonly AvailabilityRecord[], { from, to }: TimeRange): Outages {
   const spans: OutageSpan[] = [];
   let lasting = new Map<string, OutageSpan>();
-  for (const record of records) {
-    const continued = lasting;
+  for (const [index, record] of records.entries()) {
+    const continued = records[index - 1]?.to === record.from ? lasting : undefined;
     lasting = new Map();
     for (const span of record.outages) {
-      const earlier = span.from <= record.from ? continued.get(span.key) : undefined;
+      const earlier = span.from <= record.from ? continued?.get(span.key) : undefined;
       const joined = earlier ?? { ...span };
       if (earlier === undefined) spans.push(joined);
       joined.to = span.to ?? (record === records.at(-1) ? null : record.to);
@@ -41,7 +41,16 @@ export function outagesIn(records: readonly AvailabilityRecord[], { from, to }: 
       text: span.text,
       services: span.services,
     }));
-  return { outages, ...(omitted > 0 && { omitted }) };
+  return { outages, ...(omitted > 0 && { omitted }), ...missingIn(records, { from, to }) };
+}
+
+/** The times between the records. */
+function missingIn(records: readonly AvailabilityRecord[], range: TimeRange): Pick<Outages, 'missing'> {
+  const missing = records.flatMap((record, index) => {
+    const [from, to] = [Math.max(record.to, range.from), Math.min(records[index + 1]?.from ?? 0, range.to)];
+    return from < to ? { from: formatTime(from), to: formatTime(to) } : [];
+  });
+  return missing.length === 0 ? {} : { missing };
 }
 
 export function availabilityIn(
@@ -54,6 +63,7 @@ export function availabilityIn(
   return {
     from: formatTime(range.from),
     to: formatTime(range.to),
+    ...missingIn(records, range),
     services: services.map((service) => {
       const strip = Array<Grade>(steps).fill('-');
       const ms: Record<Grade, number> = { u: 0, s: 0, d: 0, m: 0, '-': 0 };

@@ -79,17 +79,20 @@ export function followAvailability({ state, clock, causes, oldestAt, onError }: 
       schedule();
     },
     async recordsSince(from, read) {
+      // These are not kept: a file that the stored changes lack may be copied back.
+      let detached: readonly AvailabilityRecord[] = [];
       if (isMissing(from)) {
         const extended = reading.then(async () => {
           if (!isMissing(from)) return;
-          const record = await read(Math.max(from - marginMs, oldestAt()), beginning());
-          if (record.to === beginning()) earlier = [record, ...earlier];
+          const { detached: before = [], ...record } = await read(Math.max(from - marginMs, oldestAt()), beginning());
+          if (record.to === beginning() && record.from < record.to) earlier = [record, ...earlier];
+          detached = before;
         });
         reading = extended.catch(() => undefined);
         await extended;
       }
       await settle(true);
-      return [...earlier, recorder.record];
+      return [...detached.filter(({ to }) => to <= beginning()), ...earlier, recorder.record];
     },
     stop() {
       isStopped = true;

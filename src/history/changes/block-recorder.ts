@@ -1,4 +1,5 @@
 /** Applies events to a state, and records what they change as one block. It is a replay, so a running node and a rebuild share it. */
+import type { Place } from '../../engine/backup/change-file-names.ts';
 import type { Event } from '../../events/event.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve } from '../../projections/evolve.ts';
@@ -7,7 +8,7 @@ import { beginComparison, compareRecorded, type DigestComparison } from '../../p
 import type { State } from '../../projections/state.ts';
 import { createAvailabilityRecorder, type Fold, type Recorder, replayAvailability } from '../availability/availability-record.ts';
 import { requestOf, restartOf } from '../past-timeline.ts';
-import type { AnswerChange, AvailabilitySection, Block, BlockHead, NodeChange, Place, TimelineSection } from './change-block.ts';
+import type { AnswerChange, AvailabilitySection, Block, BlockHead, NodeChange, TimelineSection } from './change-block.ts';
 import { type ExplanationWriter, writeExplanations } from './stored-explanations.ts';
 
 /** Of all services. */

@@ -3,18 +3,13 @@
  * Blocks outlive their events, so these types are a stored format: to change one other than by an optional field, add a version of the
  * folder in `change-files.ts`.
  */
+import type { Place } from '../../engine/backup/change-file-names.ts';
 import type { AnswerView, TimelineEntry } from '../../projections/explain/timeline.ts';
 import type { DigestComparison } from '../../projections/node/recorded-answers.ts';
 import type { AvailabilityRecord, Grade, RecorderMemory } from '../availability/availability-record.ts';
 import type { OutageSpan } from '../availability/outage-spans.ts';
 import type { Moment } from '../moments/moment.ts';
 import type { NodeEntry } from '../past-timeline.ts';
-
-/** A moment of a log: after the event at `position`, and after the deadlines up to `at`. */
-export interface Place {
-  readonly position: number;
-  readonly at: number;
-}
 
 export interface BlockHead {
   readonly node: string;

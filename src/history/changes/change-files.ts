@@ -11,13 +11,11 @@ import { closeSync, fsyncSync, openSync, readdirSync, readSync, rmSync, statSync
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { ProgramError } from '../../base/program-error.ts';
-import { changesFolder, parseChangesName } from '../../engine/backup/change-file-names.ts';
+import { changesFolder, changesName, lengthsBytes, parseChangesName, sectionOffsets } from '../../engine/backup/change-file-names.ts';
 import type { LogStart } from '../../engine/log/log.ts';
 import { makeSyncedFolder, syncFolder } from '../../platform/synced-files.ts';
 import type { Block, BlockHead } from './change-block.ts';
 
-const sections = 4;
-const lengthsBytes = 4 * sections;
 /** Most blocks are small, so their neighbours are read with them. */
 const pageBytes = 64 * 1024;
 
@@ -27,6 +25,7 @@ type ReadBytes = (path: string, from: number, to: number) => Buffer;
 export interface ChangeFile extends LogStart {
   readonly path: string;
   readonly bytes: number;
+  /** Also changes when a copy that keeps its times replaces the file. */
   readonly modifiedAt: number;
 }
 
@@ -76,10 +75,9 @@ export function openChangeFiles(dataFolder: string): ChangeFiles {
       const names = statSync(folder, { throwIfNoEntry: false }) === undefined ? [] : readdirSync(folder).sort();
       return names.flatMap((name) => {
         const start = parseChangesName(name);
-        if (start === undefined) return [];
         const path = join(folder, name);
-        const { size, mtimeMs } = statSync(path);
-        return { ...start, path, bytes: size, modifiedAt: mtimeMs };
+        const found = start && statSync(path, { throwIfNoEntry: false });
+        return start === undefined || found === undefined ? [] : { ...start, path, bytes: found.size, modifiedAt: found.ctimeMs };
       });
     },
     blocksOf(file) {
@@ -91,8 +89,7 @@ export function openChangeFiles(dataFolder: string): ChangeFiles {
       return blocks;
     },
     append(block, previous) {
-      const { at, position } = block.head.from;
-      const path = previous?.path ?? join(folder, `${String(at).padStart(13, '0')}-${String(position + 1).padStart(16, '0')}.changes`);
+      const path = previous?.path ?? join(folder, changesName(block.head.from));
       if (previous === undefined) makeSyncedFolder(folder);
       const before = known.get(path)?.blocks ?? [];
       known.delete(path);
@@ -100,10 +97,10 @@ export function openChangeFiles(dataFolder: string): ChangeFiles {
       writeBlock(path, previous === undefined ? 'w' : 'a', block);
       if (previous === undefined) syncFolder(folder);
       else if (before.at(-1) === previous) {
-        const { size, mtimeMs } = statSync(path);
+        const { size, ctimeMs } = statSync(path);
         known.set(path, {
           bytes: size,
-          modifiedAt: mtimeMs,
+          modifiedAt: ctimeMs,
           blocks: [...before, ...readBlocks(previous.file, path, previous.end, size, read)],
         });
       }
@@ -137,9 +134,8 @@ function readBlocks(file: LogStart, path: string, from: number, to: number, read
   const descriptor = openSync(path, 'r');
   try {
     for (let start = from; readSync(descriptor, lengths, 0, lengthsBytes, start) === lengthsBytes; ) {
-      let end = start + lengthsBytes;
-      const offsets = [end];
-      for (let index = 0; index < sections; index += 1) offsets.push((end += lengths.readUInt32BE(4 * index)));
+      const offsets = sectionOffsets(lengths, start);
+      const end = offsets.at(-1) as number;
       // A head is never empty: these are zeros where the disk lost a write.
       if (end > to || offsets[1] === offsets[0]) break;
       blocks.push(storedBlock({ file, path, start, end }, offsets, read));

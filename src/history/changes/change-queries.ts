@@ -4,27 +4,30 @@
  *     the period begins                                    source
  *     within the log, and recording is not far behind it   stored changes
  *     within the log otherwise, or the files fail          a replay of the events
- *     before the log                                       stored changes; rejected if they lack a part of the period
+ *     before the log                                       stored changes. If they lack a part, availability omits it; others are rejected
  */
+import { basename } from 'node:path';
 import { formatTime } from '../../base/format-time.ts';
-import { beginsBefore } from '../../engine/backup/change-file-names.ts';
-import { LogError, type LogStart } from '../../engine/log/log.ts';
+import { beginsBefore, changesFolder, changesName } from '../../engine/backup/change-file-names.ts';
+import { LogError } from '../../engine/log/log.ts';
 import { digestDelayMsMax } from '../../projections/node/recorded-answers.ts';
+import type { AvailabilityRecord } from '../availability/availability-record.ts';
 import type { HistoryQueries } from '../history-queries.ts';
 import { firstPositionSince, timeOf } from '../moments/find-position.ts';
 import type { Moment } from '../moments/moment.ts';
-import { type Block, indexOfBlockAt, type Place } from './change-block.ts';
+import { type Block, indexOfBlockAt } from './change-block.ts';
 import { DamagedBlock, isIntact, type StoredBlock } from './change-files.ts';
 import { type ChangeSource, type ChangeStore, endOfRoutine } from './change-store.ts';
 import { skippedEventsMin } from './routine-spans.ts';
 import { storedExplanation } from './stored-explanations.ts';
 import { type Period, storedAvailability, storedTimeline } from './stored-periods.ts';
+import { type UnbrokenSpan, unbrokenSpans } from './unbroken-spans.ts';
 
 /** A question does not wait for the recording of more events than these before its period. */
 const backlogEventsMax = 2 * skippedEventsMin;
 
 /** A disk that damages each new block must not keep a question running. */
-const discardsMax = 10;
+const repeatsMax = 10;
 
 export interface ChangeQueries extends HistoryQueries {
   /** Records the next block, unless all events up to a position are recorded. Returns the position up to which they are. */
@@ -39,28 +42,34 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
   /** A log that begins with its first event can only follow a lost one, so a period that reaches it begins with it. */
   const isBeforeLog = (from: Moment, to: Moment): boolean =>
     'at' in from && from.at < log.oldest.at && (log.oldest.position > 1 || ('at' in to && to.at < log.oldest.at));
-  let discardsLeft = discardsMax;
+  let repeatsLeft = repeatsMax;
   const beyondLog = { log_begins: formatTime(log.oldest.at) };
 
   /** Undefined: the events must be replayed. */
-  async function read<T>(period: Period, of: (blocks: readonly Block[]) => T): Promise<T | undefined> {
+  async function guarded<T>(period: Period, attempt: () => Promise<T | undefined>): Promise<T | undefined> {
     try {
-      const blocks = isBeforeLog(period.from, period.to)
-        ? await blocksBeyondLog(store, source, period)
-        : await blocksOfLog(store, source, period);
-      return blocks && of(blocks);
+      return await attempt();
     } catch (error) {
       const isDamaged = error instanceof DamagedBlock;
       if (isDamaged && beginsBefore(error.block.file, log.oldest)) throw damagedChanges(error);
-      if (isDamaged && discardsLeft > 0) {
-        discardsLeft -= 1;
-        store.discard(error.block);
-        return read(period, of);
+      // Recording for a question also deletes expired files, which the question may have listed.
+      if ((isDamaged || (error as NodeJS.ErrnoException).code === 'ENOENT') && repeatsLeft > 0) {
+        repeatsLeft -= 1;
+        if (isDamaged) store.discard(error.block);
+        return guarded(period, attempt);
       }
       // The recording in the background reports the failure. A replay of a cancelled question ends at its first read.
       if (!(error instanceof LogError) && !isBeforeLog(period.from, period.to)) return undefined;
-      throw error;
+      throw 'syscall' in (error as Error) ? unusableChanges(error as Error) : error;
     }
+  }
+
+  function read<T>(period: Period, of: (blocks: readonly Block[]) => T): Promise<T | undefined> {
+    const blocksOf = isBeforeLog(period.from, period.to) ? blocksBeyondLog : blocksOfLog;
+    return guarded(period, async () => {
+      const blocks = await blocksOf(store, source, period);
+      return blocks && of(blocks);
+    });
   }
 
   return {
@@ -74,14 +83,25 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
       return isBeforeLog(from, to) ? { ...timeline, beyond_log: beyondLog } : timeline;
     },
     async availability(from, to) {
-      // The time before the stored changes has no data.
-      const known = isBeforeLog({ at: from }, { at: to })
-        ? Math.max(from, beginOfUnbroken(store.beforeLog(log, from, log.oldest.at), log.oldest))
-        : from;
-      if (known >= to && known > from) return storedAvailability([], from, to);
-      const period = await periodOf(source, { at: known }, { at: to });
-      const record = await read(period, (blocks) => storedAvailability(fromFirstOfFile(blocks, period.from), known, to));
-      return { ...(record ?? (await replayed.availability(known, to))), from };
+      const period = await periodOf(source, { at: from }, { at: to });
+      if (!isBeforeLog(period.from, period.to))
+        return (await read(period, (blocks) => recordOf(blocks, from, to))) ?? replayed.availability(from, to);
+      const withoutLog = (error: NodeJS.ErrnoException): readonly UnbrokenSpan[] => {
+        // Changes cannot be stored, so the time of the log is replayed.
+        if (error.syscall === undefined || error.code === 'ENOENT') throw error;
+        return unbrokenSpans(store.beforeLog(log, from, to), [], false);
+      };
+      const records = await guarded(period, async () =>
+        (await spansBeyondLog(store, source, period).catch(withoutLog))
+          .filter((span) => span.from <= to && span.to >= from)
+          .map((span) => recordOf(span.blocks, Math.max(from, span.from), Math.min(to, span.to))),
+      );
+      const all = [...(records ?? [])];
+      if (all.at(-1)?.to !== to)
+        all.push(to > log.oldest.at ? await replayed.availability(log.oldest.at, to) : storedAvailability([], to, to));
+      if (all[0]?.from !== from) all.unshift(storedAvailability([], from, from));
+      const last = all.pop() as AvailabilityRecord;
+      return all.length === 0 ? last : { ...last, detached: all };
     },
     async explain(moment, service, client) {
       if (!('at' in moment && isBeforeLog(moment, moment))) return replayed.explain(moment, service, client);
@@ -148,34 +168,37 @@ async function isFarBehind({ log, routine }: ChangeSource, last: Block | undefin
   return log.end.position - recorded > backlogEventsMax && (await firstPositionSince(log, time)) - recorded > backlogEventsMax;
 }
 
+/** From the one that contains the beginning of the period, or the last before it, to the one that tells whether the node ran at its end. */
+async function spansBeyondLog(store: ChangeStore, source: ChangeSource, period: Period): Promise<readonly UnbrokenSpan[]> {
+  const { log } = source;
+  const { fromAt, toAt } = period;
+  const [oldest] = store.filesBeforeLog(log);
+  const earlier = store.beforeLog(log, fromAt, toAt + digestDelayMsMax);
+  const ofLog = toAt < log.oldest.at ? await periodOf(source, { at: log.oldest.at }, { at: log.oldest.at }) : period;
+  const needsLog = toAt >= log.oldest.at || (earlier.at(-1)?.head.livedAt ?? 0) < toAt;
+  const later = needsLog ? await blocksOfLog(store, source, { ...ofLog, fromAt: log.oldest.at }) : [];
+  return unbrokenSpans(earlier, later ?? [], earlier[0]?.path === oldest?.path);
+}
+
 /** Undefined: no changes before the log are stored. */
 async function blocksBeyondLog(store: ChangeStore, source: ChangeSource, period: Period): Promise<readonly Block[] | undefined> {
   const { log } = source;
-  const { fromAt, toAt } = period;
-  const earlier = store.beforeLog(log, fromAt, toAt + digestDelayMsMax);
-  const begin = (earlier[0] ?? store.beforeLog(log, 0, log.oldest.at)[0])?.head.from.at;
-  if (begin === undefined) return undefined;
-  if (begin > fromAt) throw missingChanges(`${formatTime(fromAt)}: they begin at ${formatTime(begin)}`, source);
-  const later = toAt < log.oldest.at ? [] : await blocksOfLog(store, source, { ...period, fromAt: log.oldest.at });
-  const blocks = [...earlier, ...(later ?? [])];
-  for (const [index, { head }] of blocks.entries()) {
-    const next = blocks[index + 1]?.head.from;
-    const isLacking = next === undefined ? head.to.at < log.oldest.at || later === undefined : next.position !== head.to.position;
-    if (!isLacking || (next !== undefined && next.at <= fromAt)) continue;
-    if (head.to.at >= toAt) return blocks.slice(0, index + 1);
-    throw missingChanges(`the time from ${formatTime(head.to.at)} to ${formatTime(next?.at ?? toAt)}`, source);
-  }
-  return blocks;
+  const spans = await spansBeyondLog(store, source, period);
+  const span = spans.findLast(({ from }) => from <= period.fromAt);
+  if (span !== undefined && span.to >= period.toAt) return span.blocks;
+  const files = store.filesBeforeLog(log);
+  if (files[0] === undefined) return undefined;
+  const file = files.findLast(({ at }) => at <= period.fromAt);
+  if (span === undefined && file === undefined)
+    throw missingChanges(`${formatTime(period.fromAt)}: they begin at ${formatTime(files[0].at)}`, source);
+  const last = span?.blocks.at(-1) as StoredBlock | undefined;
+  const name = last?.head.endsFile ? changesName(last.head.to) : basename((last ?? file)?.path ?? '');
+  const end = spans.find(({ from }) => from > period.fromAt)?.from ?? log.oldest.at;
+  throw missingChanges(`the time from ${formatTime(span?.to ?? file?.at ?? period.fromAt)} to ${formatTime(end)}`, source, name);
 }
 
-/** The time from which these blocks lead to the log without a gap. */
-function beginOfUnbroken(blocks: readonly Block[], oldest: LogStart): number {
-  let begin: Place = { position: oldest.position - 1, at: oldest.at };
-  for (const { head } of blocks.toReversed()) {
-    if (head.to.position !== begin.position) break;
-    begin = head.from;
-  }
-  return begin.at;
+function recordOf(blocks: readonly Block[], from: number, to: number): AvailabilityRecord {
+  return storedAvailability(fromFirstOfFile(blocks, { at: from }), from, to);
 }
 
 /** The blocks from the beginning of the file that contains a moment. Only the last one may not be stored. */
@@ -184,14 +207,23 @@ function fromFirstOfFile(blocks: readonly Block[], moment: Moment): readonly Sto
   return stored.slice(stored.slice(0, indexOfBlockAt(blocks, moment) + 1).findLastIndex(({ start }) => start === 0));
 }
 
-function missingChanges(what: string, { log }: ChangeSource): LogError {
-  const remedy = 'Request another time. log.changes_retention and log.changes_max_bytes set how long changes are kept.';
+/** `name`: of the first file that lacks something. Default: retention may have deleted it. */
+function missingChanges(what: string, { log }: ChangeSource, name?: string): LogError {
+  const remedy =
+    name === undefined
+      ? 'Request another time. log.changes_retention and log.changes_max_bytes set how long changes are kept.'
+      : `Copy the files of this time from a backup, beginning with ${changesFolder}/${name}, or request another time.`;
   const begins = `The log begins at position ${log.oldest.position}, ${formatTime(log.oldest.at)}`;
   return new LogError('log-dropped', `${begins}, and the stored changes no longer contain ${what}.`, remedy);
 }
 
 function damagedChanges({ message, remedy }: DamagedBlock): LogError {
   return new LogError('log-dropped', `The log no longer contains this time, and ${message}.`, remedy);
+}
+
+function unusableChanges({ message }: Error): LogError {
+  const remedy = `Let the user of the node read and write ${changesFolder} and its files, or request a time within the log.`;
+  return new LogError('log-dropped', `The log no longer contains this time, and the stored changes cannot be used: ${message}.`, remedy);
 }
 
 function withoutClients(at: number, { log }: ChangeSource): LogError {

@@ -41,7 +41,9 @@ export interface ChangeSource extends ChangeLimits, Pick<PastStateOptions, 'rest
 export interface ChangeStore {
   /** The blocks within the log, which follow each other. Removes those that must be recorded again. */
   withinLog(source: ChangeSource): Promise<readonly StoredBlock[]>;
-  /** The blocks before the log, from the file that contains `from` to the one that contains `to`. They may have gaps. */
+  /** Oldest first. */
+  filesBeforeLog(log: EventLog): readonly ChangeFile[];
+  /** The blocks before the log, from the file that contains `from` to one in which the node ran after `to`. Files may lack their ends. */
   beforeLog(log: EventLog, from: number, to: number): readonly StoredBlock[];
   /** Writes the block after `last`, the newest within the log. It ends once the node has run after `until`. Returns its last position. */
   recordNext(source: ChangeSource, last: StoredBlock | undefined, until: number): Promise<number>;
@@ -118,11 +120,20 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
         else store.discard(last);
       }
     },
-    beforeLog({ node, oldest }, from, to) {
-      const earlier = files.list().filter((file) => beginsBefore(file, oldest) && file.at <= to);
+    filesBeforeLog: ({ oldest }) => files.list().filter((file) => beginsBefore(file, oldest)),
+    beforeLog(log, from, to) {
+      const earlier = store.filesBeforeLog(log);
       const first = earlier.findLastIndex(({ at }) => at <= from);
-      const blocks = earlier.slice(Math.max(first, 0)).flatMap(files.blocksOf).filter(hasHead);
-      return blocks.filter(({ head }) => head.node === node && head.to.at <= oldest.at);
+      const blocks: StoredBlock[] = [];
+      for (const file of earlier.slice(Math.max(first, 0))) {
+        for (const block of files.blocksOf(file)) {
+          // Later blocks of the file have only the explanations and grades that changed.
+          if (!hasHead(block) || block.head.node !== log.node || block.head.to.at > log.oldest.at) break;
+          blocks.push(block);
+        }
+        if ((blocks.at(-1)?.head.livedAt ?? 0) > to) break;
+      }
+      return blocks;
     },
     async recordNext(source, last, until) {
       const { log } = source;

@@ -65,6 +65,7 @@ async function backUp(file: string, flags: BackupFlags): Promise<void> {
     .finally(line.clear);
   // The last bytes are delivered, or rejected, only now.
   if (file === '-') await promisify<string, void>(process.stdout.write.bind(process.stdout))('').catch(withRemedy);
+  warnOfMissingChanges(contents);
   rejectMissingKeys(contents, 'everything else was saved');
   if (flags.json) printJson({ file, dataDir: folder, ...contents });
   else if (file !== '-') {
@@ -78,6 +79,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
   const onProgress = (share: number) => line.show(() => `reading: ${Math.floor(100 * share)} %`);
   if (flags.dryRun) {
     const contents = await readBackup(fileChunks(file), file, { onProgress }).finally(line.clear);
+    warnOfMissingChanges(contents);
     rejectMissingKeys(contents, 'everything else is valid');
     if (flags.json) printJson({ file, ...contents });
     else process.stdout.write(`${style.good('valid')}: ${contentsText(file, contents)}nothing was changed\n`);
@@ -102,6 +104,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
     const files = plain(restored.otherCredentials.join(', '));
     warn(`these credentials differ from the backup, and stay: ${files}. If "opengslb init" wrote them, delete them and restore again`);
   }
+  warnOfMissingChanges(restored);
   if (!restored.restarted) rejectMissingKeys(restored, 'everything else was restored');
   if (flags.json) printJson({ file, dataDir: folder, ...restored });
   else process.stdout.write(restoredText(file, folder, restored));
@@ -147,9 +150,16 @@ function rejectMissingKeys({ missingKeys: [first, ...others] }: BackupContents, 
   );
 }
 
-function contentsText(file: string, { node, events, files, position, at, hash }: BackupContents): string {
+/** No failure: a node runs without them, and a job that stopped here would no longer save the keys and the log. */
+function warnOfMissingChanges({ missingChanges }: BackupContents): void {
+  for (const path of missingChanges)
+    warn(`the backup lacks a part of the past: ${path} is missing or damaged; keep your earlier backups, and copy it from one of them`);
+}
+
+function contentsText(file: string, { node, events, files, position, at, hash, missingChanges }: BackupContents): string {
   const amount = `${events.toLocaleString('en')} events and ${files.length.toLocaleString('en')} files of ${plain(node)}`;
-  return `${plain(file)}, ${amount}\nlast event: position ${position}, ${moment(at)}: ${hash}\n`;
+  const lacking = missingChanges.length === 0 ? '' : `, ${style.bad('with gaps in the stored changes')}`;
+  return `${plain(file)}, ${amount}${lacking}\nlast event: position ${position}, ${moment(at)}: ${hash}\n`;
 }
 
 function restoredText(file: string, folder: string, restored: Restored): string {

@@ -1,12 +1,17 @@
 /** Stored changes and their files: what is read, replaced, kept and deleted. `stored-changes.test.ts` compares them with a replay. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
+import { checkChanges } from '../../../../src/engine/backup/change-file-check.ts';
 import type { EventLog } from '../../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
-import { outagesIn } from '../../../../src/history/availability/availability.ts';
+import { availabilityIn, outagesIn } from '../../../../src/history/availability/availability.ts';
+import { followAvailability } from '../../../../src/history/availability/live-availability.ts';
 import { type ChangeFile, openChangeFiles } from '../../../../src/history/changes/change-files.ts';
+import { causesOf } from '../../../../src/projections/causes/causes.ts';
+import { initialState } from '../../../../src/projections/state.ts';
 import { a, app, b, checked, configured, oneDomain, overridden, started, times } from '../../../support/given.ts';
 import { type RecordingNode, type RecordingOptions, recordingNode } from '../../../support/recording-node.ts';
 
@@ -85,16 +90,103 @@ test('rejects a period before the log that a file lacks, and answers the others'
   rmSync(second);
   await assert.rejects(ask(1_000, 4 * dayMs), {
     code: 'log-dropped',
-    message: /from 1970-01-02T00:00:00.000Z to 1970-01-03T00:00:00.000Z/,
+    message: /from 1970-01-01T02:00:00.000Z to 1970-01-03T00:00:00.000Z/,
+    remedy: new RegExp(`beginning with changes/v1/${basename(second)}`),
   });
-  await assert.rejects(ask(0, 2_000), { code: 'log-dropped', message: /they begin at 1970-01-01T00:00:01.000Z/ });
-  assert.deepEqual([(await ask(2_000, dayMs - 1)).entries.length, (await ask(2 * dayMs, 4 * dayMs)).entries.length], [2, 4]);
+  assert.deepEqual([(await ask(2_000, 7_200_000)).entries.length, (await ask(2 * dayMs, 4 * dayMs)).entries.length], [2, 4]);
   const bytes = readFileSync(third);
   const files = openChangeFiles(node.folder);
   const { start = 0 } = files.blocksOf(files.list()[1] as ChangeFile).at(-1) ?? {};
   const timelineStart = start + 16 + bytes.readUInt32BE(start);
   writeFileSync(third, bytes.fill(7, timelineStart + 12, timelineStart + 20));
   await assert.rejects(ask(2 * dayMs, 4 * dayMs), { code: 'log-dropped', message: /\.changes is damaged/ });
+});
+
+test('answers a period from before the first start, unless the first file is gone', async (t) => {
+  const node = await startedNode(t);
+  await node.deleteBefore((await runDays(node, 2))[1] ?? 0);
+  const ask = () => node.stored().timeline({ at: 0 }, { at: 2_000 }, all);
+  assert.equal((await ask()).entries.length, 1);
+  rmSync(filesOf(node)[0] ?? '');
+  await assert.rejects(ask(), { code: 'log-dropped', message: /they begin at 1970-01-02T00:00:00.000Z/ });
+});
+
+const spoilers: Readonly<Record<string, (path: string, bytes: Buffer, lastBlock: number) => void>> = {
+  missing: (path) => rmSync(path),
+  empty: (path) => writeFileSync(path, ''),
+  'cut in its first block': (path, bytes) => writeFileSync(path, bytes.subarray(0, 600)),
+  'cut after a block': (path, bytes, lastBlock) => writeFileSync(path, bytes.subarray(0, lastBlock)),
+};
+
+for (const [how, spoil] of Object.entries(spoilers)) {
+  test(`says what it lacks while a file is ${how}, and has it again when the file is copied back`, async (t) => {
+    const node = await startedNode(t);
+    await node.deleteBefore((await runDays(node, 4))[2] ?? 0);
+    const range = { from: 1_000, to: 4 * dayMs };
+    const live = followAvailability({
+      state: initialState(),
+      clock: { now: () => range.to, systemNow: () => range.to, schedule: () => () => {} },
+      causes: async () => runSteps(causesOf(initialState(), {})),
+      oldestAt: () => 0,
+      onError: assert.ifError,
+    });
+    const figures = async () => {
+      const records = await live.recordsSince(range.from, node.stored().availability);
+      const { outages, missing } = outagesIn(records, range);
+      const availability = availabilityIn(records, [app], range, 1);
+      assert.deepEqual(availability.missing, missing);
+      return [
+        outages.filter(({ from, to }) => from !== to).length,
+        availability.services[0]?.degraded_seconds,
+        missing?.map(({ to }) => to),
+      ];
+    };
+    const lackingInBackup = () => {
+      const check = checkChanges();
+      for (const each of filesOf(node).slice(0, -2)) check.add({ name: `changes/v1/${basename(each)}`, bytes: readFileSync(each) });
+      return check.lacking(node.log.oldest.position).length;
+    };
+    const files = openChangeFiles(node.folder);
+    const file = files.list()[1] as ChangeFile;
+    const bytes = readFileSync(file.path);
+    const explain = () => node.stored().explain({ at: dayMs + 8_000_000 }, app);
+    spoil(file.path, bytes, files.blocksOf(file).at(-1)?.start ?? 0);
+    await assert.rejects(explain(), { code: 'log-dropped', remedy: new RegExp(basename(file.path)) });
+    assert.deepEqual([await figures(), lackingInBackup()], [[3, 3 * 3_600, ['1970-01-03T00:00:00.000Z']], 1]);
+    writeFileSync(file.path, bytes);
+    assert.equal((await explain())?.name, app);
+    assert.deepEqual([await figures(), lackingInBackup()], [[4, 4 * 3_600, undefined], 0]);
+  });
+}
+
+test('knows before the log when the node did not run, although its start follows a checkpoint', async (t) => {
+  const node = await startedNode(t);
+  const checkpoints: number[] = [];
+  for (const day of [1, 2]) {
+    await node.append([], day * dayMs);
+    checkpoints.push((await node.checkpoint()).position);
+    await node.append([started()], day * dayMs + 1_000);
+  }
+  const ask = async (past: RecordingNode['replayed'], at: number) => [
+    (await past.explain({ at }, app))?.not_running?.until,
+    (await past.timeline({ at: at - 1 }, { at }, all)).not_running?.until,
+    availabilityIn([await past.availability(at - 1, at)], [app], { from: at - 1, to: at }, 1).services[0]?.strip,
+  ];
+  await node.deleteBefore(checkpoints[1] ?? 0);
+  assert.deepEqual(await ask(node.stored(), 0.5 * dayMs), ['1970-01-02T00:00:01.000Z', '1970-01-02T00:00:01.000Z', '-']);
+  assert.deepEqual(await ask(node.stored(), 1.5 * dayMs), ['1970-01-03T00:00:01.000Z', '1970-01-03T00:00:01.000Z', '-']);
+});
+
+test('answers although its own recording deletes an expired file of the period', async (t) => {
+  const limits = { expiresBefore: 0 };
+  const node = await startedNode(t, limits);
+  await node.deleteBefore((await runDays(node, 2))[1] ?? 0);
+  await node.append(times(3, checked(a, 'failed')), 2 * dayMs + 1_000);
+  limits.expiresBefore = dayMs;
+  const range = { from: 1_000, to: 2 * dayMs + 2_000 };
+  const { detached = [], ...record } = await node.stored().availability(range.from, range.to);
+  const { outages, missing } = outagesIn([...detached, record], range);
+  assert.deepEqual([outages.length, missing], [2, [{ from: '1970-01-01T00:00:01.000Z', to: '1970-01-02T00:00:00.000Z' }]]);
 });
 
 test('replaces the changes of events that the log no longer has, as after a repair or an import', async (t) => {
@@ -113,7 +205,7 @@ test('keeps the changes of a lost log', async (t) => {
   const node = recordingNode({ folder: lost.folder });
   await node.append([started(), ...configured(oneDomain([b]))], 2 * dayMs);
   await node.record();
-  assert.equal((await node.stored().timeline({ at: 2_000 }, { at: dayMs }, all)).entries.length, 2);
+  assert.equal((await node.stored().timeline({ at: 2_000 }, { at: 7_200_000 }, all)).entries.length, 2);
 });
 
 test('deletes expired files only before the log', async (t) => {
