@@ -6,7 +6,8 @@ import { keysToCompare, patched } from '../../src/base/patched-map.ts';
 import { comparedZones, zoneChange } from '../../src/commands/configuration/compared-zones.ts';
 import { mailFindings } from '../../src/commands/configuration/mail-findings.ts';
 import { danglingCnames } from '../../src/commands/configuration/name-findings.ts';
-import { hiddenNames } from '../../src/commands/settings/hidden-names.ts';
+import { answeringWildcard, hiddenNames } from '../../src/commands/settings/hidden-names.ts';
+import { nameOf } from '../../src/dns/protocol/names.ts';
 import { zonesAfter } from '../../src/dns/zones/changed-zones.ts';
 import { checkedZoneSet } from '../../src/dns/zones/zones.ts';
 import { staticRecord } from '../../src/events/settings/zones.ts';
@@ -110,6 +111,24 @@ test('a changed record has the sets and findings that a search of all names give
       }
     }),
     tries(200),
+  );
+});
+
+test('a name exists for the guards if its zones have it', () => {
+  const withoutChallenges = ({ dns }) => !dns.zones.some(({ records }) => records.some(({ name }) => name.startsWith('_')));
+  fc.assert(
+    fc.property(versions, (all) => {
+      for (const configuration of all.map((active) => active.configuration).filter(withoutChallenges)) {
+        const zones = [...checkedZoneSet(configuration, '127.0.0.1:53').zones.values()];
+        for (const name of [app, ...owners])
+          assert.equal(
+            answeringWildcard(configuration, name) === undefined,
+            zones.some(({ nodes }) => nodes.has(nameOf(name))),
+            name,
+          );
+      }
+    }),
+    tries(50),
   );
 });
 

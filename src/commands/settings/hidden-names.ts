@@ -4,14 +4,22 @@
  * An ACME challenge is the exception, because a program sets it: the names that it would hide become aliases of the wildcard's domain.
  */
 import type { Configuration } from '../../events/settings/configuration.ts';
-import type { StaticRecord } from '../../events/settings/zones.ts';
+import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
 import { namesOf, zoneOfDomain } from '../../projections/configuration/configuration.ts';
-import { changedOwners, ownerOfSet, recordSetNamesIn, recordsByOwner } from '../../projections/configuration/record-sets.ts';
+import {
+  changedOwners,
+  hasRecordSet,
+  ownerOfSet,
+  recordSetNamesIn,
+  recordsByOwner,
+  zonesByName,
+} from '../../projections/configuration/record-sets.ts';
 import { wildcardsAbove } from '../../projections/configuration/wildcards.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
-import { ownerOf } from './zones.ts';
+import { ancestorsOf, ownerOf } from './zones.ts';
 
 type Names = Pick<Configuration, 'domains' | 'dns'>;
+type Existing = Pick<ReadonlySet<string>, 'has'>;
 
 /** The existing name because of which DNS does not answer for the service with the wildcard above it; undefined: it does. */
 export function hidingName(configuration: Names, wildcard: string, service: string): string | undefined {
@@ -56,7 +64,7 @@ function challengesOf(configuration: Names): ReadonlySet<string> {
   const challenges = sets.filter((name) => name.startsWith('_acme-challenge.')).map(ownerOfSet);
   if (challenges.length === 0) return new Set();
   const owners = new Set(recordSetNamesIn(dns.zones, isAtWildcard).map(ownerOfSet));
-  const balanced = new Set(domains.flatMap(namesOf));
+  const balanced = balancedIn(domains).domainOf;
   const closest = (name: string) => wildcardsAbove(name).find((wildcard) => balanced.has(wildcard) || owners.has(wildcard));
   return new Set(challenges.filter((name) => balanced.has(closest(name) ?? '')));
 }
@@ -84,19 +92,60 @@ function withAncestors(names: Iterable<string>): ReadonlySet<string> {
 }
 
 /** The name and its ancestors that do not exist, and the wildcard that would answer for them. */
-function missingNames(name: string, existing: ReadonlySet<string>): { readonly missing: readonly string[]; readonly wildcard: string } {
+function missingNames(name: string, existing: Existing): { readonly missing: readonly string[]; readonly wildcard: string } {
   const missing: string[] = [];
   let encloser = name;
   for (; encloser !== '' && !existing.has(encloser); encloser = parentOf(encloser)) missing.unshift(encloser);
   return { missing, wildcard: `*.${encloser}` };
 }
 
-const knownExisting = new WeakMap<Names, ReadonlySet<string>>();
+interface BalancedNames {
+  readonly domainOf: ReadonlyMap<string, string>;
+  /** Their ancestors. */
+  readonly above: ReadonlySet<string>;
+}
+
+/** A change of records keeps the list of domains. */
+const knownBalanced = new WeakMap<Names['domains'], BalancedNames>();
+
+function balancedIn(domains: Names['domains']): BalancedNames {
+  const before = knownBalanced.get(domains);
+  if (before !== undefined) return before;
+  const domainOf = new Map<string, string>();
+  for (const domain of domains) for (const name of namesOf(domain)) domainOf.set(name, domain.name);
+  const balanced = { domainOf, above: withAncestors(Array.from(domainOf.keys(), parentOf)) };
+  knownBalanced.set(domains, balanced);
+  return balanced;
+}
+
+const knownExisting = new WeakMap<Names, Existing>();
+
+/** `existingNames` with the empty non-terminals. */
+function existingIn(configuration: Names): Existing {
+  const before = knownExisting.get(configuration);
+  if (before !== undefined) return before;
+  const isIndexed = configuration.dns.zones.length > 0 && challengesOf(configuration).size === 0;
+  const existing = isIndexed ? indexedNames(configuration) : withAncestors(existingNames(configuration));
+  knownExisting.set(configuration, existing);
+  return existing;
+}
+
+/** Collects only the names above others. The rest is found in the indexes that earlier versions of the configuration have. */
+function indexedNames({ domains, dns }: Names): Existing {
+  const { domainOf, above } = balancedIn(domains);
+  const parents = dns.zones.flatMap((zone) => [...new Set(Array.from(recordsByOwner(zone).keys(), parentOf))]);
+  const others = withAncestors([...dns.zones.flatMap(ownNamesOf), ...parents]);
+  const hasRecords = (name: string): boolean =>
+    [...ancestorsOf(name)].some((apex) => {
+      const zone = zonesByName(dns.zones).get(apex);
+      return zone !== undefined && recordsByOwner(zone).has(name);
+    });
+  return { has: (name) => domainOf.has(name) || above.has(name) || others.has(name) || hasRecords(name) };
+}
 
 /** The wildcard that answers for the name, if that has records. Undefined: the name exists. */
 export function answeringWildcard(configuration: Names, name: string): string | undefined {
-  const existing = knownExisting.get(configuration) ?? withAncestors(existingNames(configuration));
-  knownExisting.set(configuration, existing);
+  const existing = existingIn(configuration);
   return existing.has(name) ? undefined : missingNames(name, existing).wildcard;
 }
 
@@ -110,8 +159,8 @@ export function challengeAliases(configuration: Names): ReadonlyMap<string, read
   knownAliases.set(configuration, aliases);
   const challenges = challengesOf(configuration);
   if (challenges.size === 0) return aliases;
-  const existing = withAncestors(existingNames(configuration));
-  const domainOf = new Map(configuration.domains.flatMap((domain) => namesOf(domain).map((name) => [name, domain.name] as const)));
+  const existing = existingIn(configuration);
+  const { domainOf } = balancedIn(configuration.domains);
   for (const challenge of challenges) {
     const { missing, wildcard } = missingNames(parentOf(challenge), existing);
     const domain = domainOf.get(wildcard);
@@ -124,14 +173,16 @@ export function challengeAliases(configuration: Names): ReadonlyMap<string, read
 const isHostName = (name: string): boolean => !/^\*|(?:^|\.)_/.test(name);
 
 /** A zone without nameservers has a default one. */
+function ownNamesOf({ name, nameservers }: Pick<Zone, 'name' | 'nameservers'>): readonly string[] {
+  return [name, ...(nameservers.length === 0 ? [`ns1.${name}`] : nameservers.map((nameserver) => nameserver.name))];
+}
+
 function* namesWithRecords({ domains, dns: { zones } }: Names): Iterable<string> {
   const names = domains.flatMap(namesOf);
   yield* names;
   const served = zones.length > 0 ? zones : names.map((name) => ({ name: zoneOfDomain(name), nameservers: [], records: [] }));
   for (const { name, nameservers, records } of served) {
-    yield name;
-    if (nameservers.length === 0) yield `ns1.${name}`;
-    for (const nameserver of nameservers) yield nameserver.name;
+    yield* ownNamesOf({ name, nameservers });
     for (const record of records) {
       const owner = ownerOf(record.name, name);
       if ('name' in owner) yield owner.name;
@@ -163,55 +214,44 @@ export function hiddenNames(
   hasServers: (domain: string, when: 'before' | 'after') => boolean,
 ): readonly HiddenNames[] {
   if (!hasWildcards(before)) return [];
-  const wildcards = addressedNames(
-    before,
-    isAtWildcard,
-    (name, domain) => name.startsWith('*.') && (domain === undefined || hasServers(domain, 'before')),
-  );
-  if (wildcards.size === 0 || !mayAddNames(before, after)) return [];
-  const existed = withAncestors(existingNames(before));
+  const served = new Map<string, boolean>();
+  const isServed = (wildcard: string): boolean =>
+    getOrCreate(served, wildcard, () => hasAddresses(before, wildcard, (domain) => hasServers(domain, 'before')));
   /** Name -> the wildcard that answered for it, and the name with records because of which it exists. */
   const taken = new Map<string, Omit<HiddenNames, 'lost'>>();
-  for (const by of existingNames(after)) {
-    if (existed.has(by)) continue;
-    const { missing, wildcard } = missingNames(by, existed);
-    if (wildcards.has(wildcard)) for (const name of missing) if (isHostName(name) && !taken.has(name)) taken.set(name, { wildcard, by });
+  for (const by of possiblyNewNames(before, after)) {
+    const { missing, wildcard } = missingNames(by, existingIn(before));
+    if (missing.length === 0 || !isServed(wildcard)) continue;
+    for (const name of missing) if (isHostName(name) && !taken.has(name)) taken.set(name, { wildcard, by });
   }
-  if (taken.size === 0) return [];
-  const kept = addressedNames(
-    after,
-    () => true,
-    (name, domain) => taken.has(zoneOfDomain(name)) && (domain === undefined || hasServers(domain, 'after')),
-  );
+  const isKept = (name: string): boolean => hasAddresses(after, name, (domain) => hasServers(domain, 'after'));
   const byCause = new Map<string, HiddenNames & { readonly lost: string[] }>();
   for (const [name, cause] of taken) {
     for (const each of [name, `*.${name}`])
-      if (!kept.has(each)) getOrCreate(byCause, cause.by, () => ({ ...cause, lost: [] })).lost.push(each);
+      if (!isKept(each)) getOrCreate(byCause, cause.by, () => ({ ...cause, lost: [] })).lost.push(each);
   }
   return [...byCause.values()];
 }
 
-/** False if only records differ, of names that had some. The name of a challenge may begin to count when a wildcard comes or goes. */
-function mayAddNames(before: Names, after: Names): boolean {
-  if (before.domains !== after.domains || before.dns.zones.length !== after.dns.zones.length) return true;
-  return after.dns.zones.some((zone, index) => {
+/** If only records differ, their new owners; otherwise all names. Whether that of a challenge counts depends on the wildcards. */
+function possiblyNewNames(before: Names, after: Names): Iterable<string> {
+  if (before.domains !== after.domains || before.dns.zones.length !== after.dns.zones.length) return existingNames(after);
+  const added: string[] = [];
+  for (const [index, zone] of after.dns.zones.entries()) {
     const old = before.dns.zones[index];
-    if (old?.name !== zone.name || old.nameservers !== zone.nameservers) return true;
-    return [...changedOwners(old, zone)].some((owner) => owner.startsWith('*') || !recordsByOwner(old).has(owner));
-  });
+    if (old?.name !== zone.name || old.nameservers !== zone.nameservers) return existingNames(after);
+    for (const owner of changedOwners(old, zone)) {
+      if (owner.startsWith('*') || owner.startsWith('_acme-challenge.')) return existingNames(after);
+      if (!recordsByOwner(old).has(owner)) added.push(owner);
+    }
+  }
+  return added;
 }
 
 const parentOf = (name: string): string => (name.includes('.') ? name.slice(name.indexOf('.') + 1) : '');
 
-/** The selected names of domains, and of static records that lead to addresses. */
-function addressedNames(
-  { domains, dns }: Names,
-  maySelect: (record: StaticRecord) => boolean,
-  isSelected: (name: string, domain?: string) => boolean,
-): ReadonlySet<string> {
-  const names = new Set<string>();
-  for (const domain of domains) for (const name of namesOf(domain)) if (isSelected(name, domain.name)) names.add(name);
-  const sets = recordSetNamesIn(dns.zones, (record) => maySelect(record) && ['A', 'AAAA', 'CNAME'].includes(record.type));
-  for (const owner of sets.map(ownerOfSet)) if (isSelected(owner)) names.add(owner);
-  return names;
+/** From a domain, or from static records. */
+function hasAddresses({ domains, dns }: Names, name: string, hasServers: (domain: string) => boolean): boolean {
+  const domain = balancedIn(domains).domainOf.get(name);
+  return (domain !== undefined && hasServers(domain)) || ['A', 'AAAA', 'CNAME'].some((type) => hasRecordSet(dns.zones, `${name} ${type}`));
 }
