@@ -122,7 +122,7 @@ export function createEngine(
     loop.wake();
     if (!loop.isRunning() || !isLarge(command, state)) return runSteps(steps);
     if (loop.queuedTasks() >= queuedCommandsMax) return tooMany(queuedCommandsMax);
-    return new Promise((resolve, reject) => loop.runBetweenTurns(() => runInSlices(steps).then(resolve, reject)));
+    return new Promise((resolve, reject) => loop.runBetweenTurns(() => runInSlices(steps, 1).then(resolve, reject)));
   }
 
   return {

@@ -131,7 +131,7 @@ async function takeWithoutDisk({ observations, commands, disk }: TurnsOptions): 
 
 async function execute({ envelope, settle }: QueuedCommand, { log, recentQueries }: World, { state, commit }: TurnsOptions): Promise<void> {
   const decision = isLarge(envelope.command, state)
-    ? await runInSlices(decideInSteps(envelope, state, recentQueries))
+    ? await runInSlices(decideInSteps(envelope, state, recentQueries), 1)
     : decide(envelope, state, recentQueries);
   if (isRejection(decision) || 'plan' in decision) return settle(decision);
   if ('executed' in decision) return settle(await repeatOf(log, decision.executed));

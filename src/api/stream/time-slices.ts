@@ -18,6 +18,8 @@ export function createTimeSlices(sliceMs: number): TimeSlices {
   const waiting: (() => void)[] = [];
   let nextAt = 0;
   let isScheduled = false;
+  /** A step that outlasts its slice and the pause has left no time to the rest of the node. */
+  let hasLoopTurned = true;
 
   function schedule(): void {
     isScheduled = waiting.length > 0;
@@ -35,12 +37,14 @@ export function createTimeSlices(sliceMs: number): TimeSlices {
       const begin = () => {
         sliceEnds = performance.now() + sliceMs;
         nextAt = sliceEnds + sliceMs;
+        hasLoopTurned = false;
+        setImmediate(() => (hasLoopTurned = true));
       };
       return {
         pause() {
           const now = performance.now();
           if (now < sliceEnds) return undefined;
-          if (waiting.length === 0 && now >= nextAt) return void begin();
+          if (waiting.length === 0 && now >= nextAt && hasLoopTurned) return void begin();
           return new Promise((resolve) => {
             waiting.push(() => {
               begin();

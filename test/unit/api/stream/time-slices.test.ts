@@ -38,3 +38,13 @@ test('continues without a pause within its time slice', async () => {
   await turns.pause();
   assert.equal(turns.pause(), undefined);
 });
+
+test('pauses after a step that outlasts both its slice and the pause', async () => {
+  const turns = createTimeSlices(1).join();
+  await turns.pause();
+  const until = performance.now() + 3;
+  while (performance.now() < until);
+  const rest = turns.pause();
+  assert.notEqual(rest, undefined);
+  await rest;
+});
