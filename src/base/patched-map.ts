@@ -4,7 +4,7 @@
  */
 
 /** Undefined: the key is removed. */
-export type Patch<K, V> = ReadonlyMap<K, V | undefined>;
+type Patch<K, V> = ReadonlyMap<K, V | undefined>;
 
 /** A patch for a larger share of the keys is merged into a new map, so that it does not grow for ever. */
 const patchShareMax = 1 / 8;

@@ -23,7 +23,7 @@ export function comparedZones(active: ActiveConfiguration, labels: readonly stri
 }
 
 /** With glue, which a zone above its own may have. */
-export function recordsAt({ active }: ComparedZones, owner: string): readonly StaticRecord[] {
+export function staticRecordsAt({ active }: ComparedZones, owner: string): readonly StaticRecord[] {
   const byName = zonesByName(active.configuration.dns.zones);
   return [...ancestorsOf(owner)].flatMap((name) => {
     const zone = byName.get(name);
@@ -31,7 +31,7 @@ export function recordsAt({ active }: ComparedZones, owner: string): readonly St
   });
 }
 
-export const hasRecords = (zones: ComparedZones, owner: string): boolean => recordsAt(zones, owner).length > 0;
+export const hasRecords = (zones: ComparedZones, owner: string): boolean => staticRecordsAt(zones, owner).length > 0;
 
 /** Of the selected records. */
 export function ownersIn({ active }: ComparedZones, isSelected: (record: StaticRecord, zone: string) => boolean): ReadonlySet<string> {
@@ -47,7 +47,7 @@ export function recordsOfType<T extends StaticRecord['type']>(
   owner: string,
   ...types: readonly T[]
 ): readonly RecordOf<T>[] {
-  return recordsAt(zones, owner).filter((record): record is RecordOf<T> => types.includes(record.type as T));
+  return staticRecordsAt(zones, owner).filter((record): record is RecordOf<T> => types.includes(record.type as T));
 }
 
 export function isLoadBalanced({ active: { domains, aliases } }: ComparedZones, name: string): boolean {

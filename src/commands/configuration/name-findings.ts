@@ -13,8 +13,8 @@ import {
   isLoadBalanced,
   lacksAddress,
   ownersIn,
-  recordsAt,
   recordsOfType,
+  staticRecordsAt,
   type ZoneChange,
 } from './compared-zones.ts';
 import { hiddenText } from './wildcard-guard.ts';
@@ -112,7 +112,7 @@ export function* hiddenWildcards({ before, after, owners }: ZoneChange, hasServe
   for (const name of added) {
     const wildcard = answeringWildcard(configuration, name);
     if (wildcard === undefined || name.startsWith('_') || recordsOfType(after, name, 'CNAME', 'NS').length > 0) continue;
-    const types = new Set(recordsAt(before, wildcard).map(({ type }) => type));
+    const types = new Set(staticRecordsAt(before, wildcard).map(({ type }) => type));
     const lost = [...types].filter((type) => !['A', 'AAAA', 'CNAME'].includes(type) && recordsOfType(after, name, type).length === 0);
     if (lost.length === 0) continue;
     const message = `${name} hides the wildcard ${wildcard} (RFC 4592), so it loses its ${lost.join(', ')} records`;

@@ -21,7 +21,7 @@ import {
   comparedZones,
   type Finding,
   isLoadBalanced,
-  recordsAt,
+  staticRecordsAt,
   type ZoneChange,
   zoneChange,
 } from './compared-zones.ts';
@@ -128,7 +128,7 @@ function* wrongRecords({ before, after, owners }: ZoneChange): Iterable<Finding>
   for (const owner of owners) {
     const zone = closestZoneName(after.active.zones, owner) ?? owner;
     const findingsIn = (zones: ComparedZones) =>
-      recordsAt(zones, owner).flatMap((record) =>
+      staticRecordsAt(zones, owner).flatMap((record) =>
         Array.from(doubtfulRecord({ ...record, name: `${owner}.` }, zone), (problem) => ({
           finding: wrongValue(`record ${owner} ${record.type}`, problem, true),
           key: JSON.stringify([record.type, problem.path, [Reflect.get(record, problem.path[0] ?? '')].flat().join(''), problem.message]),
