@@ -153,6 +153,7 @@ for (const [name, answer, timeoutMs, complaint] of away) {
     const error = await failure(ask(await serving(context, answer, { timeoutMs })));
     assert.equal(error.kind, 'unreachable');
     assert.match(error.message, complaint);
+    assert.equal(error.remedy.includes('--timeout'), error.message.includes('no response'));
   });
 }
 

@@ -22,6 +22,8 @@ export class NodeError extends ProgramError {
 
 const reachRemedy =
   'start a node with "opengslb overwatch" or "opengslb monitor" and api.enabled: true in its configuration, or select a running one with --api, OPENGSLB_API or a context';
+const timeoutRemedy =
+  'if the node runs, it may be busy: repeat the command, or raise --timeout. Otherwise check the firewall, and the address in --api, OPENGSLB_API or the context';
 const renewRemedy =
   'renew the certificate of api.tls on the node. A self-signed one, as from init or join: "openssl req -x509 -key KEY_PATH -out CERT_PATH -days 3650 -subj /CN=opengslb -addext subjectAltName=IP:ADDRESS,IP:127.0.0.1"; see docs/remote-api.md';
 const trustRemedy = 'set NODE_EXTRA_CA_CERTS to a PEM file with the certificate, or with that of its authority';
@@ -63,6 +65,6 @@ export function tlsRequired(endpoint: string): NodeError {
 }
 
 function causeOf(error: unknown, timeoutText: string): readonly [text: string, remedy?: string] {
-  if (isTimeout(error)) return [`no response within ${timeoutText}`];
+  if (isTimeout(error)) return [`no response within ${timeoutText}`, timeoutRemedy];
   return causes[connectionErrorCode(error)] ?? [(error as Error).message];
 }

@@ -1,6 +1,6 @@
 /** When services had healthy servers in the period of the time bar. */
 import type { Availability } from '../../history/availability/availability-shapes.ts';
-import { useDashboard } from './dashboard-context.ts';
+import { barBeginning, useDashboard } from './dashboard-context.ts';
 import { type Loaded, useLoaded } from './loaded.ts';
 import { Strip } from './monitor-elements.tsx';
 
@@ -8,9 +8,10 @@ const texts = { up: 'fine', degraded: 'some servers failed', down: 'no healthy s
 
 /** The strips of other services stay until the new ones are loaded. */
 export function useAvailability(services: readonly string[], steps: number): Loaded<Availability | undefined> {
-  const { source, period, revision } = useDashboard();
-  const load = async () => (services.length === 0 ? undefined : source.availability(services, period.from, undefined, steps));
-  return useLoaded(load, 'availability', [services.join(), period.from, revision]);
+  const { source, period, address, revision } = useDashboard();
+  const from = barBeginning({ period, address });
+  const load = async () => (services.length === 0 ? undefined : source.availability(services, from, undefined, steps));
+  return useLoaded(load, 'availability', [services.join(), from, revision]);
 }
 
 export function AvailabilityStrip({ of: { from, to }, strip }: { readonly of: Availability; readonly strip: string }) {

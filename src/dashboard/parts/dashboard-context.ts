@@ -30,6 +30,11 @@ export interface Period {
   readonly error: RequestError | undefined;
 }
 
+/** Where the time bar begins: a moment that a link names may be before the chosen period. */
+export function barBeginning({ period, address }: Pick<Dashboard, 'period' | 'address'>): number {
+  return Math.min(period.from, address.at ?? period.from);
+}
+
 export const DashboardContext = createContext<Dashboard | undefined>(undefined);
 
 export function useDashboard(): Dashboard {

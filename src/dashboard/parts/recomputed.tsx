@@ -1,5 +1,5 @@
 /** The notice for answers that differ from those that the node recorded, so that they are not taken for what clients received. */
-import { clockText, momentText } from './time-text.ts';
+import { spanText } from './time-text.ts';
 
 /** A moment, or a period. */
 interface Difference {
@@ -13,7 +13,7 @@ export function Recomputed({ of }: { readonly of: Difference | undefined }) {
   const [since, until] = [Date.parse(of.since ?? ''), Date.parse(of.until ?? '')];
   return (
     <div class="failure recomputed" role="note">
-      <strong>Recomputed{of.since !== undefined && ` from ${momentText(since, until)} to ${clockText(until)}`}</strong>
+      <strong>Recomputed{of.since !== undefined && ` from ${spanText(since, until)}`}</strong>
       <p>
         {of.version === null ? 'An earlier version' : `Version ${of.version}`} recorded other answers than its events give now. Clients may
         have received others than this page shows.

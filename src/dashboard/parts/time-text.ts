@@ -19,6 +19,11 @@ export function momentText(at: number, now: number): string {
   return Math.floor(at / dayMs) === Math.floor(now / dayMs) ? clockText(at) : `${dayText(at)} ${clockText(at)}`;
 }
 
+/** `03:12:07 to 03:15:00`. Both have their day if the days differ. */
+export function spanText(from: number, to: number): string {
+  return `${momentText(from, to)} to ${momentText(to, from)}`;
+}
+
 /** The two largest units: `4 min 12 s`. */
 export function roundedDurationText(ms: number): string {
   if (ms < 1_000) return `${Math.max(0, Math.round(ms))} ms`;

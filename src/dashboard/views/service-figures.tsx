@@ -5,7 +5,7 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';
 import { useCurrent } from '../parts/loaded.ts';
 import { Legend } from '../parts/time-chart.tsx';
-import { countText, momentText, roundedDurationText } from '../parts/time-text.ts';
+import { countText, momentText, roundedDurationText, spanText } from '../parts/time-text.ts';
 
 const stripSteps = 90;
 
@@ -47,6 +47,11 @@ export function ServiceAvailability({ service }: { readonly service: string }) {
           </dl>
           <AvailabilityStrip of={availability} strip={own.strip} />
           <Legend entries={availabilityLegend} />
+          {availability.missing?.map(({ from, to }) => (
+            <p key={from} class="more">
+              Not counted: the changes of {spanText(Date.parse(from), Date.parse(to))} UTC are no longer stored.
+            </p>
+          ))}
         </>
       )}
     </section>

@@ -4,7 +4,7 @@
 import { useContext, useEffect, useMemo, useState } from 'preact/hooks';
 import type { Outage } from '../../history/availability/availability-shapes.ts';
 import type { Entry } from '../parts/causes.ts';
-import { useDashboard } from '../parts/dashboard-context.ts';
+import { barBeginning, useDashboard } from '../parts/dashboard-context.ts';
 import { useLoaded } from '../parts/loaded.ts';
 import { SituationContext } from '../parts/situation.ts';
 import { clockText, countText, dayText, momentText, roundedDurationText } from '../parts/time-text.ts';
@@ -29,8 +29,7 @@ export function TimeDock() {
   // The period of a node is loaded only from time to time, so a link may name a later moment.
   const to = source.live === undefined ? period.to : Math.max(period.to, Math.min(address.at ?? 0, source.live.now()));
   const [speed, setSpeed] = useState<number>();
-  // A moment that a link names may be before the chosen period.
-  const first = Math.min(period.from, address.at ?? period.from);
+  const first = barBeginning({ period, address });
   const entries = period.timeline?.entries ?? [];
   const at = Math.min(address.at ?? to, to);
 
@@ -45,6 +44,7 @@ export function TimeDock() {
   const [pointed, setPointed] = useState<string>();
   const loaded = useLoaded(() => source.outages(first, undefined), 'outages', [first, period.to]);
   const [outages, outagesError] = [loaded.value?.outages ?? [], loaded.error];
+  const outageText = loaded.value?.missing === undefined ? 'Outage' : 'Outage (some times are no longer stored)';
   return (
     <section class="dock" aria-label="Time">
       {(!isLive || source.live === undefined) && (
@@ -96,7 +96,7 @@ export function TimeDock() {
           <span class="ends">
             <time>{momentText(first, to)}</time>
             <span class="key">
-              <span class="critical">{outagesError === undefined ? 'Outage' : 'Outages cannot be loaded'}</span>
+              <span class="critical">{outagesError === undefined ? outageText : 'Outages cannot be loaded'}</span>
               <span class="warning">Degraded</span>
               <span class="request">Request</span>
               <span class="changed">Changed answer</span>

@@ -5,7 +5,7 @@ import { type Cause, causesUntil, hasText, markOfCause } from '../parts/causes.t
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { Recomputed } from '../parts/recomputed.tsx';
-import { clockText, countText, momentText, roundedDurationText } from '../parts/time-text.ts';
+import { countText, roundedDurationText, spanText } from '../parts/time-text.ts';
 import { ChangeList } from './change-list.tsx';
 
 const rowsAtOnce = 50;
@@ -37,10 +37,7 @@ export function TimelinePage() {
         <h1>
           {countText(causes.length, 'change')} in {roundedDurationText(until - period.from)}
         </h1>
-        <p>
-          Changed answers with their causes, from {momentText(period.from, until)} to {clockText(until)} UTC. Choose a time to see that
-          moment.
-        </p>
+        <p>Changed answers with their causes, from {spanText(period.from, until)} UTC. Choose a time to see that moment.</p>
       </section>
       {address.at === undefined && <Figures timeline={timeline} />}
       <section class="card">

@@ -33,7 +33,9 @@ export function TrafficChart({ service, region }: TrafficChartProps) {
     period.from,
     useTick(refreshMs),
   ]);
-  const all = useContext(SituationContext).overview?.regions;
+  const { overview, headline } = useContext(SituationContext);
+  // A moment before the log has no overview.
+  const all = overview?.regions ?? (headline && [...new Set(traffic?.steps.flatMap((step) => Object.keys(step.regions)))]);
   if (live === undefined) return null;
   const { included = [], missing = [] } = traffic?.overwatches ?? {};
   const unrecorded = [...new Set(traffic?.steps.flatMap((step) => step.unrecorded))].sort();

@@ -6,7 +6,7 @@ import { largestChangesFirst, sharesOf } from '../parts/answer-shares.ts';
 import { timelineCausesOf } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink, ServiceLink } from '../parts/elements.tsx';
-import { clockText, countText, momentText, roundedDurationText } from '../parts/time-text.ts';
+import { countText, momentText, roundedDurationText, spanText } from '../parts/time-text.ts';
 import type { RequestError } from '../sources/history-source.ts';
 import { ChangeList } from './change-list.tsx';
 
@@ -48,10 +48,7 @@ export function WhatIfPage() {
     <>
       <section class="history-title">
         <h1>What if the settings had been different?</h1>
-        <p>
-          The recorded events of {momentText(period.from, until)} to {clockText(until)} run again with other settings. Nothing changes on
-          the node.
-        </p>
+        <p>The recorded events of {spanText(period.from, until)} run again with other settings. Nothing changes on the node.</p>
       </section>
       <section class="card">
         <form
@@ -107,7 +104,7 @@ function Comparison({ result: { policies, assumptions, events, from, to } }: { r
           <Parting parting={other.parting} />
         </h2>
         <p>
-          {countText(events, 'event')} from {momentText(begin, end)} to {clockText(end)} UTC. Times are those of the worst affected service.
+          {countText(events, 'event')} from {spanText(begin, end)} UTC. Times are those of the worst affected service.
         </p>
       </section>
       <section class="cards">

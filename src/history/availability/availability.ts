@@ -58,6 +58,7 @@ export function availabilityIn(
   services: readonly string[],
   range: TimeRange,
   steps: number,
+  aliases?: ReadonlyMap<string, string>,
 ): Availability {
   const stepOf = (at: number) => ((at - range.from) * steps) / (range.to - range.from);
   return {
@@ -67,8 +68,9 @@ export function availabilityIn(
     services: services.map((service) => {
       const strip = Array<Grade>(steps).fill('-');
       const ms: Record<Grade, number> = { u: 0, s: 0, d: 0, m: 0, '-': 0 };
+      const graded = records.some(({ grades }) => grades.has(service)) ? service : (aliases?.get(service) ?? service);
       for (const record of records) {
-        for (const { from, to, grade } of gradedTimes(record, service, range)) {
+        for (const { from, to, grade } of gradedTimes(record, graded, range)) {
           ms[grade] += to - from;
           for (let step = Math.floor(stepOf(from)); step < Math.min(steps, stepOf(to)); step += 1)
             if (bySeverity.indexOf(grade) > bySeverity.indexOf(strip[step] ?? '-')) strip[step] = grade;

@@ -99,6 +99,7 @@ function encodeService({
   wrongMs,
   uncertainMs,
   cachedMs,
+  uncertainCachedMs,
   noAnswerMs,
   failures,
   failureCount,
@@ -109,7 +110,7 @@ function encodeService({
     wrong_ms: wrongMs,
     wrong_max_ms: wrongMs + uncertainMs,
     wrong_with_caches_ms: cachedMs,
-    wrong_with_caches_max_ms: cachedMs + uncertainMs,
+    wrong_with_caches_max_ms: cachedMs + uncertainCachedMs,
     no_answer_ms: noAnswerMs,
     failure_count: failureCount,
     failures: failures.map((failure) => ({

@@ -153,8 +153,8 @@ function outcomeOf(branch: Branch, recorded: Branch, requests: readonly Request[
     services: summarize(timeline, state.at).flatMap(({ service, changes }) => {
       const measured = measurements.services.get(service);
       if (measured === undefined || !isServed(branch, service) || !isServed(recorded, service)) return [];
-      const { wrongMs, uncertainMs, cachedMs, noAnswerMs, failures, failureCount } = measured;
-      return [{ service, changes, wrongMs, uncertainMs, cachedMs, noAnswerMs, failures, failureCount }];
+      const { wrongMs, uncertainMs, cachedMs, uncertainCachedMs, noAnswerMs, failures, failureCount } = measured;
+      return [{ service, changes, wrongMs, uncertainMs, cachedMs, uncertainCachedMs, noAnswerMs, failures, failureCount }];
     }),
     timeline: changes,
     parting,

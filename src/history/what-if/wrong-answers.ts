@@ -69,6 +69,8 @@ export interface WrongAnswers {
   uncertainMs: number;
   /** `wrongMs` with the caches of resolvers, at most. */
   cachedMs: number;
+  /** The part of `uncertainMs` that is not in `cachedMs` already, for another server. */
+  uncertainCachedMs: number;
   /** Time in which all clients, or those of some region, received no address. */
   noAnswerMs: number;
   /** In the order of their beginning; the first ones if there are more than `failuresMax`. */
@@ -87,6 +89,8 @@ interface ServiceRecord extends WrongAnswers {
   cachedUntil: number;
   /** The newest periods that have counted as neither wrong nor uncertain, in order. */
   right: readonly Period[];
+  /** The same, without the times in which caches were wrong. */
+  rightInCaches: readonly Period[];
   /** Addresses that clients received at the last measurement, and that had not failed. */
   working: ReadonlySet<string>;
   /** By address: when vantage points last outvoted a failed check. Omitted: never. */
@@ -226,13 +230,30 @@ function follow(record: ServiceRecord, address: string, { hasFailed, isReceived,
 }
 
 function begin(record: ServiceRecord, address: string, at: number, earliestAt: number): Failure {
-  for (const [from, to] of record.right) record.uncertainMs += Math.max(0, to - Math.max(from, earliestAt));
-  record.right = record.right.flatMap(([from, to]): Period[] => (from < earliestAt ? [[from, Math.min(to, earliestAt)]] : []));
+  record.uncertainMs += lengthAfter(record.right, earliestAt);
+  record.uncertainCachedMs += lengthAfter(record.rightInCaches, earliestAt);
+  record.right = partsBefore(record.right, earliestAt);
+  record.rightInCaches = partsBefore(record.rightInCaches, earliestAt);
   const failure: Failure = { address, failedAt: at, earliestAt, withdrawnAt: null, worksAt: null, returnedAt: null };
   record.current.set(address, failure);
   record.failureCount += 1;
   if (record.failures.length < failuresMax) record.failures.push(failure);
   return failure;
+}
+
+function lengthAfter(periods: readonly Period[], at: number): number {
+  return periods.reduce((sum, [from, to]) => sum + Math.max(0, to - Math.max(from, at)), 0);
+}
+
+function partsBefore(periods: readonly Period[], at: number): readonly Period[] {
+  return periods.flatMap(([from, to]): Period[] => (from < at ? [[from, Math.min(to, at)]] : []));
+}
+
+function withPeriod(periods: readonly Period[], from: number, to: number): readonly Period[] {
+  if (to <= from) return periods;
+  const last = periods.at(-1);
+  const isContinued = last?.[1] === from;
+  return [...periods.slice(1 - periodsMax, isContinued ? -1 : undefined), [isContinued ? last[0] : from, to]];
 }
 
 /** Counts the time up to `at` as what it was since the last change. */
@@ -242,10 +263,9 @@ function pass(record: ServiceRecord, at: number, isServed: boolean): void {
   if (!isServed) return;
   const passed = record.until - since;
   if (record.isWrong) record.wrongMs += passed;
-  else if (passed > 0) {
-    const last = record.right.at(-1);
-    const isContinued = last?.[1] === since;
-    record.right = [...record.right.slice(1 - periodsMax, isContinued ? -1 : undefined), [isContinued ? last[0] : since, record.until]];
+  else {
+    record.right = withPeriod(record.right, since, record.until);
+    record.rightInCaches = withPeriod(record.rightInCaches, Math.max(since, record.cachedUntil), record.until);
   }
   if (record.hasNoAnswer) record.noAnswerMs += passed;
   record.cachedMs += record.isWrong ? passed : Math.max(0, Math.min(record.until, record.cachedUntil) - since);
@@ -262,6 +282,7 @@ function newRecord(at: number): ServiceRecord {
     wrongMs: 0,
     uncertainMs: 0,
     cachedMs: 0,
+    uncertainCachedMs: 0,
     noAnswerMs: 0,
     failures: [],
     failureCount: 0,
@@ -270,6 +291,7 @@ function newRecord(at: number): ServiceRecord {
     hasNoAnswer: false,
     cachedUntil: 0,
     right: [],
+    rightInCaches: [],
     working: new Set(),
     current: new Map(),
   };

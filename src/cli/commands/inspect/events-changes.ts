@@ -1,5 +1,7 @@
 /** `opengslb events changes`: shows changed answers with their causes, requests and restarts, without the events that changed nothing. */
 import type { Command } from 'commander';
+import { durationText } from '../../../base/values/duration.ts';
+import { hasHealthyTier } from '../../../history/change-groups.ts';
 import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
 import { type ShownTimelineEntry, timelineOf } from '../../client/history.ts';
 import { changedAnswerText } from '../../terminal/answer-text.ts';
@@ -9,6 +11,8 @@ import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../
 import { requestOne } from '../../terminal/node-selection.ts';
 import { beyondLogText, notRunningText, recomputedText } from '../../terminal/past.ts';
 import { momentOf, plain, style } from '../../terminal/table.ts';
+
+type Answer = Parameters<typeof hasHealthyTier>[0];
 
 interface ChangesFlags extends NodeFlags {
   readonly since?: string;
@@ -20,7 +24,7 @@ export function eventChangesCommand(): Command {
   return withNodeFlags(commandWith('changes', 'Show changes without routine events', 'opengslb events changes --since 10m'))
     .option('--since <moment>', 'time, duration before now, or position; default: an hour before the end', momentArgument)
     .option('--until <moment>', 'later moment; default: now', momentArgument)
-    .option('--service <name>', 'only changes of this service', serviceName)
+    .option('--service <name>', 'only changes of this service or alias', serviceName)
     .action(async (flags: ChangesFlags) => {
       const { since: from, until: to, service } = flags;
       const timeline = await requestOne(flags, (client) =>
@@ -33,8 +37,25 @@ export function eventChangesCommand(): Command {
       if (timeline.beyond_log !== undefined) warn(beyondLogText(timeline.beyond_log));
       if (notRunning !== undefined) warn(notRunningText(notRunning));
       else if (entries.length === 0) warn('nothing changed in this period');
+      const unlisted = omitted === 0 ? unlistedOutagesText(timeline) : undefined;
+      if (unlisted !== undefined) warn(unlisted);
       process.stdout.write(entries.map((entry) => `${entryText(entry)}\n`).join(''));
     });
+}
+
+/** An answer that keeps the last healthy server after its failure does not change, so that no entry has that moment. */
+export function unlistedOutagesText({
+  entries,
+  services,
+}: Pick<Awaited<ReturnType<typeof timelineOf>>, 'entries' | 'services'>): string | undefined {
+  const listed = new Map<string | null, number>();
+  for (const { service, before, after } of entries)
+    if (hasHealthyTier(before as Answer) && !hasHealthyTier(after as Answer)) listed.set(service, (listed.get(service) ?? 0) + 1);
+  const [first, ...others] = services.filter(({ service, outages }) => outages > (listed.get(service) ?? 0));
+  if (first === undefined) return undefined;
+  const more = others.length === 0 ? '' : `; so did ${others.length} more`;
+  const time = durationText(Math.ceil(first.without_healthy_ms / 1_000) * 1_000);
+  return `${plain(first.service)} lost its last healthy server without a change of its answer, so no line shows that moment (${time} without one in all)${more}`;
 }
 
 function entryText({ at, service, before, after, ttl, behind, cause, text = '' }: ShownTimelineEntry): string {

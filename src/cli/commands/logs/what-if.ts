@@ -146,7 +146,7 @@ function serviceText(service: string, { outcomes }: WhatIfReport, from: number):
 
 function cellsOf(outcome: ServiceOutcome | undefined): readonly string[] {
   if (outcome === undefined) return ['not served'];
-  const { failures, wrongMs, uncertainMs, cachedMs, noAnswerMs, changes } = outcome;
+  const { failures, wrongMs, uncertainMs, cachedMs, uncertainCachedMs, noAnswerMs, changes } = outcome;
   const longest = (durations: readonly (number | null)[]) => {
     const known = durations.filter((ms) => ms !== null);
     return known.length === 0 ? null : Math.max(...known);
@@ -160,7 +160,8 @@ function cellsOf(outcome: ServiceOutcome | undefined): readonly string[] {
     first === undefined ? '-' : moment(first.failedAt).slice(11),
     range(longest(failures.map(detectionMs)), longest(failures.map(detectionMsMax))),
     range(longest(failures.map(recoveryMs))),
-    ...[wrongMs, cachedMs].map((ms) => range(ms, ms + uncertainMs || null)),
+    range(wrongMs, wrongMs + uncertainMs || null),
+    range(cachedMs, cachedMs + uncertainCachedMs || null),
     range(noAnswerMs || null),
     String(changes),
   ];

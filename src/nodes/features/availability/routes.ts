@@ -13,7 +13,7 @@ import { timeOf } from '../../../history/moments/find-position.ts';
 const hourMs = 3_600_000;
 
 export function availabilityRoutes(api: Api, context: OverwatchContext): void {
-  const { availability, history, log, clock, generatedAt } = context;
+  const { availability, engine, history, log, clock, generatedAt } = context;
 
   async function read(request: FastifyRequest, query: z.output<typeof periodQuery>) {
     const moments = await readPeriod({ ...query, length: hourMs }, context);
@@ -33,6 +33,6 @@ export function availabilityRoutes(api: Api, context: OverwatchContext): void {
   serve(api, getAvailability, async (request) => {
     const { services, steps } = request.query;
     const { records, range } = await read(request, request.query);
-    return { ...availabilityIn(records, services, range, steps), generated_at: generatedAt() };
+    return { ...availabilityIn(records, services, range, steps, engine.state.configuration?.aliases), generated_at: generatedAt() };
   });
 }

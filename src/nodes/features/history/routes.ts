@@ -58,9 +58,13 @@ export function historyRoutes(api: Api, context: OverwatchContext): void {
   serve(api, getTimeline, async (request) => {
     const { from, to, service, limit } = request.query;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);
-    const timeline = await history(identityOf(request), request.socket, (past) =>
-      past.timeline(first, last, { service, entriesMax: limit }),
-    );
+    const target = service && engine.state.configuration?.aliases.get(service);
+    const timeline = await history(identityOf(request), request.socket, async (past) => {
+      const own = await past.timeline(first, last, { service, entriesMax: limit });
+      // An alias may have been a service in the period.
+      const isOwn = target === undefined || own.services.length > 0;
+      return isOwn ? own : past.timeline(first, last, { service: target, entriesMax: limit });
+    });
     return { ...timeline, generated_at: generatedAt() };
   });
 

@@ -134,6 +134,26 @@ test('a threshold of 1 is wrong since some time after the last successful check,
   );
 });
 
+test('the time before a first failed check counts once with caches, although they still have another failed server', async () => {
+  const strict = { health_check: { failure_threshold: 1 } };
+  const domain = oneDomain(
+    [
+      { address: a, ...strict },
+      { address: b, ...strict },
+    ],
+    { ttl: 5 },
+  );
+  const outcome = await measured(
+    at(0, ...configured(domain), ...working),
+    at(1_000, checked(a, 'failed')),
+    at(2_000, checked(b, 'ok')),
+    at(8_000, checked(b, 'failed')),
+    at(10_000, checked(b, 'failed')),
+  );
+  // Caches have `a` until 6 s, and `b` from 8 s on. With the uncertain times, that is all 11 s of the recording.
+  assert.deepEqual([outcome?.uncertainMs, outcome?.cachedMs, outcome?.uncertainCachedMs], [7_000, 8_000, 3_000]);
+});
+
 test('the time since the last successful checks counts once, and not while the node is stopped', async () => {
   const start = at(0, ...configured(oneDomain([a, b])), ...working);
   const both = await measured(start, at(2_000, checked(a, 'ok')), at(5_000, checked(a, 'failed')), at(6_000, checked(b, 'failed')));

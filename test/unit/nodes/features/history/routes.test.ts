@@ -24,10 +24,13 @@ describe('routes about the past', () => {
   before(async () => {
     const strict = { health_check: { failure_threshold: 1, success_threshold: 1 } };
     running = await runApi(undefined, {
-      configuration: oneDomain([
-        { address: a, ...strict },
-        { address: b, ...strict },
-      ]),
+      configuration: oneDomain(
+        [
+          { address: a, ...strict },
+          { address: b, ...strict },
+        ],
+        { aliases: ['www.example.com'] },
+      ),
     });
     const { engine, clock, log } = running;
     engine.observe(checked(a, 'ok'), checked(b, 'ok'));
@@ -125,6 +128,14 @@ describe('routes about the past', () => {
     ]);
     assert.deepEqual([agents, settings, omitted], [[], [], 0]);
     assert.equal((await get<Differences>('/diff?from=5&to=7&limit=1')).omitted, 1);
+  });
+
+  it('return the timeline and the availability of the service for its alias', async () => {
+    const of = async (name: string) => [
+      (await get<PastTimeline>(`/timeline?from=03:12:30&service=${name}`)).entries,
+      (await get<Availability>(`/availability?services=${name}`)).services[0]?.down_seconds,
+    ];
+    assert.deepEqual(await of('www.example.com'), await of(app));
   });
 
   it('return the timeline of changed answers and of requests', async () => {
