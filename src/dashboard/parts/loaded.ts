@@ -99,3 +99,21 @@ export function usePeriod(source: HistorySource, revision: number): Loaded<Perio
   const known = value ?? (log.value && { from: Math.max(log.value.from, log.value.to - length), to: log.value.to, timeline: undefined });
   return { value: known && { ...known, error, length, setLength }, error: log.error };
 }
+
+/** Where the changes up to the moment of the page begin. A link may name a moment before the chosen period, which then ends with it. */
+export function beginningUntil(at: number | undefined, { from, length }: Pick<Period, 'from' | 'length'>): number {
+  return at === undefined || at >= from ? from : at - (Number.isFinite(length) ? length : hourMs);
+}
+
+/** The period with those changes. */
+export function usePeriodUntilMoment(): Period {
+  const { source, address, period } = useDashboard();
+  const from = beginningUntil(address.at, period);
+  const isEarlier = from < period.from;
+  const { value, error } = useLoaded(
+    async () => (isEarlier ? source.timeline(from, address.at) : undefined),
+    String(isEarlier && from),
+    [],
+  );
+  return isEarlier ? { ...period, from, timeline: value, error } : period;
+}

@@ -10,7 +10,7 @@ import { entriesUntil, timelineCausesOf } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink } from '../parts/elements.tsx';
 import { titleOf } from '../parts/findings.ts';
-import { useLoaded } from '../parts/loaded.ts';
+import { useLoaded, usePeriodUntilMoment } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { NotRunning } from '../parts/not-running.tsx';
 import { Recomputed } from '../parts/recomputed.tsx';
@@ -28,7 +28,8 @@ import { TrafficMoves } from './traffic-moves.tsx';
 const changesMax = 12;
 
 export function ServicePage({ name }: { readonly name: string }) {
-  const { source, address, revision, period } = useDashboard();
+  const { source, address, revision } = useDashboard();
+  const period = usePeriodUntilMoment();
   const { at, client } = address;
   const { value: explanation, error } = useLoaded(() => source.explain(name, at, client), name, [at, client, revision]);
   const { value: overview } = useLoaded(() => source.overview(at, { service: name }), name, [at, revision]);
@@ -64,8 +65,9 @@ export function ServicePage({ name }: { readonly name: string }) {
         <header class="section">
           <h2>Latest changes</h2>
         </header>
+        {period.timeline === undefined && period.error !== undefined && <Failure error={period.error} />}
         {period.timeline === undefined ? (
-          <p class="loading">Loading</p>
+          period.error === undefined && <p class="loading">Loading</p>
         ) : (
           <ChangeList causes={timelineCausesOf(entriesUntil(period, at, explanation.name)).slice(0, changesMax)} withService={false} />
         )}

@@ -4,6 +4,7 @@ import type { PastTimeline } from '../../history/past-timeline.ts';
 import { type Cause, causesUntil, hasText, markOfCause } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
+import { usePeriodUntilMoment } from '../parts/loaded.ts';
 import { Recomputed } from '../parts/recomputed.tsx';
 import { countText, roundedDurationText, spanText } from '../parts/time-text.ts';
 import { ChangeList } from './change-list.tsx';
@@ -17,7 +18,8 @@ const kinds = [
 ] as const;
 
 export function TimelinePage() {
-  const { address, period } = useDashboard();
+  const { address } = useDashboard();
+  const period = usePeriodUntilMoment();
   const { timeline, error } = period;
   const [text, setText] = useState('');
   const [kind, setKind] = useState<string>('all');

@@ -26,16 +26,17 @@ const refreshMs = 5_000;
 
 /** A card with its own heading. Nothing for a recording, which has no traffic. */
 export function TrafficChart({ service, region }: TrafficChartProps) {
-  const { source, period } = useDashboard();
+  const { source, address, period } = useDashboard();
   const { live } = source;
   const query = { from: new Date(period.from).toISOString(), steps: stepsMax, service };
   const { value: traffic, error } = useLoaded(async () => live?.call('GET /traffic/history', { query }), service ?? '', [
     period.from,
     useTick(refreshMs),
   ]);
-  const { overview, headline } = useContext(SituationContext);
-  // A moment before the log has no overview.
-  const all = overview?.regions ?? (headline && [...new Set(traffic?.steps.flatMap((step) => Object.keys(step.regions)))]);
+  const { overview } = useContext(SituationContext);
+  // Most pages load no overview of an earlier moment, and a moment before the log has none.
+  const recorded = address.at === undefined ? undefined : [...new Set(traffic?.steps.flatMap((step) => Object.keys(step.regions)))];
+  const all = overview?.regions ?? recorded;
   if (live === undefined) return null;
   const { included = [], missing = [] } = traffic?.overwatches ?? {};
   const unrecorded = [...new Set(traffic?.steps.flatMap((step) => step.unrecorded))].sort();

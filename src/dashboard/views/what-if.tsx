@@ -6,6 +6,7 @@ import { largestChangesFirst, sharesOf } from '../parts/answer-shares.ts';
 import { timelineCausesOf } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink, ServiceLink } from '../parts/elements.tsx';
+import { beginningUntil } from '../parts/loaded.ts';
 import { countText, momentText, roundedDurationText, spanText } from '../parts/time-text.ts';
 import type { RequestError } from '../sources/history-source.ts';
 import { ChangeList } from './change-list.tsx';
@@ -33,11 +34,11 @@ export function WhatIfPage() {
   const [text, setText] = useState('failure_threshold=1');
   const [outcome, setOutcome] = useState<{ readonly result?: WhatIfResult; readonly error?: RequestError }>();
   const [isRunning, setRunning] = useState(false);
-  const until = address.at ?? period.to;
+  const [from, until] = [beginningUntil(address.at, period), address.at ?? period.to];
   const run = async () => {
     setRunning(true);
     setOutcome(
-      await source.whatIf(period.from, address.at, settingsOf(text)).then(
+      await source.whatIf(from, address.at, settingsOf(text)).then(
         (result) => ({ result }),
         (error: RequestError) => ({ error }),
       ),
@@ -48,7 +49,7 @@ export function WhatIfPage() {
     <>
       <section class="history-title">
         <h1>What if the settings had been different?</h1>
-        <p>The recorded events of {spanText(period.from, until)} run again with other settings. Nothing changes on the node.</p>
+        <p>The recorded events of {spanText(from, until)} run again with other settings. Nothing changes on the node.</p>
       </section>
       <section class="card">
         <form
