@@ -1,9 +1,10 @@
 /**
  * How long the drain of a region takes to change all names in DNS, beside gdnsd's `admin_state` file. Prints a Markdown table.
  *
- *     npm run bench -- drain [NAMES] [ALGORITHM...] [signed|unsigned] [stream]      default: 10000 names, all cases
+ *     npm run bench -- drain [NAMES] [ALGORITHM...] [signed|unsigned] [stream] [previous]      default: 10000 names, all cases
  *
- * `stream`: a client follows the changes, as an open dashboard does. BENCH_NODE_FLAGS are Node.js options of the node.
+ * `stream`: a client follows the changes, as an open dashboard does. `previous` measures the last release. BENCH_NODE_FLAGS are Node.js
+ * options of the node.
  */
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
@@ -15,7 +16,7 @@ import { setTimeout } from 'node:timers/promises';
 import { decode, encode } from 'dns-packet';
 import { WebSocket } from 'ws';
 import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
-import { checkout } from '../releases/programs.ts';
+import { buildCommit, checkout, previousRelease } from '../releases/programs.ts';
 import { found } from './dns/tools.ts';
 import { type Command, gdnsdCommand, ports, prepareNode, zone } from './fleet/configurations.ts';
 import { type Running, withProgram } from './fleet/processes.ts';
@@ -28,7 +29,7 @@ const words = process.argv.slice(2);
 const asked = <T extends string>(all: readonly T[]) =>
   all.some((each) => words.includes(each)) ? all.filter((each) => words.includes(each)) : all;
 const [count = 10_000] = words.map(Number).filter(Number.isInteger);
-const unknown = words.filter((word) => ![...allAlgorithms, ...allZones, 'stream', String(count)].includes(word));
+const unknown = words.filter((word) => ![...allAlgorithms, ...allZones, 'stream', 'previous', String(count)].includes(word));
 
 function fail(problem: string): never {
   console.error(`drain: ${problem}`);
@@ -36,9 +37,10 @@ function fail(problem: string): never {
 }
 
 if (unknown.length > 0 || count < 1 || count > 100_000)
-  fail(`expected a number of names (at most 100000), ${[...allAlgorithms, ...allZones].join(', ')} or stream`);
+  fail(`expected a number of names (at most 100000), ${[...allAlgorithms, ...allZones].join(', ')}, stream or previous`);
 if (Object.keys(networkInterfaces()).join() !== 'lo') fail('it needs its own network namespace. Run "npm run bench -- drain" on Linux.');
 
+const program = words.includes('previous') ? await buildCommit(previousRelease) : checkout;
 const labels = Array.from({ length: count }, (_, index) => `n${index}`);
 const names = labels.map((label) => `${label}.${zone}`);
 /** The first is drained. It is the primary, and the region of the client. */
@@ -73,7 +75,7 @@ function prepareOverwatch(folder: string, algorithm: Algorithm, isSigned: boolea
     })),
   };
   // JSON is much faster to write, and the start is not measured.
-  return prepareNode(folder, checkout, 'overwatch', settings, JSON.stringify);
+  return prepareNode(folder, program, 'overwatch', settings, JSON.stringify);
 }
 
 function prepareGdnsd(folder: string, algorithm: Algorithm): Command {

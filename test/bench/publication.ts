@@ -17,7 +17,7 @@ import { type Command, ports, prepareNode, zone } from './fleet/configurations.t
 import { withProgram } from './fleet/processes.ts';
 
 const changesPerSecond = 5;
-const changesOfKind = Number(process.env.BENCH_CHANGES ?? 100);
+const changesOfKind = Number(process.env.BENCH_CHANGES ?? 300);
 const limitMs = 30_000;
 const startMsMax = 600_000;
 const pollMs = 5;
@@ -158,13 +158,13 @@ await withProgram(prepareOverwatch, async ({ pid, until }) => {
   console.log(`${count} names and ${count} CNAMEs, signed; the start took ${shown(mainThreadMs(pid))} of the main thread\n`);
   // The node releases the memory of its start.
   await setTimeout(2_000);
-  line([`${changesOfKind} changes`, 'median', '99 %', 'longest stall, CPU', 'CPU per change, with polling']);
-  console.log(`${'|---'.repeat(5)}|`);
+  line([`${changesOfKind} changes`, 'median', '99 %', 'slowest', 'longest stall, CPU', 'CPU per change, with polling']);
+  console.log(`${'|---'.repeat(6)}|`);
   for (const [kind, changeOf] of Object.entries(kinds).filter(([each]) => asked.includes(each))) {
     const before = mainThreadMs(pid);
     const timing = timeChanges(changeOf);
     const [times, stallMs] = await Promise.all([timing, longestStallMs(pid, timing)]);
-    const quantiles = [0.5, 0.99].map((share) => times[Math.ceil(share * times.length) - 1] as number);
+    const quantiles = [0.5, 0.99, 1].map((share) => times[Math.ceil(share * times.length) - 1] as number);
     line([kind, ...[...quantiles, stallMs, (mainThreadMs(pid) - before) / changesOfKind].map(shown)]);
   }
   if (asked.includes('networks')) {
