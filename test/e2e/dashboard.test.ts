@@ -269,7 +269,7 @@ describe('the dashboard', withBrowser, () => {
     const headers = { 'content-type': 'application/json' };
     await fetch(`${overwatch.apiUrl}/regions/demo/drain?force=true`, { method: 'POST', headers, body: '{"reason": "power work"}' });
     const drain = page.getByRole('row', {
-      name: /demo is drained for all names; it gets up to 100 % of all clients by local .*: power work/,
+      name: /demo is drained for all names; it gets up to 100 % of all clients.* by local .*: power work/,
     });
     await drain.waitFor();
     await apply('Undrain', 'power is back');
