@@ -115,3 +115,7 @@ export const rekeyStages = ['installed', 'used', 'alone'] as const;
 
 /** The longest freeze: a forgotten one must end by itself. */
 export const freezeMsMax = 86_400_000;
+
+/** The kinds of Kubernetes objects whose hosts an agent reports, and how overwatches check their load balancers. */
+export const objectKinds = ['Ingress', 'HTTPRoute', 'Service'] as const;
+export const clusterCheckTypes = ['http', 'https', 'tcp'] as const;

@@ -19,6 +19,8 @@
  *     checks     overwatch -> agent   source ports of its checks, and draining backends      UDP or TCP, authenticated
  *     credentials  overwatch -> agent   new tokens and a gossip key, encrypted             UDP if it fits, authenticated
  *     credentials-ack  agent -> overwatch   they are stored                                UDP, authenticated
+ *     names      agent -> overwatch   changed names of a Kubernetes cluster                  UDP or TCP, authenticated
+ *     names-ack  overwatch -> agent   they are stored; the names that are not served         UDP or TCP, authenticated
  *
  *     0x4f 'O'   version 1   type   MessagePack array: the fields by position   [MAC, 16 bytes, over all before it]
  */
@@ -26,6 +28,7 @@ import { Decoder, Encoder } from '@msgpack/msgpack';
 import { agentRejectionReasons } from '../../base/values/vocabulary.ts';
 import { containerLabelsMax, hostDescriptionMax } from '../../events/agents/heartbeats.ts';
 import { reportedNetworksMax } from '../../events/clients/latency.ts';
+import { namesFields, unservedNames } from './cluster-fields.ts';
 import { checkedEndpoint, measuredEndpoint } from './connection-fields.ts';
 import { identityLimits } from './limits.ts';
 import { computeMac, type Direction, macBytes, nonceBytes, proofBytes, verifyMac } from './proofs.ts';
@@ -194,6 +197,8 @@ const layouts = {
   /** With the mark of the heartbeat that it answers. See `credentials.ts`. */
   credentials: { overwatch, boot: count, sequence: count, encrypted: bytes(1, identityLimits.credentialsBytesMax) },
   'credentials-ack': { agent, boot: count, sequence: count, version: label },
+  names: { agent, boot: count, sequence: count, ...namesFields },
+  'names-ack': { overwatch, boot: count, sequence: count, unserved: unservedNames },
 } as const;
 
 /** Fields at the end that a sender may omit; null then. */
@@ -240,6 +245,8 @@ const kinds: Readonly<Record<MessageType, readonly [code: number, direction: Dir
   checks: [15, 'from-overwatch'],
   credentials: [16, 'from-overwatch'],
   'credentials-ack': [17, 'from-agent'],
+  names: [18, 'from-agent'],
+  'names-ack': [19, 'from-overwatch'],
 };
 
 /** Whether messages of the type end with a MAC. */

@@ -7,7 +7,7 @@ import { sha256 } from '../../base/values/scalars.ts';
 import type { Operation } from './operation.ts';
 
 export interface JoinToken {
-  readonly role: 'overwatch' | 'agent';
+  readonly role: 'overwatch' | 'agent' | 'cluster';
   /** The peer port of the inviter, and its certificate. */
   readonly url: string;
   readonly fingerprint: string;
@@ -25,7 +25,8 @@ export function formatJoinToken({ role, url, fingerprint, secret }: JoinToken): 
 
 /** Undefined: it is incomplete, or no join token. */
 export function parseJoinToken(text: string): JoinToken | undefined {
-  const [, role, host = '', pin = '', secret = ''] = /^opengslb-(overwatch|agent)\.([\w-]+)\.([\w-]{43})\.([\w-]{43})$/.exec(text) ?? [];
+  const [, role, host = '', pin = '', secret = ''] =
+    /^opengslb-(overwatch|agent|cluster)\.([\w-]+)\.([\w-]{43})\.([\w-]{43})$/.exec(text) ?? [];
   const url = peerUrl.safeParse(Buffer.from(host, 'base64url').toString()).data;
   if (url === undefined) return undefined;
   return { role: role as JoinToken['role'], url, fingerprint: Buffer.from(pin, 'base64url').toString('hex'), secret };
@@ -43,6 +44,7 @@ const request = z.discriminatedUnion('role', [
     canReplace: z.literal(true).optional(),
   }),
   z.object({ role: z.literal('agent'), secret, region: z.string().max(100).optional() }),
+  z.object({ role: z.literal('cluster'), secret }),
 ]);
 export type JoinRequest = z.output<typeof request>;
 
@@ -76,7 +78,14 @@ const forAgent = z.object({
 });
 export type AgentAdmission = z.output<typeof forAgent>;
 
-const response = z.union([forOverwatch, forAgent, z.object({ error: z.string(), remedy: z.string() })]);
+const forCluster = forAgent.pick({ region: true, tokens: true, gossip: true }).extend({
+  role: z.literal('cluster'),
+  /** Of the cluster, and so of its agent. */
+  name: z.string(),
+});
+export type ClusterAdmission = z.output<typeof forCluster>;
+
+const response = z.union([forOverwatch, forAgent, forCluster, z.object({ error: z.string(), remedy: z.string() })]);
 export type JoinResponse = z.output<typeof response>;
 
 export const redeem: Operation<JoinRequest, JoinResponse> = {

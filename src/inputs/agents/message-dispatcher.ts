@@ -94,6 +94,8 @@ export function createMessageDispatcher(options: MessageDispatcherOptions): Mess
         return options.credentials?.receiveAck({ message, mac });
       case 'connections':
         return options.connections?.receive({ message, mac }, from);
+      case 'names':
+      case 'names-ack':
       case 'credentials':
       case 'checks':
       case 'peers':

@@ -16,7 +16,7 @@ const timeoutMs = 60_000;
 
 /** `certificate`: an overwatch is a member under it. */
 export async function redeemToken(
-  { role, url, fingerprint, secret }: JoinToken,
+  { role, url, fingerprint, secret }: JoinToken & { readonly role: 'overwatch' | 'agent' },
   node: NewNode,
   { region, containers }: { readonly region?: string | undefined; readonly containers?: true | undefined },
 ): Promise<{ readonly admission: OverwatchAdmission | AgentAdmission; readonly certificate: OwnCertificate }> {
@@ -30,6 +30,7 @@ export async function redeemToken(
       timeoutMs,
     );
     if ('error' in admission) throw new ProgramError(admission.error, admission.remedy);
+    if (admission.role === 'cluster') throw new ProgramError('the token is for a Kubernetes cluster', 'use it unchanged');
     return { admission, certificate };
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;

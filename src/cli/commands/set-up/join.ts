@@ -24,6 +24,8 @@ export function joinCommand(): Command {
     if (token === undefined)
       throw new CommandFailure('this is not a join token', exitCodes.usage, 'copy one whole line from "opengslb invite"');
     const { role: mode } = token;
+    if (mode === 'cluster')
+      throw new CommandFailure('the token is for a Kubernetes cluster', exitCodes.usage, 'pass it to "helm install": docs/kubernetes.md');
     const { region, dnsPort, apiPort, peerPort, containers } = flags;
     const ofOtherRole =
       mode === 'agent'
@@ -34,7 +36,7 @@ export function joinCommand(): Command {
       throw new CommandFailure(`the token is for an ${mode}, which has no ${unused}`, exitCodes.usage, 'leave it out');
 
     const node = await newNodeOf(mode, flags);
-    const { admission, certificate } = await redeemToken(token, node, { region, containers }).catch((error) => {
+    const { admission, certificate } = await redeemToken({ ...token, role: mode }, node, { region, containers }).catch((error) => {
       throw error instanceof InviterUnreachable ? new CommandFailure(error.message, exitCodes.unreachable, error.remedy) : error;
     });
     if (admission.role === 'agent') completeSetup({ mode, node, files: agentFiles(node, admission) }, flags);

@@ -254,6 +254,8 @@ function receive(
     case 'credentials':
       void receiveCredentials(links, message, decoded.mac, options);
       return;
+    case 'names':
+    case 'names-ack':
     case 'credentials-ack':
     case 'connections':
     case 'peers-ack':

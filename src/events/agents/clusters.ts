@@ -1,0 +1,66 @@
+/** What the agent of a Kubernetes cluster reports: the names that its objects have. The servers that follow have their own events. */
+import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
+import { agentName, domainName, port, serviceName } from '../../base/values/scalars.ts';
+import { clusterCheckTypes, objectKinds } from '../../base/values/vocabulary.ts';
+import { defineEvent } from '../define-event.ts';
+
+export const clusterLimits = {
+  /** Of one cluster. */
+  namesMax: 10_000,
+  /** Changed names in one report, and removed ones. */
+  reportedMax: 500,
+  /** Of the load balancer of one name. */
+  addressesMax: 64,
+  dnsNamesMax: 4,
+  pathBytesMax: 512,
+  weightMax: 1_000_000,
+  problemsMax: 16,
+  /** Names that an overwatch lists as not served. */
+  unservedMax: 256,
+} as const;
+
+export type ObjectKind = (typeof objectKinds)[number];
+
+/** One host of a cluster. */
+export const clusterName = z.strictObject({
+  name: serviceName,
+  /** The object that has the host; of several, the one that supplies the other fields. */
+  kind: z.enum(objectKinds),
+  namespace: z.string().min(1).max(63),
+  object: z.string().min(1).max(253),
+  /** Whether the agent's settings assign the name to the namespace. It may then differ from the namespace in other clusters. */
+  isAssigned: z.boolean(),
+  /** Of the load balancer. A report without both leaves these and the next four fields as they were. */
+  addresses: z.array(address).max(clusterLimits.addressesMax).readonly(),
+  dnsNames: z.array(domainName).max(clusterLimits.dnsNamesMax).readonly(),
+  port,
+  check: z.enum(clusterCheckTypes),
+  /** Null: any response to `/` below 500 passes. */
+  healthPath: z.string().min(1).max(clusterLimits.pathBytesMax).nullable(),
+  weight: z.int().min(0).max(clusterLimits.weightMax),
+  /** Which Service has no serving endpoint; null: each has one. */
+  draining: z.string().min(1).max(512).nullable(),
+});
+export type ClusterName = Readonly<z.output<typeof clusterName>>;
+
+/** Why the agent cannot read a part of its cluster. */
+export const sourceProblem = z.strictObject({ reason: z.string().min(1).max(1_000), remedy: z.string().min(1).max(1_000) });
+export type SourceProblem = Readonly<z.output<typeof sourceProblem>>;
+
+/** Why an overwatch does not answer a name with a cluster. */
+export interface UnservedName extends SourceProblem {
+  readonly name: string;
+}
+
+export const clusterReported = defineEvent({
+  type: 'cluster.reported',
+  code: 132,
+  meaning: 'The agent of a Kubernetes cluster reported new, changed or deleted names, or other problems than before.',
+  data: z.strictObject({
+    agent: agentName,
+    names: z.array(clusterName).max(clusterLimits.namesMax),
+    removed: z.array(serviceName).max(clusterLimits.namesMax),
+    problems: z.array(sourceProblem).max(clusterLimits.problemsMax),
+  }),
+});
