@@ -307,6 +307,26 @@ export const chapters: readonly Chapter[] = [
     },
   },
   {
+    title: 'Kubernetes',
+    codes: {
+      'kubernetes-account-unreadable': [
+        'A file of the service account is missing or unreadable',
+        'Run the agent in a pod that mounts its token, or correct `--service-account`',
+      ],
+      'kubernetes-unreachable': [
+        'The connection to the API server failed or broke',
+        'Check the API server, and network policies of the namespace',
+      ],
+      'kubernetes-untrusted': [
+        'The certificate of the API server does not match `ca.crt` or its address',
+        'Check `ca.crt` of the service account, and `KUBERNETES_SERVICE_HOST`',
+      ],
+      'kubernetes-timeout': ['The API server did not answer in time', 'Check its load, and network policies of the namespace'],
+      'kubernetes-request-rejected': ['The API server answered with an error', 'Read its reason in the message'],
+      'kubernetes-answer-invalid': ['The answer is too large or has an unexpected form', 'Check that the address is that of an API server'],
+    },
+  },
+  {
     title: 'Gossip',
     codes: {
       'gossip-key-invalid': ['`gossip.encryption_key` is missing or invalid', 'Set it to the key of the other members'],

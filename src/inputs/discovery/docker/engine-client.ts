@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { parseEngineAddress } from '../../../base/values/engine-address.ts';
 import { type HttpRequest, isTimeout, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
-import { readLimited } from '../../../platform/read-limited.ts';
+import { readLimited, readLines } from '../../../platform/read-limited.ts';
 import { EngineError, engineConnectionError } from './engine-error.ts';
 
 /** Limits of answers. */
@@ -111,7 +111,8 @@ export function createEngineClient(socket: string): EngineClient {
         if (status >= 400) throw rejection(request.path, status, await readLimited(answer, engineLimits.lineBytesMax));
         clearTimeout(timer);
         opened?.();
-        for await (const line of linesOf(answer)) {
+        for await (const line of readLines(answer, engineLimits.lineBytesMax)) {
+          if (line === undefined) continue;
           const parsed = schema.safeParse(parseJson(line));
           if (parsed.success) yield parsed.data;
         }
@@ -122,22 +123,6 @@ export function createEngineClient(socket: string): EngineClient {
       }
     },
   };
-}
-
-async function* linesOf(body: AsyncIterable<Buffer>): AsyncGenerator<string> {
-  let rest = Buffer.alloc(0);
-  let isTooLong = false;
-  for await (const chunk of body) {
-    rest = Buffer.concat([rest, chunk]);
-    for (let end = rest.indexOf(10); end !== -1; end = rest.indexOf(10)) {
-      const line = rest.subarray(0, end).toString().trim();
-      rest = rest.subarray(end + 1);
-      if (line !== '' && !isTooLong) yield line;
-      isTooLong = false;
-    }
-    isTooLong ||= rest.length > engineLimits.lineBytesMax;
-    if (isTooLong) rest = Buffer.alloc(0);
-  }
 }
 
 function rejection(path: string, status: number, body: Buffer | undefined): EngineError {

@@ -1,0 +1,153 @@
+/**
+ * Requests to the API server of Kubernetes, as the service account of a pod. The kubelet replaces the token and the CA certificate while
+ * the pod runs, so both are read for each request. Each request has a connection of its own: a connection that died silently then holds up
+ * one request, not all. Callers repeat what failed.
+ */
+import { readFileSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { connectionErrorCode } from '../../../platform/error-code.ts';
+import { type HttpRequest, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
+import { readLimited, readLines } from '../../../platform/read-limited.ts';
+import { connectionError, KubernetesError, rejectionError } from './kubernetes-error.ts';
+
+/** Limits of answers. */
+export const kubernetesLimits = {
+  /** Of one page of a list. */
+  answerBytesMax: 64 * 1_048_576,
+  /** Of one event of a watch. The API server accepts objects of up to 3 MiB. */
+  lineBytesMax: 8 * 1_048_576,
+  timeoutMs: 30_000,
+} as const;
+
+export interface KubernetesRequest {
+  /** Default: GET. */
+  readonly method?: 'GET' | 'POST' | 'PUT';
+  /** Such as `/api/v1/services`. Encode names with `encodeURIComponent`. */
+  readonly path: string;
+  /** Parameters without a value are left out. */
+  readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
+  /** Sent as JSON. */
+  readonly body?: object;
+  /** Limit in milliseconds for the complete answer. Default: 30000, and none for `lines`. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+/** All functions reject with a `KubernetesError`. */
+export interface KubernetesClient {
+  /** The namespace of the pod. */
+  readonly namespace: string;
+  /** Sends a request and parses its answer. */
+  readonly request: <Schema extends z.ZodType>(request: KubernetesRequest, schema: Schema) => Promise<z.output<Schema>>;
+  /**
+   * The lines of a watch as they arrive. Ends when the API server ends the watch or the signal aborts. Throws at a line that is too long,
+   * after `timeoutMs`, and if the API server has not accepted the request within 30 s. `opened` is called when it has.
+   */
+  readonly lines: (request: KubernetesRequest, opened?: () => void) => AsyncGenerator<string, void>;
+}
+
+export interface KubernetesAccess {
+  /** Such as `https://10.96.0.1:443`. */
+  readonly origin: string;
+  /** Contains `token`, `ca.crt` and `namespace`. */
+  readonly serviceAccountDir: string;
+}
+
+/** The origin for `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`. The host of an IPv6 cluster has no brackets. */
+export const apiServerOrigin = (host: string, port: string): string => `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
+
+/** Opens no connection yet. Throws a `KubernetesError` if the namespace cannot be read. */
+export function createKubernetesClient(access: KubernetesAccess): KubernetesClient {
+  return {
+    namespace: readAccountFile(access, 'namespace'),
+    request: (request, schema) => sendRequest(access, request, schema),
+    lines: (request, opened) => watchLines(access, request, opened),
+  };
+}
+
+async function sendRequest<Schema extends z.ZodType>(
+  access: KubernetesAccess,
+  request: KubernetesRequest,
+  schema: Schema,
+): Promise<z.output<Schema>> {
+  const { path, timeoutMs = kubernetesLimits.timeoutMs } = request;
+  try {
+    const options = { ...httpRequestOf(access, request), timeoutMs, bytesMax: kubernetesLimits.answerBytesMax };
+    const { status, headers, bytes, json } = await requestJson(access.origin, options);
+    if (status >= 300) throw rejectionError(path, status, bytes, headers['retry-after']);
+    if (bytes === undefined) throw invalidAnswer(path, 'it is too large');
+    const parsed = schema.safeParse(json());
+    if (!parsed.success) throw invalidAnswer(path, z.prettifyError(parsed.error).split('\n', 2).join(''));
+    return parsed.data;
+  } catch (error) {
+    throw connectionError(access.origin, path, error);
+  }
+}
+
+async function* watchLines(access: KubernetesAccess, request: KubernetesRequest, opened?: () => void): AsyncGenerator<string, void> {
+  const { path, timeoutMs, signal } = request;
+  if (signal?.aborted) return;
+  // Not `AbortSignal.any`, which leaves memory in a long-lived signal for each watch.
+  const ending = new AbortController();
+  const abort = () => ending.abort();
+  const expire = () => ending.abort(timeoutError());
+  signal?.addEventListener('abort', abort);
+  const acceptance = setTimeout(expire, kubernetesLimits.timeoutMs);
+  const deadline = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
+  try {
+    const answer = await openResponse(access.origin, httpRequestOf(access, { ...request, signal: ending.signal }));
+    const { statusCode: status = 0, headers } = answer;
+    if (status >= 300) throw rejectionError(path, status, await readLimited(answer, kubernetesLimits.lineBytesMax), headers['retry-after']);
+    clearTimeout(acceptance);
+    opened?.();
+    for await (const line of readLines(answer, kubernetesLimits.lineBytesMax)) {
+      if (line === undefined) throw invalidAnswer(path, 'an event is too large');
+      yield line;
+    }
+    ending.signal.throwIfAborted();
+  } catch (error) {
+    if (!signal?.aborted) throw connectionError(access.origin, path, ending.signal.reason ?? error);
+  } finally {
+    clearTimeout(acceptance);
+    clearTimeout(deadline);
+    signal?.removeEventListener('abort', abort);
+  }
+}
+
+function httpRequestOf(access: KubernetesAccess, { method = 'GET', path, query = {}, body, signal }: KubernetesRequest): HttpRequest {
+  const parameters = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) if (value !== undefined) parameters.set(name, String(value));
+  return {
+    method,
+    path: `${path}?${parameters}`,
+    // The API server names the manager of the fields that a client writes after its user agent.
+    headers: { accept: 'application/json', authorization: `Bearer ${readAccountFile(access, 'token')}`, 'user-agent': 'opengslb' },
+    ca: readAccountFile(access, 'ca.crt'),
+    agent: false,
+    body,
+    signal,
+  };
+}
+
+/** The files are small and in memory. */
+function readAccountFile({ serviceAccountDir }: KubernetesAccess, name: string): string {
+  const path = join(serviceAccountDir, name);
+  try {
+    return readFileSync(path, 'utf8').trim();
+  } catch (error) {
+    throw new KubernetesError(
+      'kubernetes-account-unreadable',
+      `cannot read ${path}: ${connectionErrorCode(error)}`,
+      'run the agent in a pod with automountServiceAccountToken, or set --service-account to a folder with token, ca.crt and namespace',
+    );
+  }
+}
+
+const invalidAnswer = (path: string, reason: string): KubernetesError =>
+  new KubernetesError(
+    'kubernetes-answer-invalid',
+    `answer of the API server to ${path} rejected: ${reason}`,
+    'check that KUBERNETES_SERVICE_HOST is the address of an API server',
+  );
