@@ -159,7 +159,7 @@ if (campaign === 'starts') {
 }
 if (campaign === 'files') {
   await part('the test files of files.txt', () => {
-    const options = '--folders test/integration,test/e2e --torture only --complete --minutes 30'.split(' ');
+    const options = '--folders test/integration,test/e2e --torture only --complete --minutes 60 --file-minutes 15'.split(' ');
     execFileSync(process.execPath, ['scripts/run-tests.mjs', ...options], { stdio: 'inherit' });
     return {};
   });
