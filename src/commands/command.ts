@@ -1,5 +1,6 @@
 /** The commands of a node, and the two possible decisions: events, or a rejection with a remedy. */
 
+import type { ClusterName, ObjectKind, SourceProblem } from '../events/agents/clusters.ts';
 import type { Heartbeat, LabelledBackend } from '../events/agents/heartbeats.ts';
 import type { Actor, DataOf, EventType, NewEventOf } from '../events/event.ts';
 import type { IntentChange, IntentEntry } from '../events/intent/intent.ts';
@@ -7,6 +8,7 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import type { StaticRecord } from '../events/settings/zones.ts';
+import type { ClusterTerms } from '../projections/agents/cluster-terms.ts';
 import type { Grant } from '../projections/intent/api-tokens.ts';
 import type { Authority } from '../projections/overrides/overrides.ts';
 import type { ClientCommand } from './clients/client-commands.ts';
@@ -211,6 +213,25 @@ export interface ReceiveClaims {
   readonly labelled?: readonly LabelledBackend[];
 }
 
+/** A `names` message of a cluster: see `cluster/identity/cluster-fields.ts`. */
+export interface ReceiveNames {
+  readonly kind: 'receiveNames';
+  readonly agent: string;
+  readonly kinds: readonly ObjectKind[];
+  readonly names: readonly ClusterName[];
+  readonly removed: readonly string[];
+  readonly range: { readonly after: string | null; readonly through: string | null } | null;
+  readonly problems: readonly SourceProblem[];
+}
+
+export interface InviteCluster {
+  readonly kind: 'inviteCluster';
+  readonly cluster: string;
+  readonly terms: ClusterTerms;
+  /** Whether the cluster is invited already. */
+  readonly replaces: boolean;
+}
+
 /** The agent left in order. */
 export interface AgentLeft {
   readonly kind: 'agentLeft';
@@ -325,6 +346,9 @@ export type Command =
   | CordonAgent
   | UncordonAgent
   | ReceiveClaims
+  | ReceiveNames
+  | InviteCluster
+  | { readonly kind: 'reconcileClusters' }
   | AgentLeft
   | ForgetAgent
   | RemoveUnusedDomains

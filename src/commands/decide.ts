@@ -18,6 +18,9 @@ import { isPreviewed } from '../projections/servers/server-order.ts';
 import type { State } from '../projections/state.ts';
 import { agentLeft, forgetAgent, pinAgent, removeAgent, replaceAgentToken, rotateAgent } from './agents/agents.ts';
 import { receiveClaims } from './agents/claims.ts';
+import { inviteCluster } from './agents/cluster-invitations.ts';
+import { receiveNames } from './agents/cluster-reports.ts';
+import { reconcileClusters } from './agents/cluster-servers.ts';
 import { takeCheckpoint } from './checkpoint.ts';
 import { clearedLatencyEntries, latencyEntries } from './clients/entered-latencies.ts';
 import { recordGeoDatabase } from './clients/geo-mappings.ts';
@@ -240,6 +243,9 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   cordonAgent: { shared: sharedRules.cordonAgent, from: 'operator', action: 'agents' },
   uncordonAgent: { shared: sharedRules.uncordonAgent, from: 'operator', action: 'agents' },
   receiveClaims: { rule: receiveClaims, from: 'observer' },
+  inviteCluster: { entries: inviteCluster, from: 'administrator' },
+  receiveNames: { rule: receiveNames, from: 'observer' },
+  reconcileClusters: { rule: (_command, state) => reconcileClusters(state), from: 'observer' },
   agentLeft: { rule: agentLeft, from: 'observer' },
   forgetAgent: { rule: forgetAgent, from: 'node' },
   removeUnusedDomains: { rule: (_command, state) => removeUnusedDomains(state), from: 'node' },

@@ -5,6 +5,7 @@ export const rejectionReasons = [
   'agent-revoked',
   'already-executed',
   'api-token-exists',
+  'cannot-invite',
   'certificate-superseded',
   'change-too-large',
   'check-fails',

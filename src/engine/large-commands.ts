@@ -18,10 +18,13 @@ const mayAffectAllNames: ReadonlySet<Command['kind']> = new Set([
   'undrainHost',
   'endFreeze',
   'changeAtRunTime',
+  'cordonAgent',
+  'inviteCluster',
 ]);
 
 export function isLarge(command: Command, { configuration, registry, intent }: State): boolean {
   if (command.kind === 'takeCheckpoint') return serversIn(registry) + subjectsIn(intent) >= manyEntries;
+  if (command.kind === 'reconcileClusters') return registry.size >= manyEntries;
   if (command.kind === 'compactIntent') return subjectsIn(intent) >= manyEntries;
   if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
   if (command.kind === 'applyFile') {

@@ -13,6 +13,7 @@ import { address, network } from '../base/values/addresses.ts';
 import { agentName, serviceName, sha256, timestamp } from '../base/values/scalars.ts';
 import { keyStages } from '../base/values/vocabulary.ts';
 import { agentPinned, mark } from './agents/agents.ts';
+import { clusterName, clusterReported } from './agents/clusters.ts';
 import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
 import { geoDatabaseFields, mappingFields } from './clients/geo.ts';
 import { domainChanged, recordChange, regionChanged, zoneChange } from './configuration/runtime-changes.ts';
@@ -390,6 +391,9 @@ const version10 = {
   addressDrains: z.array(addressDrained.data.extend({ actor: actor.optional(), ...eventPosition.shape })).optional(),
   freezes: z.array(freezeStarted.data.extend({ actor: actor.optional(), ...eventPosition.shape })).optional(),
   holds: z.array(serviceHolds.extend(eventPosition.shape)).optional(),
+  discovered: z.array(version9.discovered.unwrap().element.extend({ isDerived: z.literal(true).optional() })).optional(),
+  clusterNames: z.array(clusterName.extend({ agent: agentName })).optional(),
+  clusterProblems: z.array(clusterReported.data.pick({ agent: true, problems: true }).extend({ since: timestamp })).optional(),
   /** The number of `log.checkpoint_part` events that follow, with the other elements of its lists. Omitted: it is complete. */
   parts: z.int().positive().optional(),
 };

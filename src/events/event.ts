@@ -14,12 +14,13 @@ import {
   agentRotated,
   agentUncordoned,
 } from './agents/agents.ts';
+import { clusterReported } from './agents/clusters.ts';
 import { containerRestarted, drainEnded, drainStarted, heartbeatReceived, labelsChanged } from './agents/heartbeats.ts';
 import { logCheckpoint, logCheckpointPart } from './checkpoint.ts';
 import { geoDatabaseLoaded, geoMappingRemoved, geoMappingSet } from './clients/geo.ts';
 import { latencyCleared, latencyEntered, latencyReported } from './clients/latency.ts';
 import { configurationApplied } from './configuration/configuration.ts';
-import { domainDiscovered, domainRemoved } from './configuration/domains.ts';
+import { domainDerived, domainDiscovered, domainRemoved } from './configuration/domains.ts';
 import {
   configurationChanged,
   domainChanged,
@@ -131,6 +132,7 @@ export const catalogue = [
   { ...drainMeasured, affects: 'nothing', isSecurityEvent: false },
   { ...containerRestarted, affects: 'nothing', isSecurityEvent: false },
   { ...labelsChanged, affects: 'nothing', isSecurityEvent: false },
+  { ...clusterReported, affects: 'nothing', isSecurityEvent: false },
   { ...gossipKeyRotated, affects: 'nothing', isSecurityEvent: true },
   { ...keyGenerated, affects: 'nothing', isSecurityEvent: false },
   { ...keyStageEntered, affects: 'nothing', isSecurityEvent: false },
@@ -154,6 +156,7 @@ export const catalogue = [
   { ...leaseLost, affects: 'nothing', isSecurityEvent: false },
   { ...exportGap, affects: 'nothing', isSecurityEvent: false },
   { ...recordsPublished, affects: 'nothing', isSecurityEvent: false },
+  { ...domainDerived, affects: 'services', isSecurityEvent: false },
   { ...domainDiscovered, affects: 'services', isSecurityEvent: false },
   { ...domainRemoved, affects: 'services', isSecurityEvent: false },
   { ...domainChanged, affects: 'configuration', isSecurityEvent: false },

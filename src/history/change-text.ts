@@ -117,6 +117,7 @@ const wordings: Readonly<Record<string, Wording>> = {
   },
   network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment) },
   latency: { subject: (name) => `latency of ${name.replace(' ', ' to ')}`, value: ({ rttUs }) => `${Number(rttUs) / 1_000} ms` },
+  cluster: { subject: (name) => `invitation of cluster ${name}`, value: valueText },
   zone: { subject: (name) => `zone ${name}`, value: () => 'served', none: 'not served' },
   record: { subject: (name) => `record ${name}`, value: ({ settings }) => recordsText(Object(settings).records) },
   server: { subject: (name) => `server ${serverText(name)}`, value: ({ settings }) => valueText(settings) },

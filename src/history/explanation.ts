@@ -10,6 +10,7 @@ import { answerSetFor } from '../dns/authority/client-answer-set.ts';
 import { identityOfAll } from '../dns/geography/databases.ts';
 import type { Geography } from '../dns/geography/geography.ts';
 import type { Domain } from '../events/settings/domains.ts';
+import { clusterNameOf } from '../projections/agents/cluster-names.ts';
 import { type Family, families } from '../projections/answers/address-family.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import type { Candidate } from '../projections/answers/candidate-tiers.ts';
@@ -203,6 +204,7 @@ function encodeCandidate(state: State, candidate: Candidate, answer: ServiceAnsw
     servers: candidate.servers.map(({ server, effectiveStatus }) => {
       const { address, port, dnsName, region, source, weight, agent } = server;
       const overruled = overruledClaimOf(state, server, effectiveStatus);
+      const report = clusterNameOf(state, server);
       const name = dnsName === undefined ? {} : { dns_name: dnsName };
       return {
         address,
@@ -212,6 +214,7 @@ function encodeCandidate(state: State, candidate: Candidate, answer: ServiceAnsw
         source,
         weight,
         ...(agent !== undefined && { agent }),
+        ...(report && { kubernetes: { cluster: agent ?? '', kind: report.kind, namespace: report.namespace, name: report.object } }),
         health: encodeStatus(effectiveStatus),
         ...(overruled && { overruled: { ...overruled, since: formatTime(overruled.since) } }),
       };

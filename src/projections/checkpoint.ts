@@ -194,6 +194,18 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restate: (drains) => [...drains.values()].flat(),
     restore: (drains) => new Map(groupBy(drains ?? [], ({ service }) => [service])),
   },
+  clusterNames: {
+    restate: (clusters) => [...clusters].flatMap(([agent, names]) => Array.from(names.values(), (name) => ({ ...name, agent }))),
+    restore(names) {
+      const clusters: State['clusterNames'] = new Map();
+      for (const { agent, ...name } of names ?? []) getOrCreate(clusters, agent, () => new Map()).set(name.name, name);
+      return clusters;
+    },
+  },
+  clusterProblems: {
+    restate: (clusters) => Array.from(clusters, ([agent, { problems, since }]) => ({ agent, problems: [...problems], since })),
+    restore: (clusters) => new Map(clusters?.map(({ agent, ...problems }) => [agent, problems])),
+  },
   discovered: {
     restate: (discovered) => Array.from(discovered, ([service, domain]) => ({ service, ...domain })),
     restore: (domains) => new Map(domains?.map(({ service, ...domain }) => [service, domain])),

@@ -9,7 +9,8 @@ import { assertNever } from '../base/assert-never.ts';
 import type { DataOf, Event, EventOf, EventType } from '../events/event.ts';
 import { evolveAgentDrain } from './agents/agent-drains.ts';
 import { extendDuringStall } from './agents/agent-status.ts';
-import { evolveRestarted, servicesOfAgent } from './agents/claims.ts';
+import { evolveRestarted, serversOfAgent } from './agents/claims.ts';
+import { evolveClusterReport } from './agents/cluster-names.ts';
 import { evolveLabels } from './agents/container-labels.ts';
 import { evolveCordons } from './agents/cordons.ts';
 import {
@@ -98,6 +99,7 @@ const folds: { readonly [T in EventType]: (state: State, event: EventOf<T>) => S
   'region.reset': evolveActive,
   'region.suspended': evolveActive,
   'domain.discovered': evolveDiscovered,
+  'domain.derived': evolveDiscovered,
   'domain.removed'(state, event) {
     for (const service of event.data.services) state.measuredDrains.delete(service);
     return evolveDiscovered(state, event);
@@ -149,6 +151,11 @@ const folds: { readonly [T in EventType]: (state: State, event: EventOf<T>) => S
   'agent.uncordoned': foldCordon,
   'agent.rejected': ignore,
   'labels.changed': (state, { data }) => evolveLabels(state.labels, data),
+  'cluster.reported'(state, event) {
+    // Its domains, servers and drains have their own events.
+    evolveClusterReport(state, event);
+    return none;
+  },
   'container.restarted'(state, { data }) {
     evolveRestarted(state.claims, data);
     return none;
@@ -242,7 +249,7 @@ function foldDrain(state: State, event: EventOf<'drain.started' | 'drain.ended'>
 
 function foldCordon(state: State, event: EventOf<'agent.cordoned' | 'agent.uncordoned'>): Services {
   evolveCordons(state.cordons, event);
-  return servicesOfAgent(state.claims, state.registry, event.data.agent);
+  return [...new Set(serversOfAgent(state, event.data.agent).map(({ service }) => service))];
 }
 
 function foldGeoMapping(state: State, event: EventOf<'geo_mapping.set' | 'geo_mapping.removed'>): Services {

@@ -2,7 +2,7 @@
 
 import { assertNever } from '../base/assert-never.ts';
 import { affects, type Event, type NewEvent } from '../events/event.ts';
-import { claimedServers } from './agents/claims.ts';
+import { serversOfAgent } from './agents/claims.ts';
 import { answerText } from './answers/answer-text.ts';
 import { answerOf, type ServiceAnswer } from './answers/answers.ts';
 import { updateFailoverState } from './answers/failover-state.ts';
@@ -92,8 +92,8 @@ function* servicesAffectedBy(state: State, event: NewEvent): Iterable<string> {
   } else if (!affects(event, 'nothing')) assertNever(event);
 }
 
-function* claimedServices({ claims, registry }: State, agent: string): Iterable<string> {
-  for (const { service } of claimedServers(claims, registry, agent)) yield service;
+function* claimedServices(state: State, agent: string): Iterable<string> {
+  for (const { service } of serversOfAgent(state, agent)) yield service;
 }
 
 /** The agents that are assigned to servers of these services, and those whose claims are among the events. */
@@ -165,6 +165,8 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     // Latencies select among the answers, and do not change them.
     latencies: new Map(),
     labels: ofAgents(state.labels, (labels) => new Map(labels)),
+    clusterNames: ofAgents(state.clusterNames, (names) => only(names, (name) => name)),
+    clusterProblems: new Map(),
     // Monitors do not affect answers.
     monitors: new Map(),
     leases: new Map(),

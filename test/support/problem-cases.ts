@@ -308,6 +308,25 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'web-1: 2 backends rejected (unknown-service): Add the service.',
     row: 'Backends of agent web-1 are rejected',
   },
+  'cluster-failing': {
+    events: [
+      {
+        type: 'cluster.reported',
+        data: { agent: 'eu', names: [], removed: [], problems: [{ reason: 'ingresses are forbidden', remedy: 'Allow them.' }] },
+      },
+    ],
+    line: 'eu: ingresses are forbidden',
+    row: 'Changes in cluster eu may not reach DNS',
+  },
+  'cluster-names-rejected': {
+    facts: {
+      rejectedNames: [
+        { cluster: 'eu', count: 2, first: 'a.example.com of Ingress shop/web', reason: 'it is taken', remedy: 'Use another.' },
+      ],
+    },
+    line: 'eu: 2 names rejected, such as a.example.com of Ingress shop/web: it is taken',
+    row: 'Names of cluster eu are rejected',
+  },
   'route-failing': {
     facts: { routeFailures: [{ service: app, kind: 'route', isCritical: true, reason: 'Traefik has not loaded its router' }] },
     severity: 'critical',

@@ -63,6 +63,7 @@ import { monitorRoutes } from '../../src/nodes/features/monitors/routes.ts';
 import { uptimeRoutes } from '../../src/nodes/features/monitors/uptime-routes.ts';
 import { unreadyReasons } from '../../src/nodes/features/node/routes.ts';
 import { changeRoutes } from '../../src/nodes/features/peers/change-routes.ts';
+import { invitationRoutes } from '../../src/nodes/features/peers/invitation-routes.ts';
 import { membershipRoutes } from '../../src/nodes/features/peers/membership-routes.ts';
 import { openRelay } from '../../src/nodes/features/peers/relay-routes.ts';
 import { peerRoutes } from '../../src/nodes/features/peers/routes.ts';
@@ -229,12 +230,13 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     leaseRoutes(api, context, () => []);
     peerRoutes(api, context, { channel, exchange, identityProblem: () => null });
     const self = () => ({ name: 'test', fingerprints: [], hasMerged: true });
-    membershipRoutes(api, context, {
-      exchange,
-      self,
-      joining: { acceptDifferences: () => [] },
-      invitations: openInvitations('/dev/null/invitations.json', context.clock),
-    });
+    for (const register of [invitationRoutes, membershipRoutes])
+      register(api, context, {
+        exchange,
+        self,
+        joining: { acceptDifferences: () => [] },
+        invitations: openInvitations('/dev/null/invitations.json', context.clock),
+      });
     recoveryRoutes(api, { status: () => 'complete', beginAlone() {} });
     const credentials = { hasConfirmed: () => false, isTooOld: () => false };
     rekeyRoutes(api, context, agents && { agents: { credentials }, gossipKeys: () => [], secrets: shared, exchange });

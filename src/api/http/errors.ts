@@ -43,7 +43,6 @@ const apiStatuses = {
   'request-timeout': 408,
   'gossip-key-rejected': 409,
   'no-peers': 409,
-  'cannot-invite': 409,
   'log-dropped': 410,
   'body-too-large': 413,
   'media-type-unsupported': 415,
@@ -57,6 +56,7 @@ const apiStatuses = {
 /** HTTP status of each command rejection. */
 const rejectionStatuses: Readonly<Record<RejectionReason, number>> = {
   outranked: 403,
+  'cannot-invite': 409,
   'service-alias': 404,
   'unknown-agent': 404,
   'unknown-api-token': 404,

@@ -23,6 +23,7 @@ const firstReleases: Readonly<Record<Section, Release>> = {
   peer: '0.2',
   serial: '0.2',
   upgrade: '0.2',
+  cluster: '0.3',
   freeze: '0.3',
   latency: '0.3',
   primary: '0.3',

@@ -11,7 +11,7 @@ import { readPrivateFile, SecretsError, withSecretsErrors } from '../../platform
 import { replaceSynced } from '../../platform/synced-files.ts';
 
 const invitation = z.object({
-  role: z.enum(['overwatch', 'agent']),
+  role: z.enum(['overwatch', 'agent', 'cluster']),
   /** By the system clock. */
   expiresAt: z.int(),
   /** Set by `issue`. A token of a clock that was ahead would otherwise last for years. */
@@ -23,6 +23,8 @@ const invitation = z.object({
   backends: z.array(z.object({ service: z.string(), port: z.int() })),
   region: z.string().optional(),
   healthPath: z.string().optional(),
+  /** Of a cluster, whose terms are intent. */
+  cluster: z.string().optional(),
 });
 export type Invitation = z.output<typeof invitation>;
 

@@ -19,7 +19,7 @@ import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { isAdmitted } from '../../projections/agents/added-servers.ts';
 import type { Liveness } from '../../projections/agents/agent-status.ts';
-import { claimedServers } from '../../projections/agents/claims.ts';
+import { claimedServers, serversOfAgent } from '../../projections/agents/claims.ts';
 import { hasRoom, leastRecentlySeen } from '../../projections/agents/evolve-agents.ts';
 import { hasSharedToken } from '../../projections/agents/shared-tokens.ts';
 import { agentsMax, isNewer, type Pin, trusted } from '../../projections/agents/trust.ts';
@@ -45,6 +45,7 @@ import type {
 } from '../command.ts';
 import { domainsRemoved } from '../configuration/discovered-domains.ts';
 import { withoutAgent } from './claims.ts';
+import { endedInvitation } from './cluster-invitations.ts';
 import { isReplaceable } from './server-owner.ts';
 
 export function pinAgent(command: PinAgent, state: State): Decision {
@@ -126,22 +127,27 @@ export function revokeAgent(
   if (pin === undefined) return unknownAgent(agent);
   if (pin.revokedAt !== null) return [];
   // Its servers are removed as well; otherwise successful health checks would keep them forever.
-  const servers = claimedServers(state.claims, state.registry, agent);
+  const servers = serversOfAgent(state, agent);
   return [{ type: 'agent.revoked', data: { agent, fingerprint: pin.fingerprint, reason } }, ...servers.map(withoutAgent)];
 }
 
 export function removeAgent({ agent, reason, force }: RemoveAgent, state: State): readonly IntentEntry[] | Rejection {
   const pin = state.trust.get(agent);
+  const ofCluster = endedInvitation(state, agent);
+  // Peers may know the agent of a cluster that has not enrolled here.
+  const entries = [{ section: 'forgotten-agent', name: agent, value: { reason } }, ...ofCluster];
+  if (ofCluster.length > 0 && trusted(state.trust, agent) === undefined) return entries;
   if (pin === undefined) return unknownAgent(agent);
   if (pin.revokedAt !== null) {
     const remedy = 'no action is needed: it has no servers, and stays listed so that its certificate is rejected';
     return { rejected: 'agent-revoked', error: `agent ${agent} was revoked`, remedy };
   }
   if (!force && state.liveness.get(agent)?.staleSince === null) {
-    const remedy = 'stop it first, or revoke it; with force it is removed, and enrolls again';
+    const forced = ofCluster.length > 0 ? 'its names and its invitation are removed' : 'it is removed, and enrolls again';
+    const remedy = `stop it first, or revoke it; with force ${forced}`;
     return { rejected: 'agent-not-stale', error: `agent ${agent} sends heartbeats`, remedy };
   }
-  return [{ section: 'forgotten-agent', name: agent, value: { reason } }];
+  return entries;
 }
 
 export function replaceAgentToken({ service }: ReplaceAgentToken, { intent }: State): readonly IntentEntry[] | Rejection {

@@ -4,6 +4,7 @@
  * `overwatch.agent_tokens.SERVICE.addresses`, reached at the address, or first to claim it.
  *
  *     address listed for  server added by           current agent of the server             the agent may withdraw it
+ *     any                 a cluster                 any                                     no
  *     this agent          any                       none, itself, or gone                   yes
  *     other agents only   any                       any                                     no
  *     no agent            missing                   -                                       yes
@@ -17,10 +18,13 @@
  *
  * An agent is gone if it is not trusted, left in order, or was stale for `overwatch.stale.remove_after`.
  */
+
 import { durationMs } from '../../base/values/duration.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import { staleSinceOf } from '../../projections/agents/agent-status.ts';
 import { isReachable, isReachedAt, listedAgents, termsOfService } from '../../projections/agents/agent-terms.ts';
+import { isOfCluster } from '../../projections/agents/cluster-names.ts';
+import { isClusterAgent } from '../../projections/agents/cluster-terms.ts';
 import { type Pin, trusted } from '../../projections/agents/trust.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
@@ -29,11 +33,12 @@ export function mayWithdraw(
   state: State,
   pin: Pin,
   target: Pick<Server, 'service' | 'address'>,
-  server: Pick<Server, 'agent' | 'source'> | undefined,
+  server: Pick<Server, 'agent' | 'source' | 'host'> | undefined,
 ): boolean {
   const relation = relationOf(state, pin, target);
   if (relation < 0) return false;
   if (server === undefined) return true;
+  if (isOfCluster(server)) return false;
   if (server.source !== 'agent' && relation === 0) return false;
   if (server.agent === undefined || server.agent === pin.agent) return true;
   const current = trusted(state.trust, server.agent);
@@ -78,8 +83,10 @@ function isExpired(state: State, { agent, pinnedAt }: Pick<Pin, 'agent' | 'pinne
  *     sends heartbeats                  no                        no
  *     stale, or left                    yes                       no
  *     stale for `stale.remove_after`    yes                       yes
+ *
+ * The token of a cluster admits only its agent, whose address says nothing, so it is enough that the pinned one is stale.
  */
 export function isReplaceable(state: State, pin: Pin, address: string): boolean {
   if (staleSinceOf(state.liveness, pin.agent) === null) return false;
-  return (isReachable(address) && isReachedAt(pin, hostOf(address))) || isExpired(state, pin);
+  return isClusterAgent(pin) || (isReachable(address) && isReachedAt(pin, hostOf(address))) || isExpired(state, pin);
 }

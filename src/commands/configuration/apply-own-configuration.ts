@@ -69,7 +69,7 @@ export function* applyConfiguration({ configuration, checkedDigest, force, isSta
 }
 
 /** The types of the events that follow from changed domains. */
-export type ConsequenceType = ServerEvent['type'] | 'domain.discovered' | 'domain.removed' | 'agent.rejected';
+export type ConsequenceType = ServerEvent['type'] | 'domain.discovered' | 'domain.derived' | 'domain.removed' | 'agent.rejected';
 
 /** The event of domains that change at run time, with those of their servers. `configured`: with the change. */
 export function* domainConsequences<E extends NewEvent>(

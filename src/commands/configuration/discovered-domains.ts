@@ -18,13 +18,15 @@
  *     its last server was removed                      after `overwatch.stale.remove_after`, or as soon as a new one needs its place
  *     all its agents are stale for that long           with their servers
  *
- * A domain that a new configuration no longer contains becomes a discovered one if agents claim it, and may add it.
+ * A domain that a new configuration no longer contains becomes a discovered one if agents claim it, and may add it. The
+ * same applies to the domains of clusters, with the rules of `derived-domains.ts`. They do not count towards the limits.
  */
 
 import { durationMs } from '../../base/values/duration.ts';
 import { discoveredDomainsMax } from '../../events/configuration/domains.ts';
 import type { NewEvent, NewEventOf } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
+import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import type { DiscoveredDomains } from '../../projections/configuration/discovered-domains.ts';
 import { discovererOf } from '../../projections/configuration/wildcards.ts';
@@ -33,6 +35,7 @@ import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Decision } from '../command.ts';
 import { hidingName } from '../settings/hidden-names.ts';
+import { templateOf } from './derived-domains.ts';
 
 /** Without a wildcard and underscores, which `serviceName` allows. */
 const ordinaryName = /^(?:[a-z0-9](?:[a-z0-9-]*[a-z0-9])?\.)+[a-z0-9-]+$/;
@@ -49,7 +52,7 @@ const discoveredByAgentMax = discoveredDomainsMax / 4;
 
 /** The services among these events that are not domains yet, by wildcard, and those beyond the limits. */
 export function newDomains(
-  { configuration: active, discovered, registry }: State,
+  { configuration: active, discovered: all, registry }: State,
   agent: string,
   events: readonly NewEvent[],
 ): { readonly added: readonly NewEvent[]; readonly beyond: ReadonlySet<string> } {
@@ -59,6 +62,7 @@ export function newDomains(
     return wildcard === undefined ? [] : [{ service, wildcard }];
   });
   if (wildcards.length === 0) return { added: [], beyond: new Set() };
+  const discovered = withoutDerived(all);
   const unused = [...discovered]
     .filter(([service, { unusedSince }]) => unusedSince !== null && !services.has(service))
     .sort(([, one], [, other]) => (one.unusedSince ?? 0) - (other.unusedSince ?? 0))
@@ -79,33 +83,44 @@ export function newDomains(
   };
 }
 
+function withoutDerived(discovered: DiscoveredDomains): DiscoveredDomains {
+  return new Map([...discovered].filter(([, { isDerived }]) => !isDerived));
+}
+
 /** The discovered domains with another configuration, which contains none of them itself. */
 export interface DiscoveredUnder {
   readonly kept: DiscoveredDomains;
   readonly removed: readonly string[];
   /** They add those of the kept domains that were in the previous configuration, or behind another wildcard. */
-  readonly added: readonly NewEventOf<'domain.discovered'>[];
+  readonly added: readonly NewEventOf<'domain.discovered' | 'domain.derived'>[];
 }
 
-export function discoveredUnder(next: ActiveConfiguration, { discovered, registry, position, at }: State): DiscoveredUnder {
+export function discoveredUnder(next: ActiveConfiguration, state: State): DiscoveredUnder {
+  const { discovered, registry, clusterNames, position, at } = state;
   const kept: DiscoveredDomains = new Map();
   const removed: string[] = [];
-  const added: NewEventOf<'domain.discovered'>[] = [];
-  const mayDiscover = discovered.size > 0 || next.configuration.domains.some(({ discover }) => discover);
+  const added: DiscoveredUnder['added'][number][] = [];
+  let places = discoveredDomainsMax;
+  const mayDiscover = discovered.size + clusterNames.size > 0 || next.configuration.domains.some(({ discover }) => discover);
   for (const service of mayDiscover ? new Set([...discovered.keys(), ...registry.keys()]) : []) {
     if (next.domains.has(service)) continue;
     const before = discovered.get(service);
-    const behind = wildcardFor(next, service)?.name;
-    if (before !== undefined && before.behind === behind) {
-      kept.set(service, before);
-      continue;
-    }
-    if (before !== undefined) removed.push(service);
+    const servers = [...serversOf(registry, service)];
+    const isDerived = before === undefined ? servers.some(isOfCluster) : before.isDerived === true;
+    const behind = isDerived ? templateOf(next, service) : wildcardFor(next, service)?.name;
     // Its agents do not register their servers again, so it would stay without a domain.
-    const agent = [...serversOf(registry, service)].find((server) => server.agent !== undefined)?.agent;
-    if (behind === undefined || agent === undefined || kept.size >= discoveredDomainsMax) continue;
-    kept.set(service, { behind, position, at, unusedSince: null });
-    added.push({ type: 'domain.discovered', data: { agent, behind, services: [service] } });
+    const agent = servers.find((server) => server.agent !== undefined)?.agent;
+    const isUnchanged = before !== undefined && before.behind === behind;
+    if (before !== undefined && !isUnchanged) removed.push(service);
+    if (isUnchanged) kept.set(service, before);
+    else if (typeof behind === 'string' && agent !== undefined && (isDerived || places > 0)) {
+      kept.set(service, { behind, ...(isDerived && { isDerived }), position, at, unusedSince: null });
+      const services = [service];
+      added.push(
+        ...(isDerived ? domainsDerived(behind, services) : [{ type: 'domain.discovered', data: { agent, behind, services } } as const]),
+      );
+    }
+    if (kept.has(service) && !isDerived) places -= 1;
   }
   return { kept, removed, added };
 }
@@ -124,5 +139,14 @@ export function removeUnusedDomains(state: State): Decision {
 }
 
 export function domainsRemoved(services: readonly string[]): readonly NewEventOf<'domain.removed'>[] {
-  return services.length === 0 ? [] : [{ type: 'domain.removed', data: { services: [...services] } }];
+  return inPortions(services).map((portion) => ({ type: 'domain.removed', data: { services: portion } }));
+}
+
+export function domainsDerived(wildcard: string, services: readonly string[]): readonly NewEventOf<'domain.derived'>[] {
+  return inPortions(services).map((portion) => ({ type: 'domain.derived', data: { wildcard, services: portion } }));
+}
+
+function inPortions(services: readonly string[]): readonly string[][] {
+  const size = discoveredDomainsMax;
+  return Array.from({ length: Math.ceil(services.length / size) }, (_, index) => services.slice(index * size, (index + 1) * size));
 }

@@ -17,17 +17,19 @@
 import type { Steps } from '../../base/steps.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
 import { affects, type NewEvent, type NewEventOf } from '../../events/event.ts';
+import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import { type ActiveConfiguration, differInRecordsOnly, isSame } from '../../projections/configuration/configuration.ts';
 import { changedSections, configurationAfter, type RuntimeChange } from '../../projections/configuration/runtime-changes.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
-import { serversIn } from '../../projections/servers/registry.ts';
+import { serversIn, serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { type ChangeAtRunTime, type Decision, isRejection, type Rejection } from '../command.ts';
 import { serversMax, tooManyServers } from '../servers/servers.ts';
 import { type ConsequenceType, domainConsequences } from './apply-own-configuration.ts';
 import { settingsAfter } from './changed-settings.ts';
 import { inconsistenciesOf } from './consistency.ts';
+import { templateOf } from './derived-domains.ts';
 import { nameserverProblems } from './nameserver-guard.ts';
 import { unknownService } from './unknown-service.ts';
 import { hiddenWildcard } from './wildcard-guard.ts';
@@ -48,7 +50,7 @@ export function* changeAtRunTime(command: ChangeAtRunTime, state: State): Steps<
   const [problem] = [...(yield* inconsistenciesOf(next, command)), ...nameserverProblems(next, state)];
   if (problem !== undefined) return { rejected: 'configuration-inconsistent', ...problem };
   if (command.subject === 'region') return [event];
-  const lost = command.force ? undefined : lostName(command.name, state, next);
+  const lost = command.force ? undefined : (lostName(command.name, state, next) ?? lostDerivedName(state, next));
   if (lost !== undefined) return lost;
   const events = yield* domainConsequences(new Set([command.name]), event, next, state);
   return (command.force || command.mayHideWildcard ? undefined : hiddenWildcard(next, events, state)) ?? events;
@@ -86,7 +88,16 @@ export function lostNames(events: readonly NewEvent[], state: State): Rejection 
     const lost = state.discovered.has(name) ? undefined : lostName(name, state, next);
     if (lost !== undefined) return lost;
   }
-  return hiddenWildcard(next, events, state);
+  return lostDerivedName(state, next) ?? hiddenWildcard(next, events, state);
+}
+
+/** The names of clusters end with their wildcard, and when a record takes their place. */
+function lostDerivedName(state: State, next: ActiveConfiguration): Rejection | undefined {
+  for (const [name, { isDerived }] of state.discovered) {
+    const lost = isDerived ? lostName(name, state, next) : undefined;
+    if (lost !== undefined) return lost;
+  }
+  return undefined;
 }
 
 /** The limits of single changes, for events that change many subjects. Removals do not count: the file limits them. */
@@ -111,6 +122,8 @@ function lostName(name: string, state: State, next: ActiveConfiguration): Reject
   if (active === undefined || active.configuration.guards.min_healthy_servers === 0) return undefined;
   const lost = [name, ...(active.domains.get(name)?.aliases ?? [])].find((each) => !next.domains.has(each) && !next.aliases.has(each));
   if (lost === undefined) return undefined;
+  if (lost === name && [...serversOf(state.registry, name)].some(isOfCluster) && typeof templateOf(next, name) === 'string')
+    return undefined;
   const candidates = answerOf(state, name)?.candidates ?? [];
   const healthy = candidates.filter(({ tier }) => tier === 'healthy').length;
   const hasFallback = active.configuration.guards.prove_checks && candidates.some(({ tier }) => tier === 'unhealthy');
@@ -139,7 +152,7 @@ function missing({ subject, name }: Subject, state: State, active: ActiveConfigu
 
 function discovered(name: string): Rejection {
   const error = `${name} was added by an agent, and is removed with its last server`;
-  return { rejected: 'discovered-domain', error, remedy: 'stop its containers, or remove their labels' };
+  return { rejected: 'discovered-domain', error, remedy: 'stop its containers, or remove their labels, or that of its Kubernetes objects' };
 }
 
 function tooMany(subject: string): Rejection {

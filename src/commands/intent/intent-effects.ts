@@ -10,7 +10,7 @@ import { agentCordoned, agentForgotten } from '../../events/agents/agents.ts';
 import { geoMappingSet } from '../../events/clients/geo.ts';
 import type { NewEvent } from '../../events/event.ts';
 import { overrideCleared, overrideSet } from '../../events/overrides/overrides.ts';
-import { claimedServers } from '../../projections/agents/claims.ts';
+import { serversOfAgent } from '../../projections/agents/claims.ts';
 import { trusted } from '../../projections/agents/trust.ts';
 import { mappingOf } from '../../projections/clients/geo-mappings.ts';
 import { type Entry, entriesOf, type Intent, type Section, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
@@ -48,7 +48,7 @@ type Rule = (name: string, state: Configured, isNew: boolean) => readonly NewEve
 const none: Rule = () => [];
 const shiftRule: Rule = (name, state, isNew) => shiftEffects(name, state, isNew) ?? invalid;
 
-/** Domains, regions and records apply together, first: `intent-settings.ts`. Challenges, peers, serials and secrets are read where they are used. */
+/** Domains, regions and records apply together, first: `intent-settings.ts`. Challenges, clusters, peers, serials and secrets are read where they are used. */
 const rules: Readonly<Record<Section, Rule>> = {
   override: overrideEffects,
   'local-override': overrideEffects,
@@ -62,6 +62,7 @@ const rules: Readonly<Record<Section, Rule>> = {
   revocation: revocationEffects,
   'forgotten-agent': forgottenEffects,
   'agent-token': none,
+  cluster: none,
   'gossip-key': none,
   rekey: none,
   'api-token': none,
@@ -209,7 +210,7 @@ function forgottenEffects(agent: string, state: Configured): ReturnType<Rule> {
   if (entry === undefined || data === undefined) return invalid;
   const pin = trusted(state.trust, agent);
   if (pin === undefined || Math.max(pin.pinnedAt, state.liveness.get(agent)?.heardAt ?? 0) > entry.change.at) return [];
-  return [{ type: 'agent.forgotten', data }, ...claimedServers(state.claims, state.registry, agent).map(withoutAgent)];
+  return [{ type: 'agent.forgotten', data }, ...serversOfAgent(state, agent).map(withoutAgent)];
 }
 
 function networkEffects(cidr: string, state: Configured): ReturnType<Rule> {

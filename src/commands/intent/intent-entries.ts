@@ -24,6 +24,7 @@ import { gossipKeyEntries } from '../../projections/keys/shared-keys.ts';
 import { overrideOn } from '../../projections/overrides/overrides.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import { revokeAgent } from '../agents/agents.ts';
+import { endedInvitation } from '../agents/cluster-invitations.ts';
 import { cordonAgent, uncordonAgent } from '../agents/cordons.ts';
 import { removeGeoMapping, setGeoMapping } from '../clients/geo-mappings.ts';
 import type { ChangeAtRunTime, Decision, Rejection } from '../command.ts';
@@ -90,6 +91,7 @@ export const sharedRules = {
     'server.registered': derived,
     'server.updated': derived,
     'domain.discovered': derived,
+    'domain.derived': derived,
     'domain.removed': derived,
     'agent.rejected': derived,
   }),
@@ -119,7 +121,11 @@ export function cordonEntry(agent: string, value: { reason: string } | null, { c
 
 function revocationEntries({ data: { agent, fingerprint, reason } }: NewEventOf<'agent.revoked'>, state: Configured): Entries {
   const value = { reason, past: [...(state.trust.get(agent)?.past ?? [])] };
-  return [{ section: 'revocation', name: `${agent} ${fingerprint}`, value }, cordonEntry(agent, null, state)];
+  return [
+    { section: 'revocation', name: `${agent} ${fingerprint}`, value },
+    cordonEntry(agent, null, state),
+    ...endedInvitation(state, agent),
+  ];
 }
 
 function networkEntries({ type, data }: NewEventOf<'geo_mapping.set' | 'geo_mapping.removed'>, { geoMappings }: Configured): Entries {

@@ -88,6 +88,7 @@ const ofService: ReadonlySet<string> = new Set(['override', 'server', 'address-d
 const ofNoZone: ReadonlySet<string> = new Set([
   'local-override',
   'agent-token',
+  'cluster',
   'gossip-key',
   'rekey',
   'api-token',

@@ -74,6 +74,11 @@ export function serverNetworkProblem(
   };
 }
 
+/** The same without the addresses of the configuration. */
+export function isInNetworks(address: string, networks: readonly string[]): boolean {
+  return unusableAddressProblem(address) === undefined && rangeOf(address, networks).isOpen;
+}
+
 type NetworkSettings = Pick<Configuration, 'overwatch' | 'dns'>;
 
 /** The special range that contains the address, if any, and whether one of the networks opens the address. */

@@ -63,6 +63,8 @@ const links: Readonly<Record<string, (subject: string) => Finding['link']>> = {
   'agent-stale': () => agents,
   'agent-rejected': () => agents,
   'backend-rejected': () => agents,
+  'cluster-failing': () => agents,
+  'cluster-names-rejected': () => agents,
 };
 
 /** `now`: the moment that is shown. */

@@ -1,8 +1,10 @@
 /** Why each server of a service is in DNS or not, with the overrides that people set. */
+
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { confirmationLines } from '../../history/change-text.ts';
 import type { Explanation } from '../../history/explanation.ts';
+import { clusterObjectText } from '../../projections/agents/cluster-names.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { rateText } from '../parts/chart-steps.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
@@ -151,5 +153,5 @@ function placeOf({ answers, standby, tier }: Candidate): string {
 function reasonOf({ explanation, servers }: Candidate, server: Server): string {
   const { status, reason } = server.health;
   const own = server === servers[0] ? explanation.replace(/^[\w ]+: /, '') : `${status}: ${reason}`;
-  return server.overruled === undefined ? own : `${own}; ${server.overruled.text}`;
+  return [own, server.overruled?.text ?? [], server.kubernetes ? clusterObjectText(server.kubernetes) : []].flat().join('; ');
 }

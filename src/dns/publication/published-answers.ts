@@ -6,6 +6,7 @@ import type { Steps } from '../../base/steps.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
 import { challengeAliases } from '../../commands/settings/hidden-names.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
+import type { Event } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import { type HostName, hostNamesOf, wildcardsWithHosts } from '../../projections/agents/host-names.ts';
@@ -24,7 +25,8 @@ import type { TableWriter } from '../compiled/table-writer.ts';
 import { createGeography } from '../geography/geography.ts';
 import { nameOf } from '../protocol/names.ts';
 import { type BuiltZones, zonesAfter } from '../zones/changed-zones.ts';
-import { withHosts, type ZonesWithHosts } from '../zones/host-records.ts';
+import { withDerivedNames } from '../zones/derived-names.ts';
+import { withHosts, type ZonesWithCopies } from '../zones/host-records.ts';
 import type { ZoneSet } from '../zones/zone.ts';
 import type { Presigner } from './presigner.ts';
 import { createSlicedPublisher } from './sliced-publisher.ts';
@@ -131,7 +133,9 @@ export function answerPublisher(
     const { services } = changed;
     changed.zones ||= haveHostsChanged(state, services);
     const next = changed.zones ? zonesOf(state) : undefined;
-    if (changed.zones) for (const service of [...furtherAliases(state).keys(), ...hostAliases(state).keys()]) services.add(service);
+    if (changed.zones)
+      for (const service of [...furtherAliases(state).keys(), ...wildcardCopies(state).keys()])
+        services.add(state.configuration?.aliases.get(service) ?? service);
     if (changed.isLarge || (changed.zones && services.size > atOnceMax)) {
       slices.addAnswers(services);
       services.clear();
@@ -163,7 +167,7 @@ export function answerPublisher(
 
   return {
     listener(change) {
-      addChange(changed, change);
+      addChange(changed, change, state);
       for (const service of change.services) slices.discardPresigned(service);
       if (!isEmpty(changed)) publishSoon();
     },
@@ -191,12 +195,12 @@ export function answerPublisher(
   };
 }
 
-function addChange(changed: Unpublished, { cause, services }: Change): void {
+function addChange(changed: Unpublished, { cause, services }: Change, state: State): void {
   for (const service of services) changed.services.add(service);
   changed.isLarge ||= services.length > atOnceMax;
   if (!('event' in cause)) return;
   const { event } = cause;
-  if (changesConfiguration(event) || changesSection(event, 'peer')) changed.zones = true;
+  if (changesConfiguration(event) || changesSection(event, 'peer') || changesDerivedNames(event, state)) changed.zones = true;
   for (const name of raisedSerials(event)) changed.serials.add(name);
   if (event.type === 'latency.reported') changed.latencies?.push(...event.data.networks.map(({ network }) => network));
   if (event.type === 'latency.entered' || event.type === 'latency.cleared') changed.latencies?.push(event.data.network);
@@ -223,9 +227,19 @@ function* answersFor(services: Iterable<string>, state: State, incomplete: Incom
     // Explanations are computed from the state on request; here they would only use memory.
     const published = incomplete?.has(service) ? servfailAnswer(answer) : { ...answer, candidates: noCandidates };
     yield published;
-    for (const alias of state.configuration?.domains.get(service)?.aliases ?? []) yield { ...published, service: alias };
-    for (const alias of furtherAliases(state).get(service) ?? []) yield { ...published, service: alias };
-    for (const alias of hostAliases(state).get(service) ?? []) yield { ...published, service: alias };
+    for (const alias of aliasesOf(state, service)) yield { ...published, service: alias };
+  }
+}
+
+/** The other names with the answer of a service: its aliases, and the copies of wildcards among all of them. */
+function* aliasesOf(state: State, service: string): Generator<string> {
+  const { domains } = state.configuration as ActiveConfiguration;
+  const lists = [domains.get(service)?.aliases, furtherAliases(state).get(service), wildcardCopies(state).get(service)];
+  for (const alias of lists.flatMap((list) => list ?? [])) {
+    // A cluster may have a name that a challenge would take from the wildcard.
+    if (domains.has(alias)) continue;
+    yield alias;
+    if (alias.startsWith('*')) yield* aliasesOf(state, alias);
   }
 }
 
@@ -233,16 +247,28 @@ const furtherAliases = ({ configuration: active }: State) => challengeAliases((a
 
 /** The zones that were built last from each state. */
 const builtZones = new WeakMap<State, BuiltZones>();
-/** The names of hosts in them. */
-const builtHosts = new WeakMap<State, Pick<ZonesWithHosts, 'copies'> & { readonly hosts: readonly HostName[] }>();
+/** The names of hosts in them, and the copies of wildcards that these and the names of clusters need. */
+const builtHosts = new WeakMap<State, Pick<ZonesWithCopies, 'copies'> & { readonly hosts: readonly HostName[] }>();
 
-const noAliases: ZonesWithHosts['copies'] = new Map();
-const hostAliases = (state: State): ZonesWithHosts['copies'] => builtHosts.get(state)?.copies ?? noAliases;
+const noAliases: ZonesWithCopies['copies'] = new Map();
+const wildcardCopies = (state: State): ZonesWithCopies['copies'] => builtHosts.get(state)?.copies ?? noAliases;
 
 /** `services`: those that changed. */
 function haveHostsChanged(state: State, services: ReadonlySet<string>): boolean {
   const wildcards = [...(wildcardsWithHosts(state) ?? [])];
   return wildcards.some((wildcard) => services.has(wildcard)) && !isSame(hostNamesOf(state), builtHosts.get(state)?.hosts);
+}
+
+/** Whether a wildcard may answer with more than SERVFAIL. One that is itself a copy is taken to. */
+function hasAnswer({ configuration: active, registry }: State, wildcard: string): boolean {
+  const domain = active?.domains.get(active.aliases.get(wildcard) ?? wildcard);
+  return domain === undefined || registry.has(domain.name) || domain.fallback_cname !== undefined;
+}
+
+/** Whether the names of clusters, or the copies of wildcards that they need, may be others now. */
+function changesDerivedNames({ type, data }: Event, { clusterNames }: State): boolean {
+  if (type === 'server.registered' || type === 'server.deregistered') return clusterNames.size > 0 && data.service.startsWith('*');
+  return type === 'domain.derived' || type === 'domain.removed';
 }
 
 function zonesOf(state: State): ZoneSet {
@@ -257,7 +283,11 @@ function zonesOf(state: State): ZoneSet {
   const built = zonesAfter(builtZones.get(state), settings, reachableListenAddresses(configuration.dns.listen_address));
   builtZones.set(state, built);
   const hosts = hostNamesOf(state);
-  const { zones, copies } = withHosts(built.set, hosts);
+  const ofHosts = withHosts(built.set, hosts);
+  const derived = [...state.discovered].flatMap(([name, { isDerived }]) => (isDerived ? [name] : []));
+  const { zones, copies: ofClusters } = withDerivedNames(ofHosts.zones, derived, (wildcard) => hasAnswer(state, wildcard));
+  const copies = new Map(ofHosts.copies);
+  for (const [wildcard, names] of ofClusters) copies.set(wildcard, [...(copies.get(wildcard) ?? []), ...names]);
   builtHosts.set(state, { hosts, copies });
   return zones;
 }

@@ -12,14 +12,14 @@ import { encodeRdata } from '../protocol/rdata.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { closestEncloser, closestZone, cutAbove, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
 
-export interface ZonesWithHosts {
+export interface ZonesWithCopies {
   readonly zones: ZoneSet;
   /** By the service of a wildcard, the further services that need its answer. */
   readonly copies: ReadonlyMap<string, readonly string[]>;
 }
 
 /** A name that the zone has, or delegates, stays as it is. */
-export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithHosts {
+export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithCopies {
   const changed = new Map<Zone, Map<Name, ZoneNode>>();
   const copies = new Map<string, string[]>();
   for (const host of hosts) {

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { agentName, serviceName } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 
-/** Maximum number of domains that agents add. */
+/** Maximum number of domains that agents add behind wildcards, and of the domains in one event. */
 export const discoveredDomainsMax = 1_000;
 
 const services = z.array(serviceName).min(1).max(discoveredDomainsMax);
@@ -13,6 +13,13 @@ export const domainDiscovered = defineEvent({
   code: 90,
   meaning: 'An agent claimed backends of new services below a wildcard with `discover`. Each became a domain behind the wildcard.',
   data: z.strictObject({ agent: agentName, behind: serviceName, services }),
+});
+
+export const domainDerived = defineEvent({
+  type: 'domain.derived',
+  code: 133,
+  meaning: 'Clusters have these new names below a wildcard. Each became a domain with its own answer, and the settings of the wildcard.',
+  data: z.strictObject({ wildcard: serviceName, services }),
 });
 
 export const domainRemoved = defineEvent({

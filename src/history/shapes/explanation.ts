@@ -53,6 +53,10 @@ export const candidateSchema = z.strictObject({
         source: z.enum(['static', 'agent', 'api']),
         weight: z.int(),
         agent: z.string().optional().describe('Agent that reports it.'),
+        kubernetes: z
+          .strictObject({ cluster: z.string(), kind: z.string(), namespace: z.string(), name: z.string() })
+          .optional()
+          .describe('Object whose load balancer it is.'),
         health: statusSchema,
         overruled: z
           .strictObject({ claim: z.enum(claimedStatuses), since: isoTime, position: z.int(), text: z.string() })

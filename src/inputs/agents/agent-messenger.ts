@@ -17,7 +17,7 @@ export type Sender = UserMessage['from'];
 
 export interface AgentMessenger {
   /** Answers a message on its stream, or over UDP. */
-  answer(agent: string, from: Sender, kind: 'accept' | 'ack' | 'latency-ack', bytes: Uint8Array): void;
+  answer(agent: string, from: Sender, kind: 'accept' | 'ack' | 'latency-ack' | 'names-ack', bytes: Uint8Array): void;
   /** The same, without authentication. */
   answerPlain(agent: string, from: Sender, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
   /** Answers a heartbeat; if the message is too long for a datagram, the gossip member receives it. */
@@ -48,7 +48,17 @@ export interface AgentMessenger {
 }
 
 /** Messages handed to the gossip, by kind; the gossip counts network results. */
-export type SentKind = 'challenge' | 'accept' | 'reject' | 'ack' | 'latency-ack' | 'peers' | 'unserved' | 'checks' | 'credentials';
+export type SentKind =
+  | 'challenge'
+  | 'accept'
+  | 'reject'
+  | 'ack'
+  | 'latency-ack'
+  | 'names-ack'
+  | 'peers'
+  | 'unserved'
+  | 'checks'
+  | 'credentials';
 
 export function addressText({ address, port }: Address): string {
   return joinHostPort(address, port);

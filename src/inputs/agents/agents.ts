@@ -8,12 +8,15 @@
  *                           +-> legacy agents -+
  *                           +-> rejection log -> engine
  */
+
 import { randomBytes } from 'node:crypto';
 import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/host/gossip.ts';
 import { isEarlyVersion } from '../../cluster/identity/member-metadata.ts';
 import type { OwnIdentity } from '../../cluster/identity/own-certificate.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
+import { invitedClusters } from '../../projections/agents/cluster-terms.ts';
+import { clusterTokenName } from '../../projections/agents/cluster-token.ts';
 import { sharedTokensOf } from '../../projections/agents/shared-tokens.ts';
 import { trusted } from '../../projections/agents/trust.ts';
 import { discovererOf, tokenNameOf } from '../../projections/configuration/wildcards.ts';
@@ -22,6 +25,7 @@ import { createRejoin, createStaleAgentRemoval } from './absent-agents.ts';
 import { createAgentLog, type RejectedAgent } from './agent-log.ts';
 import { createAgentMessenger } from './agent-messenger.ts';
 import { type Announcer, createAnnouncer } from './announcer.ts';
+import { createClusterMessages } from './cluster-messages.ts';
 import { createAgentCommandQueue } from './command-queue.ts';
 import { type ConnectionMessages, createConnectionMessages } from './connection-messages.ts';
 import { type CredentialSender, createCredentialSender } from './credential-sender.ts';
@@ -137,6 +141,7 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     announcer,
     credentials,
     connections,
+    clusters: createClusterMessages({ ...common, overwatch }),
     legacy,
     rejections,
     elapsed: options.elapsed,
@@ -218,7 +223,7 @@ function currentIdentity({ engine, world, identity, secrets, sharedSecret }: Age
   /** A replaced token enrolls no further agent, but those that proved it before, here or to a peer, keep working. */
   const sharedTokens = (name: string, enrolled: string | undefined, toPeers: readonly string[]) => {
     const { configuration, intent, trust } = engine.state;
-    if (!hasAgents(configuration, name)) return [];
+    if (!hasAgents(configuration, name) && !invitedClusters(intent).map(clusterTokenName).includes(name)) return [];
     const wasProven = toPeers.includes(name) || (enrolled !== undefined && trusted(trust, enrolled)?.services.includes(name));
     return sharedTokensOf(intent, name).flatMap(({ digest, isReplaced }) =>
       isReplaced && !wasProven ? [] : (sharedSecret?.(digest) ?? []),

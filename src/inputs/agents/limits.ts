@@ -38,6 +38,8 @@ export const agentLimits = {
   budgetEventsPerSecond: 10,
   budgetBytes: 2 * 1024 * 1024,
   budgetBytesPerSecond: 4 * 1024,
+  /** The names of a cluster count so many times less. It can add 10,000 of them with two addresses, and drain all twice. */
+  clusterBudgetTimes: 25,
   /** Agents with a stored budget; beyond, the agent that used its budget least recently gets a full budget again. */
   budgetsMax: 20_000,
   /** Minimum interval between two `agent.rejected` events for the same agent and reason. */
@@ -143,7 +145,8 @@ export function executeOnBudget(budget: Pick<LogBudget, 'spend'>, execute: Execu
     const outcome = await execute(envelope);
     const { kind, name } = envelope.actor;
     if (kind === 'agent' && !isRejection(outcome) && outcome.events.length > 0) {
-      budget.spend(name, outcome.events.length, JSON.stringify(outcome.events).length);
+      const times = envelope.command.kind === 'receiveNames' ? agentLimits.clusterBudgetTimes : 1;
+      budget.spend(name, outcome.events.length / times, JSON.stringify(outcome.events).length / times);
     }
     return outcome;
   };

@@ -9,6 +9,7 @@ import type { UserMessage } from '../../cluster/gossip/host/gossip.ts';
 import { decodeAgentMessage, isAgentMessage, type MessageType } from '../../cluster/identity/agent-messages.ts';
 import { addressText } from './agent-messenger.ts';
 import type { Announcer } from './announcer.ts';
+import type { ClusterMessages } from './cluster-messages.ts';
 import type { ConnectionMessages } from './connection-messages.ts';
 import type { CredentialSender } from './credential-sender.ts';
 import type { EnrollmentHandler } from './enrollment.ts';
@@ -33,6 +34,7 @@ export interface MessageDispatcherOptions {
   readonly announcer?: Announcer;
   readonly credentials?: Pick<CredentialSender, 'receiveAck'>;
   readonly connections?: Pick<ConnectionMessages, 'receive'>;
+  readonly clusters?: ClusterMessages;
   readonly legacy: LegacyAgents;
   readonly rejections: RejectionLog;
   /** Milliseconds that limit each time slice. Default: those of the machine. */
@@ -95,6 +97,7 @@ export function createMessageDispatcher(options: MessageDispatcherOptions): Mess
       case 'connections':
         return options.connections?.receive({ message, mac }, from);
       case 'names':
+        return options.clusters?.receive({ message, mac }, from);
       case 'names-ack':
       case 'credentials':
       case 'checks':

@@ -3,6 +3,7 @@
  * the log when the first message of an agent arrives, and again when another certificate is pinned. The sequence here is
  * ahead of the projection by the events that are not yet recorded.
  */
+
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { hostOf } from '../../base/values/host-port.ts';
 import { highestMark, type Mark } from '../../cluster/identity/agent-messages.ts';
@@ -11,6 +12,7 @@ import type { KnownAgent, Trust } from '../../cluster/identity/handshake.ts';
 import { deriveSharedKey } from '../../cluster/identity/proofs.ts';
 import { isReplaceable } from '../../commands/agents/server-owner.ts';
 import { agentStatusOf } from '../../projections/agents/agent-status.ts';
+import { isClusterAgent } from '../../projections/agents/cluster-terms.ts';
 import { type Pin, trusted } from '../../projections/agents/trust.ts';
 import type { State } from '../../projections/state.ts';
 
@@ -70,7 +72,8 @@ export function createSessions(state: State, ownCertificate: () => Pick<OwnCerti
       fingerprint: pin.fingerprint,
       mark: enrollmentMarkOf(session, session?.mark ?? markOf(pin)),
       isStale: isReplaceable(state, pin, address),
-      isElsewhere: agentStatusOf(state, pin) === 'healthy' && hostOf(pin.address) !== hostOf(address),
+      // The next pod of a cluster's agent has another address.
+      isElsewhere: !isClusterAgent(pin) && agentStatusOf(state, pin) === 'healthy' && hostOf(pin.address) !== hostOf(address),
     };
   }
 

@@ -2,7 +2,9 @@
  * Keeps the addresses of servers with a DNS name current. Changed addresses are recorded in the log, because they change the servers. A
  * failing lookup changes nothing: after a restart, too, the last known addresses apply at once.
  */
+
 import { setMaxListeners } from 'node:events';
+import { loadBalancerNames } from '../../commands/agents/cluster-verdicts.ts';
 import { resolvedAddressProblem } from '../../commands/servers/server-networks.ts';
 import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
 import { createNameResolver, type NameProblem, type NameResolver, type NameResolverOptions } from '../../dns/resolution/name-resolver.ts';
@@ -19,8 +21,9 @@ import { firstChecksOf, runFirstChecks } from './first-checks.ts';
 export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'stop'> {
   /** Looks up the new names of a configuration before it is applied, so that it never replaces servers by none. Never rejects. */
   prepare(configuration: Configuration): Promise<void>;
-  /** The active configuration may have changed, or another one was not applied. */
+  /** The active configuration or the load balancers of clusters may have changed, or another one was not applied. */
   update(): void;
+  isLookedUp(name: string): boolean;
 }
 
 export interface DnsNamesOptions extends Pick<World, 'clock' | 'random'> {
@@ -37,6 +40,7 @@ export function resolveDnsNames({ engine, clock, random, logger, secrets }: DnsN
   const lookups = createAddressLookups();
   const problemLog = createProblemLog(clock, logger);
   let settings: LookupSettings | undefined;
+  let lookedUp: ReadonlySet<string> = new Set();
   const record = createRecorder(engine);
   const stopped = new AbortController();
   setMaxListeners(0, stopped.signal);
@@ -69,13 +73,15 @@ export function resolveDnsNames({ engine, clock, random, logger, secrets }: DnsN
     async prepare(configuration) {
       settings = lookupSettings(configuration);
       const names = configuration.regions.flatMap(({ servers }) => servers.flatMap(({ dns_name: name }) => name ?? []));
-      await resolver.setNames(new Set([...dnsNamesIn(engine.state.configuration), ...names]));
+      await resolver.setNames(new Set([...dnsNamesIn(engine.state.configuration), ...loadBalancerNames(engine.state), ...names]));
     },
     update() {
       const active = engine.state.configuration;
       if (active !== undefined) settings = lookupSettings(active.configuration);
-      void resolver.setNames(dnsNamesIn(active));
+      lookedUp = new Set([...dnsNamesIn(active), ...loadBalancerNames(engine.state)]);
+      void resolver.setNames(lookedUp);
     },
+    isLookedUp: (name) => lookedUp.has(name),
     stop() {
       stopped.abort();
       resolver.stop();

@@ -25,6 +25,8 @@ const commonCodes: readonly ProblemCode[] = [
   'agent-stale',
   'agent-rejected',
   'backend-rejected',
+  'cluster-failing',
+  'cluster-names-rejected',
   'container-exposed',
 ];
 const toldByCauses: readonly ProblemCode[] = ['servers-failed', 'shift-rolled-back', 'service-affected'];

@@ -1,6 +1,7 @@
 /**
  * Limits for servers that an agent added by itself. A stolen token can enroll many agents, so their number proves nothing. A server
- * has no limits if `overwatch.agent_tokens.SERVICE.addresses` lists its address for that agent. For all others:
+ * has no limits if `overwatch.agent_tokens.SERVICE.addresses` lists its address for that agent, or if it is of an invited
+ * cluster. For all others:
  *
  *     subject                 limit
  *     a server                is answered after a health check by this node succeeded; without health checks or `wait_for_first_check`,
@@ -17,6 +18,7 @@ import { healthOf } from '../health/health.ts';
 import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { isReachedAt, listedAgents, termsOfService } from './agent-terms.ts';
+import { isOfCluster } from './cluster-names.ts';
 import { trusted } from './trust.ts';
 
 /** The default weight of a server. */
@@ -34,8 +36,10 @@ export interface AddedServers {
 
 export function addedServersOf(state: State, service: string, all: readonly Server[]): AddedServers {
   const terms = termsOfService(state, service);
-  const isAdded = ({ source, agent, address }: Server) =>
-    source === 'agent' && !(terms !== undefined && agent !== undefined && listedAgents(terms, address)?.includes(agent));
+  const isAdded = ({ source, host, agent, address }: Server) =>
+    source === 'agent' &&
+    !isOfCluster({ source, host }) &&
+    !(terms !== undefined && agent !== undefined && listedAgents(terms, address)?.includes(agent));
   const others = all.filter((server) => !isAdded(server));
   const weightMax = others.reduce((most, { weight }) => Math.max(most, weight), 0) || usualWeight;
   const weightOf = (server: Server) => (isAdded(server) ? Math.min(server.weight, weightMax) : server.weight);

@@ -7,6 +7,7 @@ import type { AgentClaims, ClaimedBackend, HostDescription, PredictivePolicy } f
 import type { DataOf } from '../../events/event.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import { type Registry, type Server, serverOf } from '../servers/registry.ts';
+import { type ClusterNames, serversOfCluster } from './cluster-names.ts';
 
 export interface ActiveClaim extends ClaimedBackend {
   /** When the agent first claimed this health without a change since, and the event of that claim. */
@@ -79,11 +80,22 @@ export function claimedServers(claims: Claims, registry: Registry, agent: string
   return servers;
 }
 
+interface Reports {
+  readonly claims: Claims;
+  readonly clusterNames: ClusterNames;
+  readonly registry: Registry;
+}
+
+/** With the load balancers of its cluster, which do not depend on its heartbeats. */
+export function serversOfAgent(state: Reports, agent: string): readonly Server[] {
+  return [...claimedServers(state.claims, state.registry, agent), ...serversOfCluster(state, agent)];
+}
+
 /** The services whose answers depend on an agent. */
 export function servicesOfAgent(claims: Claims, registry: Registry, agent: string): readonly string[] {
   return [...new Set(claimedServers(claims, registry, agent).map(({ service }) => service))];
 }
 
-export function backendCount({ claims }: { readonly claims: Claims }, agent: string): number {
-  return claims.get(agent)?.backends.size ?? 0;
+export function backendCount({ claims, clusterNames }: Omit<Reports, 'registry'>, agent: string): number {
+  return (claims.get(agent)?.backends.size ?? 0) + (clusterNames.get(agent)?.size ?? 0);
 }

@@ -18,7 +18,8 @@ import {
   recordHeartbeat,
   staleSinceOf,
 } from './agent-status.ts';
-import { claimedServers, evolveClaims, servicesOfAgent } from './claims.ts';
+import { evolveClaims, serversOfAgent, servicesOfAgent } from './claims.ts';
+import { forgetCluster } from './cluster-names.ts';
 import { containerServersOf, isUnconfirmed } from './container-servers.ts';
 import { agentsMax, evolveTrust, raiseMark, trusted } from './trust.ts';
 import { evolveWeightReduction, removeWeightReduction, stepWeightReduction } from './weight-reduction.ts';
@@ -99,7 +100,7 @@ export function leastRecentlySeen(state: State): string | undefined {
     const since = liveness?.heardAt ?? pinnedAt;
     const isOlder = candidate === undefined || since < candidate.since || (since === candidate.since && agent < candidate.agent);
     if (!isOlder || (liveness !== undefined && liveness.staleSince === null)) continue;
-    if (claimedServers(state.claims, state.registry, agent).length === 0) candidate = { agent, since };
+    if (serversOfAgent(state, agent).length === 0) candidate = { agent, since };
   }
   return candidate?.agent;
 }
@@ -109,6 +110,7 @@ function forgetAgent(state: State, agent: string): readonly string[] {
   const services = servicesOfAgent(state.claims, state.registry, agent);
   state.claims.delete(agent);
   state.labels.delete(agent);
+  forgetCluster(state, agent);
   forgetLiveness(state.liveness, state.deadlines, agent);
   removeWeightReduction(state.weightReductions, state.deadlines, agent);
   return [...new Set([...services, ...forgetDrainsOf(state.agentDrains, agent)])];

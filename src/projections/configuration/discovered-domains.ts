@@ -1,6 +1,7 @@
 /**
  * Domains that agents added below a wildcard with `discover`. They complete the domains of the configuration, have the regions of
- * their wildcard, and default settings. The configuration of the file contains none of them.
+ * their wildcard, and default settings. The names of Kubernetes clusters are derived from their wildcard instead: they have all its
+ * settings, and answers of their own. The configuration of the file contains none of them.
  */
 import type { EventOf } from '../../events/event.ts';
 import { type Domain, domain as domainSchema } from '../../events/settings/domains.ts';
@@ -10,6 +11,7 @@ import type { ActiveConfiguration } from './configuration.ts';
 export interface DiscoveredDomain {
   /** The wildcard. */
   readonly behind: string;
+  readonly isDerived?: true | undefined;
   /** The event that added it. */
   readonly position: number;
   readonly at: number;
@@ -29,15 +31,28 @@ export function removeConfigured(discovered: DiscoveredDomains, { domains }: Act
 export function withDiscovered(active: ActiveConfiguration, discovered: ReadonlyMap<string, DiscoveredDomain>): ActiveConfiguration {
   if (discovered.size === 0) return active;
   const domains = new Map(active.domains);
-  for (const [name, { behind }] of discovered) {
+  for (const [name, { behind, isDerived }] of discovered) {
     const wildcard = active.domains.get(behind);
-    if (wildcard !== undefined && !domains.has(name)) domains.set(name, domainBehind(name, wildcard));
+    if (wildcard !== undefined && !domains.has(name)) domains.set(name, (isDerived ? derivedDomain : domainBehind)(name, wildcard));
   }
   return { ...active, domains };
 }
 
 function domainBehind(name: string, { name: behind, regions }: Domain): Domain {
   return domainSchema.parse({ name, behind, regions });
+}
+
+const derivedDomains = new WeakSet<Domain>();
+
+function derivedDomain(name: string, { aliases: _aliases, discover: _discover, ...settings }: Domain): Domain {
+  const domain = { ...settings, name };
+  derivedDomains.add(domain);
+  return domain;
+}
+
+/** Whether a domain of an active configuration is derived from a wildcard, and not configured. */
+export function isDerived(domain: Domain | undefined): boolean {
+  return domain !== undefined && derivedDomains.has(domain);
 }
 
 /** The fields of the state that discovery reads and changes. */
@@ -48,16 +63,20 @@ interface DomainState {
 }
 
 /** Returns the services that became domains, or are none any more. */
-export function evolveDiscovered(state: DomainState, event: EventOf<'domain.discovered' | 'domain.removed'>): readonly string[] {
+export function evolveDiscovered(
+  state: DomainState,
+  event: EventOf<'domain.discovered' | 'domain.derived' | 'domain.removed'>,
+): readonly string[] {
   const { configuration: active, discovered } = state;
   const { services } = event.data;
   if (active === undefined) return [];
-  if (event.type === 'domain.discovered') {
-    const { behind } = event.data;
+  if (event.type !== 'domain.removed') {
+    const origin =
+      event.type === 'domain.derived' ? { behind: event.data.wildcard, isDerived: true as const } : { behind: event.data.behind };
     const added = services.filter((service) => !active.domains.has(service));
     for (const service of added) {
       const unusedSince = state.registry.has(service) ? null : event.at;
-      discovered.set(service, { behind, position: event.position, at: event.at, unusedSince });
+      discovered.set(service, { ...origin, position: event.position, at: event.at, unusedSince });
     }
     const additions = new Map(added.map((service) => [service, discovered.get(service) as DiscoveredDomain]));
     state.configuration = withDiscovered(active, additions);

@@ -28,7 +28,7 @@ export function evolveActive(state: State, event: ConfigurationChange): readonly
   noteChangedChecks(state, before, changed);
   for (const service of [...state.replacedServers.keys()]) endReplacements(state, service);
   applyConfigurationToLatencies(state, before);
-  removeUnusedNames(state.dnsNames, state.configuration);
+  removeUnusedNames(state.dnsNames, state.configuration, state.clusterNames);
   removeDrainsOfRemoved(state.measuredDrains, state.configuration);
   state.keptUntil = cachedUntilAfter(state.keptUntil, before, state.configuration);
   setKeyDeadlines(state, state.keys.keys());

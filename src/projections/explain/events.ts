@@ -51,6 +51,12 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
 
   'configuration.applied': ({ data }, by) => `configuration ${data.digest.slice(0, 12)} applied${by}`,
   'domain.discovered': ({ data: { agent, behind, services } }) => `agent ${agent} added ${servicesText(services)} behind ${behind}`,
+  'domain.derived': ({ data: { wildcard, services } }) => `${servicesText(services)} added with the settings of ${wildcard}`,
+  'cluster.reported'({ data: { agent, names, removed, problems } }) {
+    const changed = names.length === 0 ? [] : [`reported ${servicesText(names.map(({ name }) => name))}`];
+    const changes = [...changed, ...(removed.length === 0 ? [] : [`deleted ${servicesText(removed)}`])];
+    return `cluster ${agent} ${changes.join(' and ') || `reported ${problems[0] === undefined ? 'no problem' : `a problem: ${problems[0].reason}`}`}`;
+  },
   'domain.removed': ({ data }, by) => `${servicesText(data.services)} removed${by}`,
   'domain.changed': describeChange,
   'region.changed': describeChange,

@@ -1,6 +1,8 @@
 /** Applies the events about intent. Their effects on answers are events of their own. */
+
 import type { EventOf } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
+import { servicesOf } from '../configuration/configuration.ts';
 import { evolveExecutedCommands, rememberedMs } from '../executed-commands.ts';
 import type { State } from '../state.ts';
 import { changesIn, changesSection, historyAfter, mergeInto } from './intent.ts';
@@ -16,6 +18,7 @@ export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'in
     if (request !== undefined && event.at - at < rememberedMs)
       evolveExecutedCommands(state.executedCommands, state.deadlines, event, request, true);
   }
+  if (changesSection(event, 'cluster')) return [...servicesOf(state.configuration)];
   if (changesSection(event, 'agent-token')) return [...state.registry.keys()];
   const servers = changes.flatMap(({ entries }) => entries.filter(({ section, setting }) => section === 'server' && setting === undefined));
   return [...new Set(servers.map(({ name }) => targetOfName(name).service))].filter((service) => state.registry.has(service));

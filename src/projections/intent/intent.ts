@@ -28,6 +28,7 @@ export type Section =
   | 'revocation'
   | 'forgotten-agent'
   | 'agent-token'
+  | 'cluster'
   | 'gossip-key'
   | 'rekey'
   | 'api-token'

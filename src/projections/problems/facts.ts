@@ -45,6 +45,14 @@ export interface Facts {
     readonly count: number;
     readonly remedy: string;
   }[];
+  /** By cluster. `first`: a name with its object, to which reason and remedy belong. */
+  readonly rejectedNames: readonly {
+    readonly cluster: string;
+    readonly count: number;
+    readonly first: string;
+    readonly reason: string;
+    readonly remedy: string;
+  }[];
   /** Signed zones that are not answered. `error` is undefined while a zone waits for the key of a peer. */
   readonly zonesWithoutKey: readonly { readonly zone: string; readonly error: string | undefined }[];
   /** Zones whose repeated check of the delegation found something. */

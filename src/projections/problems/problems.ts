@@ -2,11 +2,13 @@
  * Judges the problems of a node, from its state and the facts of its process. `status`, the dashboard, notifications and the metric
  * only render the result. A problem is one entry of the table below, in the file of its subject; docs/problems.md lists them.
  */
+
 import type { Steps } from '../../base/steps.ts';
 import { type Causes, causesOf } from '../causes/causes.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import { emptiedNames } from '../drift/emptied-names.ts';
 import type { State } from '../state.ts';
+import { clusterRules } from './cluster-rules.ts';
 import { delegationRules } from './delegation-rules.ts';
 import { dependencyRules } from './dependency-rules.ts';
 import type { Facts } from './facts.ts';
@@ -18,7 +20,7 @@ import type { Description, Evidence, Rule } from './rule.ts';
 import { serviceRules } from './service-rules.ts';
 import { type Severity, severities } from './severities.ts';
 
-const table = { ...nodeRules, ...serviceRules, ...proxyRules, ...peerRules, ...dependencyRules, ...delegationRules };
+const table = { ...nodeRules, ...serviceRules, ...proxyRules, ...peerRules, ...dependencyRules, ...clusterRules, ...delegationRules };
 export type ProblemCode = keyof typeof table;
 
 /** Problems of one severity are listed in this order. */

@@ -4,6 +4,7 @@
  */
 
 import type { Steps } from '../../base/steps.ts';
+import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { servicesOf } from '../configuration/configuration.ts';
@@ -31,6 +32,7 @@ export interface Rankings {
 
 /** The worst first. */
 export function allProblemsOf(state: State, answer: ServiceAnswer): readonly ServiceProblem[] {
+  if (isOnlyTemplate(state, answer.service)) return [];
   return [...answerProblems(answer), ...moveProblems(state, answer.service)].sort((a, b) => rankOf(a) - rankOf(b));
 }
 

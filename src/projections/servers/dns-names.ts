@@ -2,7 +2,9 @@
  * The addresses of the DNS names that the configuration lists as servers, and the servers that follow from them. The last known
  * addresses stay until a lookup returns others, so a failing resolver removes no server.
  */
+
 import type { EventOf } from '../../events/event.ts';
+import type { ClusterNames } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { type ActiveConfiguration, listedEndpoints, type NamedServer } from '../configuration/configuration.ts';
 import { endpointText, getOrCreate } from './endpoint.ts';
@@ -31,10 +33,11 @@ export function dnsNamesIn(active: Pick<ActiveConfiguration, 'file'> | undefined
   return new Set([...(active?.file.named.values() ?? [])].flatMap((servers) => servers.map((server) => server.dns_name)));
 }
 
-/** Removes the names that the configuration does not contain. */
-export function removeUnusedNames(names: DnsNames, active: ActiveConfiguration): void {
+/** Removes the names that neither the configuration nor a cluster has. */
+export function removeUnusedNames(names: DnsNames, active: ActiveConfiguration, clusters: ClusterNames): void {
   if (names.size === 0) return;
-  const used = dnsNamesIn(active);
+  const ofClusters = [...clusters.values()].flatMap((reports) => [...reports.values()].flatMap(({ dnsNames }) => dnsNames));
+  const used = new Set([...dnsNamesIn(active), ...ofClusters]);
   for (const name of names.keys()) if (!used.has(name)) names.delete(name);
 }
 

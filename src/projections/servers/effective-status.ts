@@ -34,6 +34,7 @@ import type { Vote } from '../../events/event.ts';
 import { agentDrainOn, commandFailsSince } from '../agents/agent-drains.ts';
 import type { Liveness } from '../agents/agent-status.ts';
 import { type ActiveClaim, claimOn } from '../agents/claims.ts';
+import { isOfCluster } from '../agents/cluster-names.ts';
 import { labelledOn } from '../agents/container-labels.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { nameConflictOf, renamingOf } from '../agents/contested-names.ts';
@@ -141,7 +142,7 @@ export function statusOfServer(state: State, server: Server): EffectiveStatus {
     };
   }
   const cordon = server.agent === undefined ? undefined : state.cordons.get(server.agent);
-  if (cordon !== undefined && claimOn(state.claims, server) !== undefined) {
+  if (cordon !== undefined && (isOfCluster(server) || claimOn(state.claims, server) !== undefined)) {
     const reason = cordonText(server.agent as string, cordon);
     return {
       status: 'draining',
@@ -328,6 +329,7 @@ function withoutChecks(state: State, server: Server, claim: ActiveClaim | undefi
   const [since, causes] = [server.registeredAt, [server.position]];
   if (isValidationEnabled(state.configuration))
     return { status: 'unknown', decidedBy: 'nothing', reason: 'not checked yet', since, causes };
-  if (server.source === 'agent') return { status: 'unknown', decidedBy: 'nothing', reason: 'no agent reports it', since, causes };
+  if (server.source === 'agent' && !isOfCluster(server))
+    return { status: 'unknown', decidedBy: 'nothing', reason: 'no agent reports it', since, causes };
   return { status: 'healthy', decidedBy: 'registration', reason: 'registered, health checks are disabled', since, causes };
 }

@@ -1,7 +1,9 @@
 /** Keeps a removed server while it has successors that were not checked yet (`replaced-servers.ts`), and forgets it then. */
 
+import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { deferFailoverState } from '../answers/failover-state.ts';
+import { isValidationEnabled } from '../health/check-settings.ts';
 import { forgetHealth, healthOf } from '../health/health.ts';
 import { provesChecks } from '../health/pending-checks.ts';
 import { forgetServerLatency } from '../health/server-latencies.ts';
@@ -14,16 +16,23 @@ import { isWaitingSuccessor } from './replaced-servers.ts';
 const serversMax = 1_000;
 
 function hasWaitingSuccessor(state: State, replaced: Server): boolean {
-  if (!provesChecks(state.configuration) || sizeOf(state.registry.get(replaced.service)) > serversMax) return false;
+  const mayWait = isOfCluster(replaced) ? isServing(state, replaced) : provesChecks(state.configuration);
+  if (!mayWait || sizeOf(state.registry.get(replaced.service)) > serversMax) return false;
   for (const server of serversOf(state.registry, replaced.service)) if (isWaitingSuccessor(state, server, replaced)) return true;
   return false;
 }
 
-/** After a server was removed from the registry. Agents and DNS names have rules of their own. */
+/** The drain of a server ends with its removal, so the report of its cluster decides. */
+function isServing(state: State, server: Server): boolean {
+  return isValidationEnabled(state.configuration) && clusterNameOf(state, server)?.draining === null;
+}
+
+/** After a server was removed from the registry. Other agents and DNS names have rules of their own. */
 export function keepOrForget(state: State, removed: Server): void {
   const { service, address, port, agent, dnsName } = removed;
   const replaced = { ...removed, updatedAt: state.at };
-  const isHealthy = agent === undefined && dnsName === undefined && healthOf(state.health, service, address, port)?.status === 'healthy';
+  const mayBeKept = isOfCluster(removed) || (agent === undefined && dnsName === undefined);
+  const isHealthy = mayBeKept && healthOf(state.health, service, address, port)?.status === 'healthy';
   if (isHealthy && hasWaitingSuccessor(state, replaced)) store(state, service, [...(state.replacedServers.get(service) ?? []), replaced]);
   else forget(state, removed);
   endReplacements(state, service);

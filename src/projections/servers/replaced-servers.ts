@@ -1,8 +1,10 @@
 /**
  * With `guards.prove_checks`, a healthy server that a change replaces is answered until its successors have had their first check.
- * Otherwise the name would fail over meanwhile. Successors are the servers that the same change adds to its service, region and address
+ * Otherwise the name would fail over meanwhile. The same always applies to the load balancer of a cluster, whose addresses may rotate.
+ * Successors are the servers that the same change adds to its service, region and address
  * family. The replaced server is not in the registry any more, so it is not checked, and commands do not see it.
  */
+import { isOfCluster } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { healthOf } from '../health/health.ts';
 import type { State } from '../state.ts';
@@ -10,7 +12,8 @@ import type { Server } from './registry.ts';
 
 export function isWaitingSuccessor({ health }: State, server: Server, replaced: Server): boolean {
   const { service, address, port, region, registeredAt } = server;
-  if (registeredAt !== replaced.updatedAt || region !== replaced.region || server.source === 'agent') return false;
+  if (registeredAt !== replaced.updatedAt || region !== replaced.region) return false;
+  if (isOfCluster(replaced) ? server.agent !== replaced.agent : server.source === 'agent') return false;
   return familyOf(address) === familyOf(replaced.address) && healthOf(health, service, address, port) === undefined;
 }
 

@@ -70,6 +70,17 @@ const claimSchema = z.strictObject({
 
 export const agentDetailsSchema = agentSchema.extend({
   backends: z.array(claimSchema),
+  cluster: z
+    .strictObject({
+      region: z.string(),
+      names: z.array(z.string()),
+      networks: z.array(z.string()).nullable().describe('Null: all ordinary addresses.'),
+      dns_suffixes: z.array(z.string()),
+      problems: z.array(z.strictObject({ reason: z.string(), remedy: z.string() })).describe('What the agent cannot read.'),
+      rejected: z.array(z.strictObject({ name: z.string(), object: z.string(), reason: z.string(), remedy: z.string() })),
+    })
+    .optional()
+    .describe('The invitation and problems of its Kubernetes cluster. Omitted: it is no agent of one.'),
   weight_tenths: z.int().min(0).max(10).describe('Remaining share of the weights after the weight reduction, in tenths.'),
   signals: z.string().nullable().describe('Signals that reduce the weights; null: none.'),
 });

@@ -1,8 +1,11 @@
 /** Join tokens, each of which admits one node, and the end of a join. */
+
 import { z } from 'zod';
+import { network } from '../../../base/values/addresses.ts';
 import { durationMs } from '../../../base/values/duration.ts';
-import { duration, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
+import { domainName, duration, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import { backendCheck } from '../../../events/settings/health-check.ts';
+import { changeFields } from '../command-fields.ts';
 import { operation } from '../operation.ts';
 
 const terms = {
@@ -38,6 +41,16 @@ export const createInvitations = operation({
       region: z.string().min(1).max(100).optional().describe('Omitted: `join` selects it.'),
       health_path: backendCheck.shape.path,
     }),
+    z.strictObject({
+      role: z.literal('cluster'),
+      ttl: terms.ttl,
+      region: z.string().min(1).max(100),
+      name: z.string().max(100).optional().describe('Of the Kubernetes cluster and its agent: one DNS label. Omitted: the region.'),
+      names: z.array(serviceName).min(1).max(100).describe('Domains. A wildcard includes the names below it.'),
+      networks: z.array(network).min(1).max(100).optional().describe('Of its load balancers. Omitted: all ordinary addresses.'),
+      dns_suffixes: z.array(domainName).max(100).default([]).describe('Of the host names that its load balancers may have.'),
+      replace: z.boolean().default(false).describe('Whether these terms replace those of an invited cluster.'),
+    }),
   ]),
   responses: {
     200: z.strictObject({
@@ -50,6 +63,7 @@ export const createInvitations = operation({
           outdated_peers: z.array(z.string()).describe('Their release cannot follow the replacement.'),
         })
         .optional(),
+      ...changeFields,
     }),
   },
 });

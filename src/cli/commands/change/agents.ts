@@ -145,7 +145,7 @@ function agentDetails(agent: OneAgent): string {
   ]);
   const claims =
     rows.length === 0 ? 'no backends' : columns(['service', 'backend', 'reported', 'effective status', 'weight', 'drain reason'], rows);
-  return [head, ...lines, '', claims, ...rejectionLines(backends)].join('\n');
+  return [head, ...lines, '', claims, ...rejectionLines(backends), ...clusterLines(agent)].join('\n');
 }
 
 function cordonLines({ cordon }: ShownAgent): readonly string[] {
@@ -165,6 +165,25 @@ function hostLines({ host }: ShownAgent): readonly string[] {
   return [
     plain(`host: ${parts.join(', ')}`),
     ...restarts.map(({ container, reason, at }) => style.odd(plain(`restarted ${container} at ${momentOf(at)}: ${reason}`))),
+  ];
+}
+
+function clusterLines({ cluster }: OneAgent): readonly string[] {
+  if (cluster === undefined) return [];
+  const { region, names, networks, dns_suffixes: suffixes, problems, rejected } = cluster;
+  const flags = [
+    `--region ${region} --names '${names.join()}'`,
+    ...(networks === null ? [] : [`--networks ${networks.join()}`]),
+    ...(suffixes.length === 0 ? [] : [`--dns-suffix ${suffixes.join()}`]),
+  ];
+  const findings = [
+    ...problems,
+    ...rejected.map(({ name, object, reason, remedy }) => ({ reason: `${name} of ${object}: ${reason}`, remedy })),
+  ];
+  return [
+    '',
+    plain(`Kubernetes cluster, invited with ${flags.join(' ')}`),
+    ...findings.map(({ reason, remedy }) => `${style.bad(plain(reason))}\n  ${plain(remedy)}`),
   ];
 }
 

@@ -7,6 +7,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { networkOfClient } from '../../../history/client-location.ts';
 import { explanationSchema } from '../../../history/shapes/explanation.ts';
+import { clusterObjectText } from '../../../projections/agents/cluster-names.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { answerLine, familiesText, textsByRegion, variantTexts } from '../../client/answer-text.ts';
 import { type AnswersCandidate, type AnswersClient, fetchExplanation, type ServiceAnswers } from '../../client/answers.ts';
@@ -224,20 +225,25 @@ function selectionOf(text: string): number {
 }
 
 function serverDetails(service: string, { servers }: AnswersCandidate, events: ReadonlyMap<number, ShownEvent>): readonly string[] {
-  return servers.flatMap(({ address, port, agent, overruled, health: { status, decided_by: decidedBy, since, causes, votes } }) => {
-    const title = `${style.strong(plain(endpointText(address, port)))}: ${plain(status)} since ${momentOf(since)}, decided by ${plain(decidedBy)}`;
-    const hidden = causes.length - eventsShownMax;
-    const earlier = hidden > 0 ? [`  ${hidden} earlier events not shown`] : [];
-    return [
-      title,
-      ...votes.map(voteText),
-      ...causes
-        .slice(-eventsShownMax)
-        .map((position) => `  ${causeText(position, events.get(position), { service, address, port, agent })}`),
-      ...earlier,
-      ...(overruled === undefined ? [] : [style.odd(`  overruled: ${plain(overruled.text)}; reported since ${momentOf(overruled.since)}`)]),
-    ];
-  });
+  return servers.flatMap(
+    ({ address, port, agent, kubernetes, overruled, health: { status, decided_by: decidedBy, since, causes, votes } }) => {
+      const title = `${style.strong(plain(endpointText(address, port)))}: ${plain(status)} since ${momentOf(since)}, decided by ${plain(decidedBy)}`;
+      const hidden = causes.length - eventsShownMax;
+      const earlier = hidden > 0 ? [`  ${hidden} earlier events not shown`] : [];
+      return [
+        title,
+        ...(kubernetes === undefined ? [] : [`  load balancer of ${plain(clusterObjectText(kubernetes))}`]),
+        ...votes.map(voteText),
+        ...causes
+          .slice(-eventsShownMax)
+          .map((position) => `  ${causeText(position, events.get(position), { service, address, port, agent })}`),
+        ...earlier,
+        ...(overruled === undefined
+          ? []
+          : [style.odd(`  overruled: ${plain(overruled.text)}; reported since ${momentOf(overruled.since)}`)]),
+      ];
+    },
+  );
 }
 
 function voteText({ site, ok, error }: AnswersCandidate['servers'][number]['health']['votes'][number]): string {

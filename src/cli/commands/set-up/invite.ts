@@ -1,9 +1,11 @@
 /** `opengslb invite`: creates join tokens on one overwatch. Standard output has only the tokens, one on each line. */
+
 import { type Command, InvalidArgumentError } from 'commander';
 import { cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
 import type { Answer } from '../../client/client.ts';
 import { requestEach } from '../../client/many-nodes.ts';
 import { serviceName } from '../../terminal/change.ts';
+import { requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
@@ -33,9 +35,10 @@ export function inviteCommand(): Command {
     .requiredOption('--service <name[:port]>', 'domain, and port of its backend (repeatable; default port: 80)', addBackend)
     .option('--region <name>', 'only region (default: selected at the join)')
     .option('--health-path <path>', 'path of the health checks (default: /health)');
-  return commandWith('invite', 'Create tokens for "opengslb join"', 'opengslb invite overwatch')
+  return commandWith('invite', 'Create tokens for "opengslb join" and for Kubernetes clusters', 'opengslb invite overwatch')
     .addCommand(inviting('overwatch', overwatch))
     .addCommand(inviting('agent', agent))
+    .addCommand(clusterCommand())
     .addCommand(cancelCommand());
 }
 
@@ -69,6 +72,54 @@ function inviting(role: 'overwatch' | 'agent', command: Command): Command {
         exitCodes.unreachable,
         'upgrade them; until then they trust the old host, and reject the new one',
       );
+  });
+}
+
+interface ClusterFlags extends NodeFlags {
+  readonly region: string;
+  readonly names: string[];
+  readonly name?: string;
+  readonly networks?: string[];
+  readonly dnsSuffix?: string[];
+  readonly replace?: true;
+  readonly ttl?: string;
+}
+
+const addItems = (text: string, before: readonly string[] = []): string[] => [...before, ...text.split(',').map((item) => item.trim())];
+
+function clusterCommand(): Command {
+  const command = commandWith('cluster', 'Invite a Kubernetes cluster', "opengslb invite cluster --region eu --names '*.apps.example.com'")
+    .requiredOption('--region <name>', 'region of its load balancers')
+    .requiredOption('--names <domains>', 'domains that it may serve; a wildcard includes the names below it (repeatable)', addItems)
+    .option('--name <name>', 'name of the cluster and its agent (default: the region)')
+    .option('--networks <cidrs>', 'networks of its load balancers (repeatable; default: all ordinary addresses)', addItems)
+    .option('--dns-suffix <domain>', 'suffix of load balancers with a host name, such as elb.amazonaws.com (repeatable)', addItems)
+    .option('--replace', 'replace the terms of an invited cluster, and admit an agent that lost its Secret')
+    .option('--ttl <duration>', 'lifetime of the token, at most 7d (default: 1h)', durationFlag);
+  return withNodeFlags(command).action(async (flags: ClusterFlags) => {
+    const { region, name, networks, dnsSuffix, replace, ttl } = flags;
+    const body = {
+      role: 'cluster',
+      region,
+      names: flags.names.map(serviceName),
+      name,
+      networks,
+      dns_suffixes: dnsSuffix,
+      replace,
+      ttl,
+    } as const;
+    const answer = await requestOne(flags, (client) => client.call(createInvitations, { body }));
+    if (flags.json) printJson(answer);
+    else {
+      process.stdout.write(`${answer.tokens.map(plain).join('\n')}\n`);
+      warn(
+        `the token is a secret, and admits cluster ${name ?? region} until ${minuteOf(answer.expires_at)}: helm install --set token=TOKEN`,
+      );
+      if (replace) warn('the new terms apply now. An agent that still has its Secret does not need the token');
+    }
+    const overwatches = answer.change?.overwatches ?? [];
+    requireMember(overwatches, '');
+    requireCurrentReleases(overwatches, '');
   });
 }
 

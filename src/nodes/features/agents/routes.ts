@@ -2,7 +2,9 @@
  * Agent routes with the paths of the original: pinned agents, their certificates, status and claims, and revocation.
  * Deleting an agent also revokes it: without the pin, another host could enroll under the same name unnoticed.
  */
+
 import type { z } from 'zod';
+import { encodeCluster } from '../../../api/cluster-details.ts';
 import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
@@ -24,12 +26,15 @@ import { readCertificate } from '../../../cluster/identity/certificate.ts';
 import { type RejectedBackend, rejectionText } from '../../../cluster/identity/rejections.ts';
 import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import { claimRejectionOf, hasToken } from '../../../commands/agents/claims.ts';
+import type { Configured } from '../../../commands/intent/intent-values.ts';
 import type { AgentRejectionReason } from '../../../events/agents/agents.ts';
 import { commandCheckFails, containersCapability, exposedCapability } from '../../../events/agents/heartbeats.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { agentHostOf } from '../../../projections/agents/agent-host.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { backendCount } from '../../../projections/agents/claims.ts';
+import { clusterTermsOf } from '../../../projections/agents/cluster-terms.ts';
 import type { Pin } from '../../../projections/agents/trust.ts';
 import { describeWeightReduction, remainingTenths } from '../../../projections/agents/weight-reduction.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
@@ -70,7 +75,7 @@ function encodeAgent({ engine: { state }, agents, clock }: AgentContext, pin: Pi
     stale_since: liveness === undefined || liveness.staleSince === null ? null : formatTime(liveness.staleSince),
     cordon: encodeCordon(state, agent),
     host: encodeHost(state, agent),
-    services: [...services],
+    services: [...(clusterTermsOf(state.intent, agent)?.names ?? services)],
     backend_count: backendCount(state, agent),
     rejected_backends: rejectedBackends(state, agent),
     address,
@@ -198,7 +203,10 @@ export function agentRoutes(api: Api, context: AgentContext): void {
     return listed(pins, threshold);
   });
 
-  serve(api, getAgent, ({ params: { id } }) => encodeAgentDetails(context, findPin(state, id)));
+  serve(api, getAgent, async ({ params: { id } }) => ({
+    ...encodeAgentDetails(context, findPin(state, id)),
+    ...(await runInSlices(encodeCluster(state as Configured, id))),
+  }));
 
   for (const { operation, done, kind } of changes) {
     serve(api, operation, async (request) => {

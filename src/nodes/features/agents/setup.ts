@@ -2,8 +2,11 @@
 
 import type { Steps } from '../../../base/steps.ts';
 import { fingerprintOf, type StoredKeys } from '../../../cluster/gossip/host/gossip-keys.ts';
+import { rejectedNamesOf } from '../../../commands/agents/unserved-names.ts';
+import type { Configured } from '../../../commands/intent/intent-values.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { openAgents } from '../../../inputs/agents/agents.ts';
+import { followClusters } from '../../../inputs/agents/follow-clusters.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
 import { servePeerEnrollments } from '../../../inputs/agents/peer-enrollments.ts';
 import { announcePeers } from '../../../inputs/agents/peer-list.ts';
@@ -11,6 +14,7 @@ import { followSharedKeys } from '../../../inputs/agents/shared-keys.ts';
 import { openTailscaleMembers, unjoinedOverwatches } from '../../../inputs/discovery/tailscale-members.ts';
 import { gossipMetrics } from '../../../outputs/metrics/gossip.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { objectText } from '../../../projections/agents/cluster-names.ts';
 import type { Facts } from '../../../projections/problems/facts.ts';
 import type { State } from '../../../projections/state.ts';
 import type { FactSources } from '../../fact-sources.ts';
@@ -26,13 +30,14 @@ import { agentTokenRoutes } from './token-routes.ts';
 interface NodeAgents {
   /** Undefined: gossip is disabled. */
   readonly agents: Agents | undefined;
-  readonly facts: FactSources<'unjoinedOverwatches' | 'rejectedAgents' | 'rejectedBackends'>;
+  readonly facts: FactSources<'unjoinedOverwatches' | 'rejectedAgents' | 'rejectedBackends' | 'rejectedNames'>;
 }
 
 export async function setupAgents(node: Node, peers: NodePeers, isUnconfirmed: () => boolean): Promise<NodeAgents> {
   const keys = node.configuration.overwatch.gossip && openOverwatchKeys(node);
   const agents = keys && (await joinGossip(node, peers, keys));
   if (keys && agents) announcePeers(node, peers.channel, agents, () => keys.texts().map(fingerprintOf), isUnconfirmed);
+  followClusters(node);
   const rekeying = keys && agents && { agents, gossipKeys: keys.texts, secrets: peers.secrets, exchange: peers.exchange };
   const keySharing = agents && { secrets: peers.secrets, announcer: agents.announcer };
   node.routes((api, context) => {
@@ -47,7 +52,12 @@ export async function setupAgents(node: Node, peers: NodePeers, isUnconfirmed: (
   const unjoined = () => (discovered ? unjoinedOverwatches(discovered.gossip.members(), node.origin.node, peers.exchange.views()) : []);
   return {
     agents,
-    facts: { unjoinedOverwatches: unjoined, rejectedAgents, rejectedBackends: () => runInSlices(allRejectedBackends(node.engine.state)) },
+    facts: {
+      unjoinedOverwatches: unjoined,
+      rejectedAgents,
+      rejectedBackends: () => runInSlices(allRejectedBackends(node.engine.state)),
+      rejectedNames: () => runInSlices(allRejectedNames(node.engine.state as Configured)),
+    },
   };
 }
 
@@ -56,6 +66,16 @@ function* allRejectedBackends(state: State): Steps<Facts['rejectedBackends']> {
   for (const agent of state.trust.keys()) {
     all.push(...rejectedBackends(state, agent).map((rejected) => ({ agent, ...rejected })));
     yield;
+  }
+  return all;
+}
+
+function* allRejectedNames(state: Configured): Steps<Facts['rejectedNames']> {
+  const all: Facts['rejectedNames'][number][] = [];
+  for (const cluster of [...state.clusterNames.keys()]) {
+    const rejected = yield* rejectedNamesOf(state, cluster);
+    for (const { report, reason, remedy } of rejected.slice(0, 1))
+      all.push({ cluster, count: rejected.length, first: `${report.name} of ${objectText(report)}`, reason, remedy });
   }
   return all;
 }

@@ -1,6 +1,6 @@
 /**
  * Redeems join tokens. An overwatch becomes a member under the certificate that it presents, and receives the shared settings; the same
- * change removes the one that it replaces. An agent receives the gossip key and the tokens of its services. A request
+ * change removes the one that it replaces. An agent receives the gossip key and the tokens of its services, or that of its cluster. A request
  * that is rejected for its content leaves the token valid.
  */
 
@@ -11,6 +11,7 @@ import type { Channel } from '../../../cluster/peers/channel.ts';
 import type { Invitation, Invitations } from '../../../cluster/peers/invitations.ts';
 import {
   type AgentAdmission,
+  type ClusterAdmission,
   type JoinRequest,
   type JoinResponse,
   type OverwatchAdmission,
@@ -25,6 +26,8 @@ import { isSelf, joinEntries, removalEntries, type Self } from '../../../command
 import type { IntentEntry } from '../../../events/intent/intent.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
 import { sharedSettings } from '../../../inputs/configuration/shared-settings.ts';
+import { clusterTermsOf } from '../../../projections/agents/cluster-terms.ts';
+import { clusterTokenName } from '../../../projections/agents/cluster-token.ts';
 import { tokenNameOf } from '../../../projections/configuration/wildcards.ts';
 import { type Member, membersOf } from '../../../projections/intent/peers.ts';
 import type { Node } from '../../node.ts';
@@ -113,23 +116,36 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
   async function admitAgent({ backends, region: invited, healthPath }: Invitation, wanted: string | undefined): Promise<AgentAdmission> {
     const services = backends.map(({ service }) => service);
     const region = agentRegion(state, services, invited, wanted);
-    const { host } = splitHostPort(new URL(inviterUrl(state, self())).host);
-    const address = gossip?.advertise_address ?? joinHostPort(host, splitHostPort(gossip?.bind_address ?? '').port ?? 7946);
     return {
       role: 'agent',
       region,
       healthPath,
       backends,
       tokens: await Promise.all(services.map(async (service) => [tokenNameOf(state.configuration, service), await agentToken(service)])),
-      gossip: { key: gossipKey(), preset: gossip?.preset, overwatches: [address] },
+      gossip: gossipOfAgents(),
     };
+  }
+
+  async function admitCluster({ cluster: name = '' }: Invitation): Promise<ClusterAdmission> {
+    const terms = clusterTermsOf(state.intent, name);
+    if (terms === undefined) throw new ProgramError(`cluster ${name} was removed`, 'invite it again');
+    const token = clusterTokenName(name);
+    return { role: 'cluster', name, region: terms.region, tokens: [[token, await agentToken(token)]], gossip: gossipOfAgents() };
+  }
+
+  function gossipOfAgents(): AgentAdmission['gossip'] {
+    const { host } = splitHostPort(new URL(inviterUrl(state, self())).host);
+    const address = gossip?.advertise_address ?? joinHostPort(host, splitHostPort(gossip?.bind_address ?? '').port ?? 7946);
+    return { key: gossipKey(), preset: gossip?.preset, overwatches: [address] };
   }
 
   /** One at a time, so that two overwatches get different nameservers. */
   let turn: Promise<unknown> = Promise.resolve();
   function admit(request: JoinRequest, caller: Caller, invitation: Invitation): Promise<JoinResponse> {
     const admitted = turn.then((): Promise<JoinResponse> => {
-      if (request.role !== invitation.role) throw new ProgramError(`the token is for an ${invitation.role}`, 'use it unchanged');
+      const { role } = invitation;
+      if (request.role !== role) throw new ProgramError(`the token is for ${role === 'cluster' ? 'a' : 'an'} ${role}`, 'use it unchanged');
+      if (request.role === 'cluster') return admitCluster(invitation);
       return request.role === 'agent' ? admitAgent(invitation, request.region) : admitOverwatch(invitation, request, caller);
     });
     turn = admitted.catch(() => {});

@@ -1,81 +1,35 @@
-/** Changes of the membership: join tokens, the end of a join, and the removal of a peer. */
+/** Changes of the membership: the end of a join, and the removal of a peer. */
 
 import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import type { ResponseOf } from '../../../api/operations/operation.ts';
-import { acceptDifferences, cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
+import { acceptDifferences } from '../../../api/operations/peers/invitations.ts';
 import { listEndpoints } from '../../../api/operations/peers/peers.ts';
 import { removePeer } from '../../../api/operations/peers/removal.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
-import { formatTime } from '../../../base/format-time.ts';
-import { ProgramError } from '../../../base/program-error.ts';
-import { durationMs } from '../../../base/values/duration.ts';
 import type { Joining } from '../../../cluster/joining/joining.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
-import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
-import { inviterUrl, regionsFor, seatOf } from '../../../commands/intent/join-rules.ts';
 import { isSelf, memberIn, removalEntries, type Self } from '../../../commands/intent/member-entries.ts';
 import { sharedTokensIn } from '../../../projections/intent/api-tokens.ts';
-import { apiOf, type Member, membersOf, type Seat } from '../../../projections/intent/peers.ts';
+import { apiOf, type Member, membersOf } from '../../../projections/intent/peers.ts';
 import { isSigned } from '../../../projections/keys/key-rotation.ts';
 import type { AdmissionParts } from './admission-routes.ts';
 import { findPeer } from './routes.ts';
-
-const pendingMax = 1_000;
 
 export type MembershipParts = Pick<AdmissionParts, 'invitations' | 'self'> & {
   readonly exchange: Exchange;
   readonly joining: Pick<Joining, 'acceptDifferences'>;
 };
 
-export function membershipRoutes(api: Api, context: RouteContext, { invitations, self, exchange, joining }: MembershipParts): void {
-  const { clock, logger } = context;
+export function membershipRoutes(api: Api, context: RouteContext, { self, exchange, joining }: MembershipParts): void {
+  const { logger } = context;
   const state = context.engine.state as Configured;
 
-  serve(api, createInvitations, (request) =>
-    orRejected(() => {
-      const { role, count, ttl } = request.body;
-      const {
-        backends = [],
-        region,
-        health_path: healthPath,
-      }: Partial<Extract<typeof request.body, { role: 'agent' }>> = role === 'agent' ? request.body : {};
-      const own = self();
-      const inviter = { role, url: inviterUrl(state, own), fingerprint: own.fingerprints[0] as string };
-      if (role === 'agent') {
-        if (state.configuration.configuration.overwatch.gossip === undefined)
-          throw new ProgramError('this overwatch accepts no agents', 'add overwatch.gossip to its configuration, and restart it');
-        regionsFor(
-          state,
-          backends.map(({ service }) => service),
-          region,
-        );
-      }
-      const wanted = role === 'overwatch' ? request.body.replace : undefined;
-      if (wanted !== undefined && count > 1) throw new ProgramError('only one overwatch can replace another', 'leave out the count');
-      const peers = exchange.views().map(({ name, peer }) => ({ name, fingerprint: peer.fingerprint }));
-      const seat = wanted === undefined ? undefined : seatOf(state, own, peers, wanted);
-      if (invitations.pending() + count > pendingMax)
-        throw new ProgramError(`at most ${pendingMax} tokens can be unused`, 'cancel them with "opengslb invite cancel"');
-      const { actor: by } = identityOf(request);
-      const expiresAt = clock.systemNow() + durationMs(ttl);
-      const secrets = invitations.issue({ role, expiresAt, by, backends, region, healthPath, replaces: seat }, count);
-      logger.info({ role, count, ttl, replaces: seat?.name, actor: by.name }, 'join tokens created');
-      return {
-        tokens: secrets.map((secret) => formatJoinToken({ ...inviter, secret })),
-        expires_at: formatTime(expiresAt),
-        ...(seat && { replaces: encodeSeat(state, seat, exchange) }),
-      };
-    }),
-  );
-
   serve(api, listEndpoints, () => encodeEndpoints(state, self()));
-
-  serve(api, cancelInvitations, () => orRejected(() => ({ cancelled: invitations.cancelAll() })));
 
   serve(api, acceptDifferences, (request) => {
     const differences = joining.acceptDifferences();
@@ -114,19 +68,6 @@ function encodeEndpoints(state: Configured, self: Self): ResponseOf<typeof listE
     ],
     version: isCurrent ? (versions.sort().at(-1) ?? '') : null,
   };
-}
-
-function encodeSeat(state: Configured, seat: Seat, exchange: Exchange): ResponseOf<typeof createInvitations>['replaces'] {
-  const outdated = exchange.views().filter(({ connection, peer }) => connection === 'outdated' && peer.fingerprint !== seat.fingerprint);
-  return { name: seat.name, address: memberIn(state, seat)?.address ?? null, outdated_peers: outdated.map(({ name }) => name) };
-}
-
-function orRejected<T>(work: () => T): T {
-  try {
-    return work();
-  } catch (error) {
-    throw error instanceof ProgramError ? new ApiError('cannot-invite', error.message, String(error.remedy)) : error;
-  }
 }
 
 /** Members that have joined agree on another creator of zone keys by themselves. */

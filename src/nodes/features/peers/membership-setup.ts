@@ -12,6 +12,7 @@ import { isSame } from '../../../projections/configuration/configuration.ts';
 import { membersOf } from '../../../projections/intent/peers.ts';
 import type { Node } from '../../node.ts';
 import { type AdmissionParts, serveAdmission } from './admission-routes.ts';
+import { invitationRoutes } from './invitation-routes.ts';
 import { type MembershipParts, membershipRoutes } from './membership-routes.ts';
 
 const checkEveryMs = 2_000;
@@ -50,6 +51,7 @@ export function setupMembership(
   node.readiness('dns', () => !joining.isWithholding());
   const parts = { ...peers, self, joining, invitations: openInvitations(join(node.folder, 'invitations.json'), clock) };
   serveAdmission(node, parts);
+  node.routes((api, context) => invitationRoutes(api, context, parts));
   node.routes((api, context) => membershipRoutes(api, context, parts));
 
   let cancel = () => {};

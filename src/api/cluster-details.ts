@@ -1,0 +1,35 @@
+/** What the route of one agent adds if the agent is that of a Kubernetes cluster. */
+import type { z } from 'zod';
+import { formatTime } from '../base/format-time.ts';
+import type { Steps } from '../base/steps.ts';
+import { rejectedNamesOf } from '../commands/agents/unserved-names.ts';
+import type { Configured } from '../commands/intent/intent-values.ts';
+import { clusterNameOf, objectText, serversOfCluster } from '../projections/agents/cluster-names.ts';
+import { clusterTermsOf } from '../projections/agents/cluster-terms.ts';
+import type { agentDetailsSchema } from './operations/agents/agents.ts';
+import { effectiveStatusText } from './shown-values.ts';
+
+type Details = z.output<typeof agentDetailsSchema>;
+
+export function* encodeCluster(state: Configured, agent: string): Steps<Partial<Pick<Details, 'backends' | 'cluster'>>> {
+  const terms = clusterTermsOf(state.intent, agent);
+  if (terms === undefined) return {};
+  const backends: Details['backends'] = [];
+  for (const server of serversOfCluster(state, agent)) {
+    const { service, address, port, weight, registeredAt } = server;
+    const reported = { healthy: true, draining: clusterNameOf(state, server)?.draining ?? null, since: formatTime(registeredAt) };
+    const result = { accepted: true, effective_status: effectiveStatusText(state, server), rejected: null, remedy: null };
+    backends.push({ service, address, port, weight, ...reported, ...result });
+    yield;
+  }
+  const rejected = yield* rejectedNamesOf(state, agent);
+  return {
+    backends,
+    cluster: {
+      ...terms,
+      networks: terms.networks ?? null,
+      problems: [...(state.clusterProblems.get(agent)?.problems ?? [])],
+      rejected: rejected.map(({ report, reason, remedy }) => ({ name: report.name, object: objectText(report), reason, remedy })),
+    },
+  };
+}

@@ -1,0 +1,199 @@
+/**
+ * Decides which servers each cluster has for one name. The first row that matches applies:
+ *
+ *     the name                                                          the cluster has
+ *     is outside the invitation, or the cluster has none                no servers
+ *     is no domain and cannot be derived; see `derived-domains.ts`      no servers
+ *     is behind a wildcard, or its domain lacks the cluster's region    no servers
+ *     has configured servers, and the invitation does not list it       no servers
+ *     is that of another namespace; see below                           no servers
+ *     has no permitted address: not resolved yet, or a mistake          the servers that it had, as far as they are permitted
+ *     any other                                                         one for each permitted address that is no other server
+ *
+ * A namespace is the same owner in all clusters. A name belongs to the namespaces that agents assign it to, else to the one that has
+ * servers for it, else to that of the first cluster in the alphabet.
+ */
+import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
+import { isOfCluster } from '../../projections/agents/cluster-names.ts';
+import { type ClusterTerms, clusterTermsOf } from '../../projections/agents/cluster-terms.ts';
+import { familyOf } from '../../projections/answers/address-family.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import { isDerived } from '../../projections/configuration/discovered-domains.ts';
+import { matchesAny } from '../../projections/configuration/wildcards.ts';
+import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
+import { type Server, serversOf } from '../../projections/servers/registry.ts';
+import { templateOf } from '../configuration/derived-domains.ts';
+import type { Configured } from '../intent/intent-values.ts';
+import { isInNetworks, serverNetworks } from '../servers/server-networks.ts';
+
+export interface LoadBalancer {
+  readonly address: string;
+  readonly port: number;
+  readonly weight: number;
+}
+
+export interface Verdict {
+  readonly cluster: string;
+  readonly report: ClusterName;
+  readonly region: string;
+  readonly servers: readonly LoadBalancer[];
+  /** Why it has fewer servers than it reports, or others. */
+  readonly problem: SourceProblem | undefined;
+}
+
+/** Reports that are not in the state yet. Undefined as a value: the name is deleted. */
+export interface PendingReports {
+  readonly cluster: string;
+  readonly names: ReadonlyMap<string, ClusterName | undefined>;
+}
+
+interface Applicant {
+  readonly cluster: string;
+  readonly report: ClusterName;
+  readonly terms: ClusterTerms | undefined;
+  /** Whether its namespace has servers for the name in this cluster. */
+  readonly isHolder: boolean;
+}
+
+/** One for each cluster that has the name. */
+export function verdictsOf(state: Configured, name: string, pending?: PendingReports): readonly Verdict[] {
+  const servers = [...serversOf(state.registry, name)];
+  const applicants = applicantsOf(state, name, servers, pending);
+  const problems = new Map(applicants.map((each) => [each, nameProblem(state.configuration, each, servers)]));
+  const eligible = applicants.filter((each) => problems.get(each) === undefined);
+  const taken = new Map(servers.map((server) => [endpointText(server.address, server.port), isOfCluster(server) ? server.agent : null]));
+  return applicants.map((applicant): Verdict => {
+    const { cluster, report, terms } = applicant;
+    const problem = problems.get(applicant) ?? ownerProblem(applicant, eligible);
+    if (terms === undefined || problem !== undefined) return { cluster, report, region: '', servers: [], problem };
+    const own = servers.filter((server) => server.agent === cluster && isOfCluster(server));
+    const found = loadBalancersOf(state, applicant, terms, own, taken);
+    for (const { address, port } of found.servers) taken.set(endpointText(address, port), cluster);
+    return { cluster, report, region: terms.region, ...found };
+  });
+}
+
+/** Holders first. */
+function applicantsOf(
+  { clusterNames, intent }: Configured,
+  name: string,
+  servers: readonly Server[],
+  pending?: PendingReports,
+): Applicant[] {
+  const clusters = [...new Set([...clusterNames.keys(), ...(pending === undefined ? [] : [pending.cluster])])].sort();
+  const applicants = clusters.flatMap((cluster): Applicant[] => {
+    const stored = clusterNames.get(cluster)?.get(name);
+    const report = cluster === pending?.cluster && pending.names.has(name) ? pending.names.get(name) : stored;
+    if (report === undefined) return [];
+    const isHolder = stored?.namespace === report.namespace && servers.some(({ agent }) => agent === cluster);
+    return [{ cluster, report, terms: clusterTermsOf(intent, cluster), isHolder }];
+  });
+  return applicants.sort((one, other) => Number(other.isHolder) - Number(one.isHolder));
+}
+
+const inviteAgain = (cluster: string, flag: string) => `add ${flag} to "opengslb invite cluster --name ${cluster} --replace"`;
+
+function nameProblem(active: ActiveConfiguration, applicant: Applicant, servers: readonly Server[]): SourceProblem | undefined {
+  const { cluster, report, terms } = applicant;
+  const { name } = report;
+  if (terms === undefined) return { reason: `cluster ${cluster} is not invited`, remedy: 'run "opengslb invite cluster"' };
+  if (!matchesAny(name, terms.names))
+    return {
+      reason: 'the name is outside the invitation of the cluster',
+      remedy: `correct the host, or ${inviteAgain(cluster, '--names')}`,
+    };
+  const known = active.domains.get(name);
+  const template = known === undefined || isDerived(known) ? templateOf(active, name) : name;
+  if (typeof template !== 'string') return template;
+  const domain = active.domains.get(template);
+  if (domain?.behind !== undefined) return { reason: `the name is served by the proxies of ${domain.behind}`, remedy: 'use another host' };
+  if (!domain?.regions.includes(terms.region))
+    return { reason: `${template} does not have the region ${terms.region}`, remedy: 'add it to the regions of that domain' };
+  if (!terms.names.includes(name) && !servers.every(isOfCluster))
+    return { reason: 'the name has servers outside of clusters', remedy: `to share it, ${inviteAgain(cluster, `--names ${name}`)}` };
+  return undefined;
+}
+
+function ownerProblem({ report }: Applicant, eligible: readonly Applicant[]): SourceProblem | undefined {
+  const assigned = eligible.filter((each) => each.report.isAssigned);
+  const owners = assigned.length > 0 ? assigned : eligible.slice(0, 1);
+  const [owner] = owners;
+  if (owner === undefined || owners.some((each) => each.report.namespace === report.namespace)) return undefined;
+  return {
+    reason: `the name belongs to the namespace ${owner.report.namespace} in cluster ${owner.cluster}`,
+    remedy: 'use the same namespace in all clusters, or assign the name in the chart of each (agent.assign)',
+  };
+}
+
+/** `taken`: the cluster of each server by its endpoint; null: it is of none. */
+function loadBalancersOf(
+  state: Configured,
+  { cluster, report, isHolder }: Applicant,
+  terms: ClusterTerms,
+  own: readonly Server[],
+  taken: ReadonlyMap<string, string | null | undefined>,
+): Pick<Verdict, 'servers' | 'problem'> {
+  const { port, weight } = report;
+  const problemOf = (address: string): SourceProblem | undefined => {
+    if (!isPermitted(state.configuration, terms, address))
+      return {
+        reason: `${address} is outside the networks of the cluster`,
+        remedy: `correct it, or ${inviteAgain(cluster, '--networks')}`,
+      };
+    const holder = taken.get(endpointText(address, port));
+    if (holder === undefined || holder === cluster) return undefined;
+    const whose = holder === null ? 'a server outside of clusters' : `the load balancer of cluster ${holder}`;
+    return { reason: `${address} is ${whose}`, remedy: 'remove that, or set the annotation opengslb/address' };
+  };
+  const resolved = report.dnsNames.map((dnsName) => addressesOf(state, cluster, terms, dnsName));
+  const reported = [...new Set([...report.addresses, ...resolved.flatMap((each) => ('reason' in each ? [] : each))])];
+  const addresses = reported.filter((address) => problemOf(address) === undefined);
+  const problem = [...resolved.flatMap((each) => ('reason' in each ? each : [])), ...reported.map(problemOf)].find(Boolean);
+  if (addresses.length > 0)
+    return { problem, servers: addresses.map((address) => ({ address, port, weight: share(weight, addresses, address) })) };
+  return { problem, servers: isHolder ? own.filter(({ address }) => isPermitted(state.configuration, terms, address)) : [] };
+}
+
+function addressesOf({ dnsNames }: Configured, cluster: string, terms: ClusterTerms, dnsName: string): readonly string[] | SourceProblem {
+  if (!hasSuffix(terms, dnsName))
+    return {
+      reason: `the load balancer has the host name ${dnsName}, which is not permitted`,
+      remedy: inviteAgain(cluster, '--dns-suffix'),
+    };
+  return (
+    dnsNames.get(dnsName)?.addresses ?? { reason: `${dnsName} has no address yet`, remedy: 'wait, or check the resolvers of the overwatch' }
+  );
+}
+
+/** The host names of load balancers that this node may look up. */
+export function* loadBalancerNames({ clusterNames, intent }: Pick<Configured, 'clusterNames' | 'intent'>): Iterable<string> {
+  for (const [cluster, reports] of clusterNames) {
+    const terms = clusterTermsOf(intent, cluster);
+    if (terms === undefined || terms.dns_suffixes.length === 0) continue;
+    for (const { dnsNames } of reports.values()) yield* dnsNames.filter((dnsName) => hasSuffix(terms, dnsName));
+  }
+}
+
+function hasSuffix({ dns_suffixes: suffixes }: ClusterTerms, dnsName: string): boolean {
+  return suffixes.some((suffix) => dnsName === suffix || dnsName.endsWith(`.${suffix}`));
+}
+
+/** The weight is that of the cluster, however many addresses of a family it has. Only 0 gives 0, which drains. */
+function share(weight: number, addresses: readonly string[], address: string): number {
+  const count = addresses.filter((other) => familyOf(other) === familyOf(address)).length;
+  return weight === 0 ? 0 : Math.max(1, Math.round(weight / count));
+}
+
+const ordinaryNetworks = ['0.0.0.0/0', '::/0'];
+
+/** Thousands of names have the same few addresses, and comparing networks takes longer than everything else. */
+const permitted = new WeakMap<ClusterTerms, { readonly file: object; readonly addresses: Map<string, boolean> }>();
+const permittedMax = 50_000;
+
+function isPermitted({ configuration, file }: ActiveConfiguration, terms: ClusterTerms, address: string): boolean {
+  let known = permitted.get(terms);
+  if (known?.file !== file || known.addresses.size >= permittedMax) permitted.set(terms, (known = { file, addresses: new Map() }));
+  return getOrCreate(known.addresses, address, () =>
+    isInNetworks(address, terms.networks ?? [...ordinaryNetworks, ...serverNetworks(configuration)]),
+  );
+}

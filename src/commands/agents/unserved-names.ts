@@ -1,0 +1,58 @@
+/** The names of a cluster that this overwatch does not answer with it as reported, each with its reason. The state may change between steps. */
+import type { Steps } from '../../base/steps.ts';
+import { type ClusterName, clusterLimits, type SourceProblem, type UnservedName } from '../../events/agents/clusters.ts';
+import { statusText } from '../../projections/explain/statuses.ts';
+import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+import { serverOf, serversIn, serversOf } from '../../projections/servers/registry.ts';
+import type { Configured } from '../intent/intent-values.ts';
+import { serversMax } from '../servers/servers.ts';
+import { verdictsOf } from './cluster-verdicts.ts';
+
+export interface RejectedName extends SourceProblem {
+  readonly report: ClusterName;
+}
+
+const tooManyServers = {
+  reason: `the overwatch has reached its limit of ${serversMax} servers`,
+  remedy: 'remove names, or use fewer addresses',
+};
+
+export function* rejectedNamesOf(state: Configured, cluster: string): Steps<readonly RejectedName[]> {
+  const rejected: RejectedName[] = [];
+  for (const [name, report] of [...(state.clusterNames.get(cluster) ?? [])]) {
+    const verdict = verdictsOf(state, name).find((each) => each.cluster === cluster);
+    const isMissing = verdict?.servers.some(({ address, port }) => serverOf(state.registry, name, address, port) === undefined);
+    const problem = verdict?.problem ?? (isMissing && serversIn(state.registry) >= serversMax ? tooManyServers : undefined);
+    if (problem !== undefined) rejected.push({ report, ...problem });
+    yield;
+  }
+  return rejected;
+}
+
+/** The first ones: those that are rejected, then those whose check fails. */
+export function* unservedNamesOf(state: Configured, cluster: string): Steps<readonly UnservedName[]> {
+  const rejected = (yield* rejectedNamesOf(state, cluster)).slice(0, clusterLimits.unservedMax);
+  const unserved = new Map(rejected.map(({ report: { name }, reason, remedy }) => [name, { name, reason, remedy }]));
+  for (const [name, report] of [...(state.clusterNames.get(cluster) ?? [])]) {
+    if (unserved.size >= clusterLimits.unservedMax) break;
+    const failure = unserved.has(name) ? undefined : failureOf(state, cluster, report);
+    if (failure !== undefined) unserved.set(name, { name, ...failure });
+    yield;
+  }
+  return [...unserved.values()];
+}
+
+/** Undefined while an address is healthy or not checked yet, and while the agent drains the name itself. */
+function failureOf(state: Configured, cluster: string, { name, healthPath }: ClusterName): SourceProblem | undefined {
+  const own = [...serversOf(state.registry, name)].filter(({ agent }) => agent === cluster);
+  const statuses = own.map((server) => ({ server, status: effectiveStatusOf(state, server) }));
+  const isFine = ({ status: { status, decidedBy } }: (typeof statuses)[number]) =>
+    status === 'healthy' || ['nothing', 'agent-drain'].includes(decidedBy);
+  const [first] = statuses;
+  if (first === undefined || statuses.some(isFine)) return undefined;
+  const reason = `${endpointText(first.server.address, first.server.port)} is ${statusText(first.status)}`;
+  if (first.status.decidedBy !== 'validation') return { reason, remedy: 'ask the operators of the overwatches' };
+  const path = healthPath === null ? '' : ', and opengslb/health-path';
+  return { reason, remedy: `check the load balancer, its controller and the certificate from outside the cluster${path}` };
+}

@@ -1,0 +1,79 @@
+/**
+ * Receives the names of Kubernetes clusters, and acknowledges them when they are on disk. They are ordered apart from heartbeats, which
+ * would overtake a long message.
+ *
+ *     the message                                               result
+ *     is not authentic, or not of the latest start of an agent  ignored: the heartbeats of that agent are rejected and logged
+ *     follows no enrollment since this node started             the agent is asked to enroll, and then sends all its names
+ *     is not newer than the last one                            ignored
+ *     exceeds the budget of the agent                           rejected: over-budget; the agent repeats it
+ *     is a poll                                                 a command; acknowledged with the names that are not served
+ *     any other                                                 a command; acknowledged
+ */
+import {
+  checkReplay,
+  encodeAuthenticated,
+  isAuthentic,
+  type Mark,
+  type MessageMac,
+  type MessageOf,
+} from '../../cluster/identity/agent-messages.ts';
+import { noNonce } from '../../cluster/identity/proofs.ts';
+import { unservedNamesOf } from '../../commands/agents/unserved-names.ts';
+import { isRejection } from '../../commands/command.ts';
+import type { Configured } from '../../commands/intent/intent-values.ts';
+import { runInSlices } from '../../platform/run-in-slices.ts';
+import { type Sender, sourceText } from './agent-messenger.ts';
+import type { HeartbeatOptions } from './heartbeats.ts';
+import type { Session } from './sessions.ts';
+
+export interface ClusterMessages {
+  receive(decoded: { readonly message: MessageOf<'names'>; readonly mac: MessageMac | undefined }, from: Sender): void;
+}
+
+type Options = Pick<HeartbeatOptions, 'state' | 'overwatch' | 'sessions' | 'commands' | 'budget' | 'rejections' | 'messenger'>;
+
+/** In ASCII, so that the list fits a message whatever the errors of checks contain. */
+const textLengthMax = 500;
+
+export function createClusterMessages({ state, overwatch, sessions, commands, budget, rejections, messenger }: Options): ClusterMessages {
+  const latest = new WeakMap<Session, Mark>();
+  /** The agents whose list is being computed. */
+  const listing = new Set<string>();
+
+  async function acknowledge(message: MessageOf<'names'>, from: Sender, { key }: Session): Promise<void> {
+    const { agent, boot, sequence, names, removed, range } = message;
+    const isPoll = names.length + removed.length === 0 && range === null && !listing.has(agent);
+    const unserved = isPoll ? await listUnserved(agent) : null;
+    messenger.answer(agent, from, 'names-ack', encodeAuthenticated({ type: 'names-ack', overwatch, boot, sequence, unserved }, key));
+  }
+
+  async function listUnserved(agent: string): Promise<MessageOf<'names-ack'>['unserved']> {
+    listing.add(agent);
+    const unserved = await runInSlices(unservedNamesOf(state as Configured, agent)).finally(() => listing.delete(agent));
+    const cut = (text: string) => text.slice(0, textLengthMax).replace(/[^ -~]/g, '?');
+    return unserved.map(({ name, reason, remedy }) => ({ name, reason: cut(reason), remedy: cut(remedy) }));
+  }
+
+  return {
+    receive(decoded, from) {
+      const { type: _type, boot, sequence, ...report } = decoded.message;
+      const { agent } = report;
+      const session = sessions.get(agent);
+      if (session === undefined || boot < (session.mark?.boot ?? 0) || !isAuthentic(decoded, session.key)) return;
+      if (session.enrollmentMark?.boot !== boot)
+        return messenger.answerPlain(agent, from, { type: 'reject', overwatch, agentNonce: noNonce, reason: 'agent-unknown' });
+      if ([session.enrollmentMark, latest.get(session)].some((mark) => checkReplay(mark, { boot, sequence }) !== 'newer')) return;
+      latest.set(session, { boot, sequence });
+      if (!budget.allows(agent, 'change')) return rejections.record(agent, 'over-budget', sourceText(from));
+      const envelope = {
+        command: { kind: 'receiveNames', ...report },
+        actor: { kind: 'agent', name: agent, address: from.address },
+      } as const;
+      // Uses its own lane, so that a heartbeat does not replace it.
+      commands.submit(`\0names of ${agent}`, envelope, (outcome) => {
+        if (!isRejection(outcome)) void acknowledge(decoded.message, from, session);
+      });
+    },
+  };
+}

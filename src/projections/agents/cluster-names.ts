@@ -1,0 +1,66 @@
+/**
+ * The names that the agents of Kubernetes clusters have reported, accepted or not. They are no claims: they last while the agent is
+ * silent, until it reports their deletion. `commands/agents/cluster-servers.ts` decides which servers follow from them.
+ */
+import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
+import type { EventOf } from '../../events/event.ts';
+import { isSame } from '../configuration/configuration.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+import { type Registry, type Server, serversOf } from '../servers/registry.ts';
+
+/** cluster -> name -> its latest report. */
+export type ClusterNames = Map<string, Map<string, ClusterName>>;
+
+/** cluster -> what its agent cannot read, and since when. Clusters without problems are missing. */
+export type ClusterProblems = Map<string, { readonly problems: readonly SourceProblem[]; readonly since: number }>;
+
+interface ClusterState {
+  readonly clusterNames: ClusterNames;
+  readonly clusterProblems: ClusterProblems;
+}
+
+export function evolveClusterReport({ clusterNames, clusterProblems }: ClusterState, { data, at }: EventOf<'cluster.reported'>): void {
+  const { agent, problems } = data;
+  const names = getOrCreate(clusterNames, agent, () => new Map<string, ClusterName>());
+  for (const name of data.removed) names.delete(name);
+  for (const reported of data.names) names.set(reported.name, reported);
+  if (names.size === 0) clusterNames.delete(agent);
+  const known = clusterProblems.get(agent);
+  if (problems.length === 0) clusterProblems.delete(agent);
+  else if (!isSame(known?.problems, problems)) clusterProblems.set(agent, { problems, since: known?.since ?? at });
+}
+
+export function forgetCluster({ clusterNames, clusterProblems }: ClusterState, cluster: string): void {
+  clusterNames.delete(cluster);
+  clusterProblems.delete(cluster);
+}
+
+/** Whether it is a load balancer of a cluster. No other server that an agent adds is checked with a host name. */
+export function isOfCluster({ source, host }: Pick<Server, 'source' | 'host'>): boolean {
+  return source === 'agent' && host !== undefined;
+}
+
+/** The report behind a server; undefined: it is not of a cluster. */
+export function clusterNameOf({ clusterNames }: Pick<ClusterState, 'clusterNames'>, server: Server): ClusterName | undefined {
+  return isOfCluster(server) ? clusterNames.get(server.agent ?? '')?.get(server.service) : undefined;
+}
+
+export function serversOfCluster(state: Pick<ClusterState, 'clusterNames'> & { readonly registry: Registry }, cluster: string): Server[] {
+  const names = [...(state.clusterNames.get(cluster)?.keys() ?? [])];
+  return names.flatMap((name) => [...serversOf(state.registry, name)].filter((server) => server.agent === cluster && isOfCluster(server)));
+}
+
+/** Such as `Ingress shop/web`. */
+export function objectText({ kind, namespace, object }: Readonly<Record<'kind' | 'namespace' | 'object', string>>): string {
+  return `${kind} ${namespace}/${object}`;
+}
+
+/** Such as `Ingress shop/web in cluster eu`. */
+export function clusterObjectText({
+  cluster,
+  kind,
+  namespace,
+  name,
+}: Readonly<Record<'cluster' | 'kind' | 'namespace' | 'name', string>>): string {
+  return `${objectText({ kind, namespace, object: name })} in cluster ${cluster}`;
+}

@@ -1,0 +1,64 @@
+/** Problems of Kubernetes clusters. None of them removes a name that is served. */
+import { invitedClusters } from '../agents/cluster-terms.ts';
+import { entriesOf, wholeEntry } from '../intent/intent.ts';
+import type { State } from '../state.ts';
+import type { Occurrence, Rule } from './rule.ts';
+import { counted } from './words.ts';
+
+const runbook = 'runbooks/cluster-failing.md';
+
+export const clusterRules = {
+  'cluster-failing': {
+    meaning: 'The agent of a Kubernetes cluster cannot read its API server, or has never enrolled here',
+    severities: ['warning'],
+    remedy: 'Read the log of the agent in the cluster. Until then its names stay as they are.',
+    runbook,
+    find: ({ state }) => [...unreadableClusters(state), ...missingClusters(state)],
+  },
+  'cluster-names-rejected': {
+    meaning: 'A Kubernetes cluster has names or addresses that the overwatch does not accept',
+    severities: ['warning'],
+    remedy: 'Correct the object, the invitation or the domain.',
+    runbook,
+    find: ({ rejectedNames = [] }) =>
+      rejectedNames.map(({ cluster, count, first, reason, remedy }) => ({
+        subject: cluster,
+        title: `Names of cluster ${cluster} are rejected`,
+        text: `${counted(count, 'name')} rejected${count === 1 ? ':' : ', such as'} ${first}: ${reason}`,
+        remedy,
+        command: `opengslb agents show ${cluster}`,
+      })),
+  },
+} satisfies Record<string, Rule>;
+
+function unreadableClusters({ clusterProblems }: State): readonly Occurrence[] {
+  return Array.from(clusterProblems, ([cluster, { problems, since }]) => ({
+    subject: cluster,
+    title: `Changes in cluster ${cluster} may not reach DNS`,
+    text: problems.map(({ reason }) => reason).join('; '),
+    remedy: [...new Set(problems.map(({ remedy }) => remedy))].join('; '),
+    since,
+    command: `opengslb agents show ${cluster}`,
+  }));
+}
+
+/** The time for `helm install`. */
+const installationMs = 15 * 60_000;
+
+/** Its agent may reach the other overwatches, whose answers then differ. */
+function missingClusters({ intent, trust, at }: State): readonly Occurrence[] {
+  return invitedClusters(intent).flatMap((cluster) => {
+    const since = (wholeEntry(entriesOf(intent, { section: 'cluster', name: cluster }))?.change.at ?? at) + installationMs;
+    if (trust.has(cluster) || since > at) return [];
+    const remedy = `Install the chart, let its pods reach the gossip port of this overwatch, or run "opengslb agents forget ${cluster}".`;
+    return [
+      {
+        subject: cluster,
+        title: `Cluster ${cluster} is missing`,
+        text: 'it is invited, but its agent has not enrolled here',
+        remedy,
+        since,
+      },
+    ];
+  });
+}
