@@ -287,6 +287,7 @@ export const chapters: readonly Chapter[] = [
       'malformed-request': ['The agent does not understand the command', "Use the command line of the agent's release"],
       'not-draining': ['No command has drained this', 'If the drain file did, remove it'],
       'drained-as-a-whole': ['The service drains with all services of the agent', 'End the drain of the whole agent'],
+      'drain-unsupported': ['The agent of a Kubernetes cluster does not drain', 'Drain its region on an overwatch'],
       'engine-address-invalid': [
         'The address of the engine is malformed or unknown, or needs SSH or TLS',
         'Use a Unix socket or `tcp://HOST:PORT` in `agent.docker.socket`, `--socket` or `DOCKER_HOST`',

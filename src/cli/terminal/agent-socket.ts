@@ -9,6 +9,7 @@ import {
   type ControlRequest,
   isAccepted,
   notAccepted,
+  notReadyReason,
 } from '../../nodes/agent/control/control-messages.ts';
 import {
   AgentRequestError,
@@ -19,7 +20,7 @@ import {
   requestAgentStatus,
 } from '../../nodes/agent/control/control-socket.ts';
 import { agentFolder, hostPath, inAgentFolder } from '../../platform/host-path.ts';
-import { endpointText } from '../../projections/servers/endpoint.ts';
+import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
 import { findingExitCode, laterLines } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printStep } from './follow-move.ts';
@@ -64,6 +65,11 @@ export async function sendAndShow(
   if (json && wait) printStep(true, 'accepted', status, '');
   else if (json) printJson(status);
   else process.stdout.write(`${done === undefined ? '' : `${style.good(done)}\n\n`}${agentStatusText(status)}\n`);
+  if (status.kubernetes !== undefined) {
+    const reason = notReadyReason(status);
+    if (reason !== undefined) throw new CommandFailure(reason, exitCodes.unreachable, 'see above what to do');
+    return status;
+  }
   // With --wait, 0 means that the server is safe to stop.
   const exitCode = wait ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
   // A drain has no effect on a rejected backend, which may be a server of the overwatch's own file.
@@ -101,10 +107,12 @@ async function withReadableErrors<T>(send: () => Promise<T>): Promise<T> {
   }
 }
 
-function agentStatusText({ agent, version, boot, backends, drains, overwatches, latency, tailscale, docker }: AgentStatus): string {
+function agentStatusText(status: AgentStatus): string {
+  const { agent, version, boot, backends, drains, overwatches, latency, tailscale, docker, kubernetes } = status;
   const accepting = acceptingOverwatches({ overwatches }).length;
   const acceptance = `accepted by ${accepting} of ${overwatches.length} overwatches`;
   const head = `${style.strong(plain(agent))}: ${accepting === overwatches.length ? acceptance : style.odd(acceptance)}, opengslb ${plain(version)}, boot ${boot}`;
+  if (kubernetes !== undefined) return clusterLines(status, kubernetes, head).join('\n');
   const drainLines = drains.map(({ by, service, reason }) =>
     style.odd(plain(`${service ?? 'all services'} draining (${drainSources[by]}): ${reason}`)),
   );
@@ -133,10 +141,56 @@ function agentStatusText({ agent, version, boot, backends, drains, overwatches, 
     '',
     columns(['overwatch', 'name', 'connection', 'sent', 'acknowledged', 'claims'], overwatchRows),
     ...overwatches.flatMap(problemLines),
-    ...overwatches.flatMap(({ warning }) => (warning === undefined ? [] : ['', style.odd(plain(warning))])),
+    ...overwatches.flatMap(warningLines),
     ...(typeof tailscale?.problem === 'string' ? ['', style.odd(plain(`Tailscale: ${tailscale.problem}`))] : []),
     ...latencyLines(latency),
   ].join('\n');
+}
+
+const warningLines = ({ warning }: AgentStatus['overwatches'][number]): string[] =>
+  warning === undefined ? [] : ['', style.odd(plain(warning))];
+
+/** `leaderHead`: the first line of a replica that reports. */
+function clusterLines(
+  { agent, version, overwatches }: AgentStatus,
+  cluster: NonNullable<AgentStatus['kubernetes']>,
+  leaderHead: string,
+): string[] {
+  const { role, leader, names, kinds } = cluster;
+  const problems = cluster.problems.flatMap(({ reason, remedy }) => ['', style.odd(plain(`${reason}; ${remedy}`))]);
+  if (role !== 'leader') {
+    const state = role === 'standby' ? `standby, the leader is ${plain(leader ?? 'not known')}` : style.odd('starting');
+    return [`${style.strong(plain(agent))}: ${state}, opengslb ${plain(version)}`, ...problems];
+  }
+  const rows = overwatches.map((overwatch) => [
+    plain(overwatch.address),
+    plain(overwatch.name ?? '-'),
+    connectionText(overwatch),
+    String(overwatch.names?.confirmed ?? 0),
+    claimsText(overwatch),
+  ]);
+  return [
+    leaderHead,
+    plain(`leader; names: ${names}; kinds listed: ${kinds.join(', ') || 'none yet'}`),
+    ...problems,
+    '',
+    columns(['overwatch', 'name', 'connection', 'confirmed', 'names'], rows),
+    ...overwatches.flatMap(problemLines),
+    ...overwatches.flatMap(warningLines),
+    ...unservedLines(overwatches),
+  ];
+}
+
+/** One line for all overwatches that have the same reason. */
+function unservedLines(overwatches: AgentStatus['overwatches']): string[] {
+  const byReason = new Map<string, { readonly name: string; readonly text: string; readonly by: Set<string> }>();
+  for (const { name: overwatch, address, names } of overwatches)
+    for (const { name, reason, remedy } of names?.unserved ?? []) {
+      const text = `${reason}; ${remedy}`;
+      getOrCreate(byReason, `${name} ${text}`, () => ({ name, text, by: new Set<string>() })).by.add(overwatch ?? address);
+    }
+  const lines = Array.from(byReason.values(), ({ name, text, by }) => `${name} is not served by ${[...by].join(', ')}: ${text}`);
+  return lines.length === 0 ? [] : ['', ...lines.map((line) => style.odd(plain(line)))];
 }
 
 /** Backends with the same address and port share their counts. */

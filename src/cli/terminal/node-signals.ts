@@ -18,7 +18,7 @@ let onEnd = (_: EndSignal): void => process.exit(0);
 
 /** Whether a command line starts a node. */
 export function startsNode(args: readonly string[]): boolean {
-  return /^((overwatch|agent|monitor)( -|$)|-)/.test(args.join(' '));
+  return /^((overwatch|agent|agent kubernetes|monitor)( -|$)|-)/.test(args.join(' '));
 }
 
 /** Call this before slow operations such as loading the program. */

@@ -78,7 +78,7 @@ const forAgent = z.object({
 });
 export type AgentAdmission = z.output<typeof forAgent>;
 
-const forCluster = forAgent.pick({ region: true, tokens: true, gossip: true }).extend({
+export const forCluster = forAgent.pick({ region: true, tokens: true, gossip: true }).extend({
   role: z.literal('cluster'),
   /** Of the cluster, and so of its agent. */
   name: z.string(),

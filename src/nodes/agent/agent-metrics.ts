@@ -10,6 +10,7 @@ import {
   createLabelledCounter,
   disabledExposition,
   type Exposition,
+  type Sample,
 } from '../../outputs/metrics/exposition.ts';
 import { gossipMetrics } from '../../outputs/metrics/gossip.ts';
 import { processMetrics, reloadCounter } from '../../outputs/metrics/node.ts';
@@ -55,9 +56,6 @@ export function createAgentMetrics(readings: AgentReadings, isEnabled = true): A
   const exposition = isEnabled ? createExposition() : disabledExposition;
   const { version, agent, region, status, discardedResults, lostLines } = readings;
   const checks = createLabelledCounter();
-  let heartbeats = 0;
-  let broadcasts = 0;
-  let failures = 0;
 
   exposition.gauge({ name: 'app_info', help: 'Always 1.', labels: ['version', 'node'] }, () => [[1, version, agent]]);
   exposition.gauge({ name: 'runtime_mode_info', help: 'Always 1; mode is agent.', labels: ['mode', 'node_id', 'region'] }, () => [
@@ -86,6 +84,36 @@ export function createAgentMetrics(readings: AgentReadings, isEnabled = true): A
     () => [[discardedResults()]],
   );
   delayMetric(exposition, readings.delays);
+  const countLinkEvent = linkMetrics(exposition, () => status().overwatches);
+  signalGauges(exposition, readings);
+  const { reported, ...latency } = latencyMetrics(exposition, readings);
+  const { beforeScrape: refreshGossip } = gossipMetrics(exposition, { gossip: { counters: readings.gossipCounters } });
+
+  return {
+    async render() {
+      await refreshGossip();
+      return exposition.render();
+    },
+    contentType: exposition.contentType,
+    checked: (service, ok) => countCheck(checks, ok, service),
+    reloaded,
+    latency,
+    linkEvent(event) {
+      countLinkEvent(event);
+      if (event.kind === 'latencies-sent') reported();
+    },
+  };
+}
+
+/** Returns the function that counts the events of the links. `overwatches` returns undefined while the agent has no links. */
+export function linkMetrics(exposition: Exposition, overwatches: () => AgentStatus['overwatches'] | undefined): AgentCounters['linkEvent'] {
+  let heartbeats = 0;
+  let broadcasts = 0;
+  let failures = 0;
+  const count = (counts: (overwatch: AgentStatus['overwatches'][number]) => boolean) => (): Sample[] => {
+    const found = overwatches()?.filter(counts);
+    return found === undefined ? [] : [[found.length]];
+  };
   exposition.counter({ name: 'agent_heartbeats_sent_total', help: 'Heartbeats sent to overwatches.' }, () => [[heartbeats]]);
   exposition.counter({ name: 'agent_heartbeat_failures_total', help: 'Failed attempts to reach an overwatch or to enroll.' }, () => [
     [failures],
@@ -104,33 +132,20 @@ export function createAgentMetrics(readings: AgentReadings, isEnabled = true): A
       buckets: [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1],
     })
     .withLabels();
-  exposition.gauge({ name: 'agent_overwatch_connections_active', help: 'Connected overwatches that accept this agent.' }, () => [
-    [status().overwatches.filter(({ reached }) => reached).length],
-  ]);
-  exposition.gauge({ name: 'agent_overwatch_current', help: 'Connected overwatches that have acknowledged all changes.' }, () => [
-    [status().overwatches.filter(({ reached, current }) => reached && current).length],
-  ]);
-  signalGauges(exposition, readings);
-  const { reported, ...latency } = latencyMetrics(exposition, readings);
-  const { beforeScrape: refreshGossip } = gossipMetrics(exposition, { gossip: { counters: readings.gossipCounters } });
-
-  return {
-    async render() {
-      await refreshGossip();
-      return exposition.render();
-    },
-    contentType: exposition.contentType,
-    checked: (service, ok) => countCheck(checks, ok, service),
-    reloaded,
-    latency,
-    linkEvent(event) {
-      const { kind } = event;
-      if (kind === 'sent') heartbeats += 1;
-      if (kind === 'sent' && event.withClaims) broadcasts += 1;
-      if (kind === 'latencies-sent') reported();
-      if (kind === 'acknowledged') propagation(event.afterMs / 1_000);
-      if (kind === 'unreachable' || kind === 'rejected') failures += 1;
-    },
+  exposition.gauge(
+    { name: 'agent_overwatch_connections_active', help: 'Connected overwatches that accept this agent.' },
+    count(({ reached }) => reached),
+  );
+  exposition.gauge(
+    { name: 'agent_overwatch_current', help: 'Connected overwatches that have acknowledged all changes.' },
+    count(({ reached, current }) => reached && current),
+  );
+  return (event) => {
+    const { kind } = event;
+    if (kind === 'sent') heartbeats += 1;
+    if (kind === 'sent' && event.withClaims) broadcasts += 1;
+    if (kind === 'acknowledged') propagation(event.afterMs / 1_000);
+    if (kind === 'unreachable' || kind === 'rejected') failures += 1;
   };
 }
 

@@ -3,7 +3,14 @@ import { ProgramError } from '../../base/program-error.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { makeCertificate, type OwnCertificate } from '../../cluster/identity/certificate.ts';
 import { connectPeer } from '../../cluster/peers/client.ts';
-import { type AgentAdmission, type JoinToken, type OverwatchAdmission, redeem } from '../../cluster/peers/join-protocol.ts';
+import {
+  type AgentAdmission,
+  type ClusterAdmission,
+  type JoinRequest,
+  type JoinToken,
+  type OverwatchAdmission,
+  redeem,
+} from '../../cluster/peers/join-protocol.ts';
 import { PeerError } from '../../cluster/peers/operation.ts';
 import type { NewNode } from './new-node.ts';
 
@@ -12,26 +19,45 @@ export { type OverwatchAdmission, parseJoinToken } from '../../cluster/peers/joi
 /** No response of the inviter. */
 export class InviterUnreachable extends ProgramError {}
 
+/** The inviter has answered, and admits no node for this token. */
+export class TokenRejected extends ProgramError {}
+
 const timeoutMs = 60_000;
 
 /** `certificate`: an overwatch is a member under it. */
 export async function redeemToken(
-  { role, url, fingerprint, secret }: JoinToken & { readonly role: 'overwatch' | 'agent' },
+  token: JoinToken & { readonly role: 'overwatch' | 'agent' },
   node: NewNode,
   { region, containers }: { readonly region?: string | undefined; readonly containers?: true | undefined },
 ): Promise<{ readonly admission: OverwatchAdmission | AgentAdmission; readonly certificate: OwnCertificate }> {
+  const { role, secret } = token;
   const certificate = makeCertificate({ role, id: node.name, now: Date.now() });
+  const url = `https://${joinHostPort(node.address, node.ports.peer)}`;
+  const request: JoinRequest =
+    role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url, containers, canReplace: true };
+  const admission = await requestAdmission(token, request, certificate);
+  if (admission.role === 'cluster') throw new TokenRejected('the token is for a Kubernetes cluster', 'use it unchanged');
+  return { admission, certificate };
+}
+
+/** The admission names the cluster, so the certificate of this request is not the one that its agent uses. */
+export async function redeemClusterToken(token: JoinToken): Promise<ClusterAdmission> {
+  const certificate = makeCertificate({ role: 'agent', id: 'cluster', now: Date.now() });
+  const admission = await requestAdmission(token, { role: 'cluster', secret: token.secret }, certificate);
+  if (admission.role !== 'cluster') throw new TokenRejected(`the token is for an ${admission.role}`, 'use it unchanged');
+  return admission;
+}
+
+async function requestAdmission(
+  { url, fingerprint }: JoinToken,
+  request: JoinRequest,
+  certificate: OwnCertificate,
+): Promise<OverwatchAdmission | AgentAdmission | ClusterAdmission> {
   const inviter = connectPeer({ url, fingerprint }, { certificate, rotation: null }, () => {});
-  const ownUrl = `https://${joinHostPort(node.address, node.ports.peer)}`;
   try {
-    const admission = await inviter.request(
-      redeem,
-      role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url: ownUrl, containers, canReplace: true },
-      timeoutMs,
-    );
-    if ('error' in admission) throw new ProgramError(admission.error, admission.remedy);
-    if (admission.role === 'cluster') throw new ProgramError('the token is for a Kubernetes cluster', 'use it unchanged');
-    return { admission, certificate };
+    const admission = await inviter.request(redeem, request, timeoutMs);
+    if ('error' in admission) throw new TokenRejected(admission.error, admission.remedy);
+    return admission;
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;
     // Only a failed comparison of certificates has neither.

@@ -19,6 +19,9 @@ const limits = {
 
 type ReadableMetrics = Pick<Metrics, 'render' | 'contentType'>;
 
+/** Further paths. Each function returns why its probe fails, or undefined. */
+type Probes = Readonly<Record<`/${string}`, () => string | undefined>>;
+
 export interface MetricsListener {
   readonly port: number;
   /** Accepts no more requests, closes active connections, and resolves when everything is closed. */
@@ -29,10 +32,11 @@ export interface MetricsListener {
  * Listens on `host:port`. Port 0 selects a free port; without a host, it listens on all addresses. Rejects with a
  * ListenError.
  */
-async function listenMetrics(metrics: ReadableMetrics, listenAddress: string): Promise<MetricsListener> {
+async function listenMetrics(metrics: ReadableMetrics, listenAddress: string, probes: Probes): Promise<MetricsListener> {
   const { requestMsMax } = limits;
   const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
-  const server = createServer(timeouts, (request, response) => void answer(metrics, request, response));
+  const paths = new Map(Object.entries({ '/health': () => undefined, ...probes }));
+  const server = createServer(timeouts, (request, response) => void answer(metrics, paths, request, response));
   limitConnections(server, limits.connectionsMax);
   return openHttpListener(server, 'metrics', listenAddress);
 }
@@ -42,9 +46,10 @@ export async function serveMetrics(
   metrics: ReadableMetrics,
   { address, required = true }: Configuration['metrics'],
   logger: Logger,
+  probes: Probes = {},
 ): Promise<MetricsListener | undefined> {
   try {
-    return await listenMetrics(metrics, address);
+    return await listenMetrics(metrics, address, probes);
   } catch (error) {
     if (required || !(error instanceof ListenError)) throw error;
     logger.error({ reason: error.message, remedy: error.remedy }, 'metrics are not served');
@@ -52,15 +57,22 @@ export async function serveMetrics(
   }
 }
 
-async function answer(metrics: ReadableMetrics, { method, url = '/' }: IncomingMessage, response: ServerResponse): Promise<void> {
+async function answer(
+  metrics: ReadableMetrics,
+  probes: ReadonlyMap<string, () => string | undefined>,
+  { method, url = '/' }: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const path = url.replace(/\?.*$/s, '');
   const plain = { 'content-type': 'text/plain; charset=utf-8' };
-  if (path !== '/metrics' && path !== '/health') {
-    response.writeHead(404, plain).end('Not found. Available paths: /metrics, /health\n');
+  const probe = probes.get(path);
+  if (path !== '/metrics' && probe === undefined) {
+    response.writeHead(404, plain).end(`Not found. Available paths: ${['/metrics', ...probes.keys()].join(', ')}\n`);
   } else if (method !== 'GET' && method !== 'HEAD') {
     response.writeHead(405, { ...plain, allow: 'GET, HEAD' }).end('Only GET and HEAD are allowed.\n');
-  } else if (path === '/health') {
-    response.writeHead(200, plain).end('OK');
+  } else if (probe !== undefined) {
+    const failure = probe();
+    response.writeHead(failure === undefined ? 200 : 503, plain).end(failure ?? 'OK');
   } else {
     try {
       const text = await metrics.render();

@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 import { agentFolder, hostPath, sharedFolder } from '../../../platform/host-path.ts';
 import { type AgentFlags, sendAndShow, withAgentFlags } from '../../terminal/agent-socket.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
+import { kubernetesAgentCommand } from './kubernetes-agent.ts';
 import { defaultConfiguration, runConfiguredNode } from './run-node.ts';
 
 export function agentCommand(): Command {
@@ -14,6 +15,7 @@ export function agentCommand(): Command {
     .enablePositionalOptions()
     .option('--config <file>', 'configuration file', defaultConfiguration)
     .addCommand(agentStatusCommand())
+    .addCommand(kubernetesAgentCommand())
     .addCommand(moveStateCommand(), { hidden: true })
     .action(({ config }: { readonly config: string }) => runConfiguredNode({ config, mode: 'agent' }));
 }

@@ -69,6 +69,8 @@ const backendStatus = z.object({
   connections: backendConnections.optional(),
 });
 
+const problem = z.object({ reason: z.string(), remedy: z.string() });
+
 const overwatchStatus = z.object({
   /** Address in the configuration. */
   address: z.string(),
@@ -90,6 +92,8 @@ const overwatchStatus = z.object({
   container_rejected: z.boolean().optional(),
   /** What limits a working connection, as a sentence. */
   warning: z.string().optional(),
+  /** Of a cluster: how many names it has stored as they are now, and the first of those that it does not serve. */
+  names: z.object({ confirmed: z.int(), unserved: z.array(problem.extend({ name: z.string() })) }).optional(),
 });
 
 const latencyStatus = z.object({
@@ -118,7 +122,7 @@ const containerStatus = z.object({
   health: z.string().nullable(),
   backends: z.array(z.object({ service: z.string(), address: z.string(), port: z.int() })),
   /** Why it has no backend, or fewer than its labels ask for. */
-  problems: z.array(z.object({ reason: z.string(), remedy: z.string() })),
+  problems: z.array(problem),
   /** Restarts in the current window; null: it is not restarted when it is unhealthy. */
   restarts: z.object({ count: z.int(), exhausted: z.boolean() }).nullable(),
 });
@@ -128,6 +132,18 @@ const dockerStatus = z.object({
   /** Why the engine is unreachable, as a sentence; null: no problem. */
   problem: z.string().nullable(),
   containers: z.array(containerStatus),
+});
+
+const kubernetesStatus = z.object({
+  /** `starting`: it has no identity yet, or cannot use the Secret or the Lease. */
+  role: z.enum(['starting', 'standby', 'leader']),
+  /** The pod that holds the Lease; null: none, or not known. */
+  leader: z.string().nullable(),
+  /** Null: only the leader reads the cluster. */
+  names: z.int().nullable(),
+  /** The kinds of objects that it has listed. */
+  kinds: z.array(z.string()),
+  problems: z.array(problem),
 });
 
 export const agentStatus = z.object({
@@ -143,6 +159,8 @@ export const agentStatus = z.object({
   tailscale: tailscaleStatus.optional(),
   /** Missing: `agent.docker` is not set. */
   docker: dockerStatus.optional(),
+  /** Missing: it is the agent of a host. */
+  kubernetes: kubernetesStatus.optional(),
 });
 export type AgentStatus = z.output<typeof agentStatus>;
 
@@ -159,6 +177,12 @@ export function isAccepted(status: Pick<AgentStatus, 'overwatches'>): boolean {
 
 export const notAccepted = 'no overwatch accepts this agent and all of its backends';
 
+/** Why a replica of a cluster's agent is not ready; undefined: it is. */
+export function notReadyReason({ kubernetes, overwatches }: AgentStatus): string | undefined {
+  if (kubernetes?.role === 'standby' || isAccepted({ overwatches })) return undefined;
+  return kubernetes?.role === 'leader' ? 'no overwatch accepts this agent' : 'this replica is neither the leader nor a standby';
+}
+
 const gossipKey = z.object({ fingerprint: z.string(), primary: z.boolean() });
 
 type RejectionCode =
@@ -167,6 +191,7 @@ type RejectionCode =
   | 'unknown-service'
   | 'not-draining'
   | 'drained-as-a-whole'
+  | 'drain-unsupported'
   | 'state-unavailable';
 
 export const controlReply = z.discriminatedUnion('ok', [

@@ -8,7 +8,7 @@ import type { AgentTransport } from './link.ts';
 import type { OverwatchLinks } from './overwatch-links.ts';
 
 export interface AgentGossipOptions {
-  readonly settings: AgentSettings;
+  readonly settings: Pick<AgentSettings, 'gossip'> & { readonly identity: Pick<AgentSettings['identity'], 'region'> };
   readonly keys: StoredKeys;
   readonly agent: string;
   readonly version: string;

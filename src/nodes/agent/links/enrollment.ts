@@ -58,7 +58,8 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
   };
   const reject = (link: Link, by: 'agent' | 'overwatch', reason: AgentRejectionReason) => {
     if (by === 'overwatch' && isUnrecognized(reason)) link.mismatches = (link.mismatches ?? 0) + 1;
-    report({ kind: 'rejected', node: link.node, by, reason });
+    const remedy = options.remedyOf?.({ by, reason });
+    report({ kind: 'rejected', node: link.node, by, reason, ...(remedy !== undefined && { remedy }) });
     failed(link);
   };
   const linkFor = (nonce: Uint8Array) => links.find(({ attempt }) => attempt !== undefined && isEqual(attempt.nonce, nonce));

@@ -63,6 +63,12 @@ export interface LinkOptions {
   readonly known?: KnownOverwatches;
   /** Resolves to whether they are stored. Default: they are ignored. */
   readonly credentials?: (overwatch: string, credentials: Credentials) => Promise<boolean>;
+  /** Calls `confirm` once all files of the agent would outlast it, or never. Default: they do when they are written. */
+  readonly whenStored?: (confirm: () => void) => void;
+  /** Receives authentic acknowledgements of the names of a cluster. */
+  readonly namesAck?: (message: MessageOf<'names-ack'>) => void;
+  /** Replaces the usual meaning and remedy of a rejection, unless it returns undefined. */
+  readonly remedyOf?: (rejection: { readonly by: 'agent' | 'overwatch'; readonly reason: AgentRejectionReason }) => string | undefined;
   /** Receives authentic messages about the checks of an overwatch. */
   readonly checks?: (message: MessageOf<'checks'>) => void;
   readonly outbox: Outbox<Claims>;
@@ -158,8 +164,14 @@ export type LinkEvent =
   | { readonly kind: 'unreachable'; readonly node: string; readonly error: string }
   /** The node is a member of the gossip, but neither accepts nor rejects the agent. */
   | { readonly kind: 'unanswered'; readonly node: string }
-  /** `by`: which side rejected the other. */
-  | { readonly kind: 'rejected'; readonly node: string; readonly by: 'agent' | 'overwatch'; readonly reason: AgentRejectionReason }
+  /** `by`: which side rejected the other. `remedy`: in place of the usual one. */
+  | {
+      readonly kind: 'rejected';
+      readonly node: string;
+      readonly by: 'agent' | 'overwatch';
+      readonly reason: AgentRejectionReason;
+      readonly remedy?: string;
+    }
   | { readonly kind: 'lost'; readonly node: string; readonly error: string }
   | ({ readonly kind: 'udp-blocked'; readonly node: string } & UdpProblem)
   | { readonly kind: 'udp-open'; readonly node: string }
@@ -208,7 +220,8 @@ export function problemAfter(event: LinkEvent, before: string | undefined, agent
 const unansweredRemedy =
   'An overwatch of 2026-12-17 (5d6005b) cannot answer newer agents: upgrade all overwatches first, then the agents. Otherwise check that the node is an overwatch, and read its log.';
 
-function remedyOf({ by, reason }: LinkEvent & { readonly kind: 'rejected' }, agent: string): string {
+function remedyOf({ by, reason, remedy }: LinkEvent & { readonly kind: 'rejected' }, agent: string): string {
+  if (remedy !== undefined) return remedy;
   return by === 'agent' && reason === 'fingerprint-mismatch' ? overwatchMismatch : rejectionText(reason, agent);
 }
 

@@ -4,7 +4,7 @@ import { type Claims, encodeAuthenticated, fitsDatagram, type MessageOf } from '
 import { portionsOf } from '../../../cluster/identity/connection-fields.ts';
 import { onlyDefine } from '../../../inputs/labels/label-middlewares.ts';
 import type { Enroller } from './enrollment.ts';
-import type { Link, LinkOptions } from './link.ts';
+import { isEnrolled, type Link, type LinkOptions } from './link.ts';
 import type { OutgoingHeartbeat } from './outbox.ts';
 
 /** An overwatch that acknowledges nothing for so long may have lost the pin of this agent. */
@@ -84,6 +84,38 @@ export function sendConnections(link: Link, all: MessageOf<'connections'>['endpo
     const bytes = encodeAuthenticated({ type: 'connections', ...nextHeader(options), endpoints }, session.key);
     options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
   }
+}
+
+/** A `names` message to one overwatch. */
+export interface OutgoingNames {
+  readonly overwatch: string;
+  readonly sequence: number;
+  readonly content: Pick<MessageOf<'names'>, 'kinds' | 'names' | 'removed' | 'range' | 'problems'>;
+  readonly kind: 'changes' | 'page' | 'poll';
+  /** Messages since the last acknowledgement, without this one. */
+  readonly repeats: number;
+  /** When the first of them was sent, or this one. */
+  readonly waitingSince: number;
+}
+
+/**
+ * Returns false if the overwatch has no link any more. One with several addresses gets the message once, and each repetition at the next.
+ * The answer to a poll may not fit into a datagram, and a message may be repeated because datagrams do not arrive.
+ */
+export function sendNames(
+  links: readonly Link[],
+  { overwatch, sequence, content, kind, repeats }: OutgoingNames,
+  options: LinkOptions,
+): boolean {
+  const own = links.filter(({ session }) => session?.overwatch === overwatch);
+  const connected = own.filter((link) => isEnrolled(link, options.reconnect));
+  const candidates = connected.length > 0 ? connected : own;
+  const link = candidates[repeats % candidates.length];
+  if (link?.session === undefined || link.address === undefined) return false;
+  const { identity, boot, transport } = options;
+  const bytes = encodeAuthenticated({ type: 'names', agent: identity().agent, boot, sequence, ...content }, link.session.key);
+  transport.send(link.address, bytes, kind !== 'poll' && repeats === 0 && usesUdp(link, bytes) ? 'udp' : 'tcp-with-answer');
+  return true;
 }
 
 export function sendLeave({ session, address }: Link, options: LinkOptions): void {

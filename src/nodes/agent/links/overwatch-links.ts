@@ -22,7 +22,16 @@ import { createEnroller, type Enroller } from './enrollment.ts';
 import { createLatencyOutbox } from './latency-outbox.ts';
 import { isEnrolled, type Link, type LinkEvent, type LinkOptions, type NodeAddress, problemAfter } from './link.ts';
 import { linkStatuses } from './link-status.ts';
-import { confirmCredentials, confirmPeers, sendConnections, sendHeartbeat, sendLatencies, sendLeave } from './outgoing-messages.ts';
+import {
+  confirmCredentials,
+  confirmPeers,
+  type OutgoingNames,
+  sendConnections,
+  sendHeartbeat,
+  sendLatencies,
+  sendLeave,
+  sendNames,
+} from './outgoing-messages.ts';
 import { createUdpChecks } from './udp-checks.ts';
 
 type MemberAddress = NodeAddress & { readonly name: string };
@@ -49,6 +58,8 @@ export interface OverwatchLinks {
   reportLatencies(changed: MessageOf<'latency'>['networks']): void;
   /** Sends connection counts to every enrolled overwatch that reads them. */
   reportConnections(endpoints: MessageOf<'connections'>['endpoints']): void;
+  /** Returns false if the overwatch has no link any more. */
+  sendNames(message: OutgoingNames): boolean;
   /** Sends a leave to every enrolled overwatch, and nothing after it. */
   leave(): void;
   status(): AgentStatus['overwatches'];
@@ -93,17 +104,18 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
   }
 
   function receivePeers(message: MessageOf<'peers'>, mac: MessageMac | undefined): void {
-    const { known, boot } = options;
+    const { known, boot, whenStored = (confirm) => confirm() } = options;
     const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic({ message, mac }, session.key));
     if (known === undefined || link === undefined || message.boot !== boot || message.sequence < (link.peers?.sequence ?? 0)) return;
     const endSessions = (overwatch: string) => {
       const others = links.flatMap(({ node, session }) => (session?.overwatch === overwatch ? [] : [node]));
       replaceLinks(links, others, options);
     };
-    if (known.receive(message, endSessions)) {
-      link.peers = { digest: message.digest, sequence: message.sequence };
-      confirmPeers(link, gossipKeys, options);
-    }
+    if (known.receive(message, endSessions))
+      whenStored(() => {
+        link.peers = { digest: message.digest, sequence: message.sequence };
+        confirmPeers(link, gossipKeys, options);
+      });
     replaceNodes(known.addresses());
   }
 
@@ -148,6 +160,7 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     reportConnections(endpoints) {
       if (isRunning) for (const link of links) sendConnections(link, endpoints, options);
     },
+    sendNames: (message) => sendNames(links, message, options),
     leave() {
       // A later heartbeat could arrive first, over UDP, and the leave would be rejected as replayed.
       stop();
@@ -254,8 +267,14 @@ function receive(
     case 'credentials':
       void receiveCredentials(links, message, decoded.mac, options);
       return;
-    case 'names':
     case 'names-ack':
+      if (
+        message.boot === options.boot &&
+        links.some(({ session }) => session?.overwatch === message.overwatch && isAuthentic(decoded, session.key))
+      )
+        options.namesAck?.(message);
+      return;
+    case 'names':
     case 'credentials-ack':
     case 'connections':
     case 'peers-ack':

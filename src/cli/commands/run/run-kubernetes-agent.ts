@@ -1,0 +1,82 @@
+/** Runs the agent of a cluster from start to stop. A signal stops it without a drain, so that its names stay in DNS. */
+import { hostname } from 'node:os';
+import type { z } from 'zod';
+import { serviceName } from '../../../base/values/scalars.ts';
+import { listenAddress, reachableAddress } from '../../../events/settings/fields.ts';
+import { apiServerOrigin } from '../../../inputs/discovery/kubernetes/api-client.ts';
+import { type KubernetesAgentOptions, startKubernetesAgent } from '../../../nodes/agent/kubernetes/kubernetes-agent.ts';
+import { openLog } from '../../../platform/logger.ts';
+import { keepMemorySmall } from '../../../platform/release-memory.ts';
+import { version } from '../../../platform/version.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { nextEndSignal } from '../../terminal/node-signals.ts';
+import type { KubernetesFlags } from './kubernetes-agent.ts';
+
+export async function runKubernetesAgent(flags: KubernetesFlags): Promise<void> {
+  const options = optionsOf(flags, process.env);
+  const { logger, lostLines } = openLog({ level: flags.logLevel, format: 'json' });
+  const agent = await startKubernetesAgent({ ...options, version, logger, lostLines });
+  void keepMemorySmall();
+  const signal = await nextEndSignal();
+  void nextEndSignal().then(() => process.exit(exitCodes.failed));
+  logger.info({ signal }, 'stopping');
+  await agent.stop();
+  logger.info('stopped');
+  process.exit(exitCodes.done);
+}
+
+function optionsOf(
+  flags: KubernetesFlags,
+  environment: NodeJS.ProcessEnv,
+): Omit<KubernetesAgentOptions, 'version' | 'logger' | 'lostLines'> {
+  return {
+    secretName: objectName('--secret', flags.secret),
+    leaseName: objectName('--lease', flags.lease),
+    assignments: assignmentsOf(flags.assign ?? []),
+    overwatches: (flags.overwatch ?? []).map((address) => parsed('--overwatch', address, reachableAddress)),
+    metricsAddress: parsed('--metrics-address', flags.metricsAddress, listenAddress),
+    gossipAddress: parsed('--gossip-address', flags.gossipAddress, listenAddress),
+    stateDir: flags.stateDir,
+    access: { origin: originOf(environment), serviceAccountDir: flags.serviceAccount },
+    pod: environment.POD_NAME || hostname(),
+    joinToken: environment.OPENGSLB_JOIN_TOKEN,
+  };
+}
+
+const invalid = (flag: string, text: string, expected: string): CommandFailure =>
+  new CommandFailure(`invalid ${flag} ${JSON.stringify(text)}`, exitCodes.usage, expected);
+
+function parsed(flag: string, text: string, schema: z.ZodType<string>): string {
+  const { data, error } = schema.safeParse(text);
+  if (data === undefined) throw invalid(flag, text, error?.issues[0]?.message ?? '');
+  return data;
+}
+
+function objectName(flag: string, name: string): string {
+  if (/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(name)) return name;
+  throw invalid(flag, name, 'expected the name of an object in the namespace of the pod, such as opengslb');
+}
+
+/** A name that is assigned twice has the namespaces of both. */
+function assignmentsOf(texts: readonly string[]): ReadonlyMap<string, readonly string[]> {
+  const assignments = new Map<string, readonly string[]>();
+  for (const text of texts) {
+    const [, host = '', list = ''] = /^([^=]*)=(.*)$/.exec(text) ?? [];
+    const namespaces = list.split(',').map((namespace) => namespace.trim());
+    if (!namespaces.every((namespace) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(namespace)))
+      throw invalid('--assign', text, 'expected NAME=NAMESPACE[,NAMESPACE], such as *.shop.example.com=shop');
+    const name = parsed('--assign', host, serviceName);
+    assignments.set(name, [...new Set([...(assignments.get(name) ?? []), ...namespaces])]);
+  }
+  return assignments;
+}
+
+function originOf({ KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port }: NodeJS.ProcessEnv): string {
+  const origin = host && port ? apiServerOrigin(host, port) : '';
+  if (URL.canParse(origin)) return origin;
+  throw new CommandFailure(
+    'KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not the address of an API server',
+    exitCodes.usage,
+    'run the agent in a pod, which has both variables: docs/kubernetes.md',
+  );
+}

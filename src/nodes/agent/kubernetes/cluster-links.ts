@@ -1,0 +1,96 @@
+/**
+ * The links of a cluster to its overwatches. They are those of a host without backends, except that nothing is confirmed before the Secret
+ * has it: an overwatch that has a confirmation may retire the gossip key, token or peer that the successor of this pod would still use.
+ */
+import { randomBytes } from 'node:crypto';
+import type { Claims } from '../../../cluster/identity/agent-messages.ts';
+import type { OwnIdentity } from '../../../cluster/identity/own-certificate.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { Logger } from '../../../platform/logger.ts';
+import { openKnownOverwatches } from '../links/known-overwatches.ts';
+import { createLinkLog, type LinkEvent, type LinkOptions } from '../links/link.ts';
+import { createOutbox } from '../links/outbox.ts';
+import { createOverwatchLinks, type OverwatchLinks } from '../links/overwatch-links.ts';
+import { type AgentKeyRing, openReceivedCredentials } from '../links/received-credentials.ts';
+import { createReconnect } from '../links/reconnect.ts';
+import { openPins } from '../state-folder.ts';
+import type { StoredAdmission } from './admission.ts';
+import type { SecretCopy } from './secret-copy.ts';
+
+export interface ClusterLinksOptions extends Pick<LinkOptions, 'boot' | 'transport' | 'report' | 'namesAck'> {
+  readonly admission: StoredAdmission;
+  readonly overwatches: readonly string[];
+  readonly version: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly copy: SecretCopy;
+  /** The certificate that the Secret has. */
+  readonly identity: () => OwnIdentity;
+  readonly keyRing: () => AgentKeyRing | undefined;
+}
+
+export const heartbeatIntervalMs = 10_000;
+const claims: Claims = { missedThreshold: 3, predictive: null, backends: [], host: null };
+
+/** Throws `StateFolderError`. */
+export function createClusterLinks(options: ClusterLinksOptions): { readonly links: OverwatchLinks; readonly nextSequence: () => number } {
+  const { admission, overwatches, version, clock, logger, copy, boot, identity, keyRing, ...passed } = options;
+  const { name: agent, region } = admission;
+  const { folder } = copy;
+  const pins = openPins(folder);
+  const known = openKnownOverwatches({ folder, pins, configured: () => overwatches, logger });
+  const credentials = openReceivedCredentials({ folder, pins, known, keyRing, logger });
+  const tokens = new Map(admission.tokens);
+  const outbox = createOutbox({ boot, claims, intervalMs: heartbeatIntervalMs });
+  const logEvent = createLinkLog(logger, agent);
+
+  const links = createOverwatchLinks({
+    ...passed,
+    clock,
+    boot,
+    outbox,
+    pins,
+    known,
+    random: Math.random,
+    intervalMs: heartbeatIntervalMs,
+    identity: () => ({ agent, version, region, tokens: credentials.tokensFor(tokens), ...identity() }),
+    signals: () => null,
+    credentials: async (overwatch, received) => (await credentials.receive(overwatch, received)) && copy.isStored(),
+    whenStored: (confirm) => void copy.isStored().then((isStored) => isStored && confirm()),
+    remedyOf,
+    reconnect: createReconnect({ addresses: known.addresses() }),
+    nonce: () => new Uint8Array(randomBytes(16)),
+    report(event) {
+      logEvent(event);
+      if (event.kind === 'enrolled') {
+        known.enrolled(event.node, event.overwatch);
+        links.replaceNodes(known.addresses());
+      }
+      options.report(event);
+    },
+  });
+  return { links, nextSequence: outbox.nextSequence };
+}
+
+const inviteAgain = 'run "opengslb invite cluster --replace" on an overwatch, and "helm upgrade" with the new token';
+
+/** The usual remedies name settings and files that a pod does not have. */
+function remedyOf({ by, reason }: Pick<LinkEvent & { readonly kind: 'rejected' }, 'by' | 'reason'>): string | undefined {
+  if (by === 'agent')
+    return reason === 'fingerprint-mismatch' || reason === 'false-overwatch'
+      ? `It is not the overwatch that this cluster knows. If it was rebuilt and no peer announces it, ${inviteAgain}.`
+      : undefined;
+  switch (reason) {
+    case 'unknown-service':
+      return `The overwatch has no invitation of this cluster. Upgrade it, and check that it reaches its peers. If the cluster was forgotten, ${inviteAgain}.`;
+    case 'wrong-token':
+    case 'fingerprint-mismatch':
+    case 'superseded-certificate':
+    case 'revoked':
+      return `The identity in the Secret is not valid there. Check that no other cluster has this name. Then ${inviteAgain}.`;
+    case 'too-old-boot':
+      return 'A later agent of this cluster has enrolled. If it is not the new leader, another installation has a copy of the Secret: uninstall one.';
+    default:
+      return undefined;
+  }
+}
