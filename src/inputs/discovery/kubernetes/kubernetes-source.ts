@@ -1,5 +1,5 @@
 /**
- * The names of a Kubernetes cluster, as its labelled objects have them. Watches fill the stores of the claim index; the name table
+ * The names of a Kubernetes cluster, as its labelled objects have them. Watches fill the stores of the claims; the name table
  * computes the names that a change concerns; warnings become Kubernetes events. No name is reported before each resource is listed or
  * forbidden, because the oldest object of a host may be of any kind. A resource that fails otherwise delays the others for 30 s.
  */
@@ -16,7 +16,7 @@ import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { KubernetesClient } from './api-client.ts';
 import type { KubernetesError } from './kubernetes-error.ts';
-import { type ClaimIndex, createClaimIndex } from './names/claim-index.ts';
+import { type ClusterClaims, createClusterClaims } from './names/cluster-claims.ts';
 import { createNameTable } from './names/name-table.ts';
 import { type Assignments, createOwnership, type HolderStorage } from './names/ownership.ts';
 import { startObjectEvents } from './object-events.ts';
@@ -67,7 +67,7 @@ function eventProblem({ status, message, remedy }: KubernetesError): SourceProbl
   return { reason: `the agent cannot create events: ${message}`, remedy: status === 403 ? grant : remedy };
 }
 
-function formProblem(resource: ResourceName, { stores }: ClaimIndex): SourceProblem | undefined {
+function formProblem(resource: ResourceName, { stores }: ClusterClaims): SourceProblem | undefined {
   const [first] = stores[resource].unreadable;
   if (first === undefined) return undefined;
   return {
@@ -92,7 +92,7 @@ export function startKubernetesSource(options: KubernetesSourceOptions): Kuberne
 
   const updateSoon = () => updateAt(clock.now() + batchMs);
   const events = startObjectEvents({ ...options, isLabelled: (object) => index.isLabelled(object), errorChanged: updateSoon });
-  const index = createClaimIndex(events.set, updateSoon);
+  const index = createClusterClaims(events.set, updateSoon);
   const table = createNameTable(index, createOwnership(assignments, holders), events.set);
   const unserved = trackUnservedNames(events, table.objectsOf);
   const watches = Object.fromEntries(

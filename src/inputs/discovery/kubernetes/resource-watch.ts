@@ -24,7 +24,7 @@ export interface WatchState {
   readonly isListed: boolean;
   /** Whether nothing failed since the last list. */
   readonly isCurrent: boolean;
-  /** A missing right, or a failure that was not the first in a row. */
+  /** A missing right, a timeout, or a failure that was not the first in a row. */
   readonly error: KubernetesError | null;
 }
 
@@ -158,7 +158,7 @@ export function watchResource({ client, clock, random, logger, resource, sink, s
       setState({ isListed: true, isCurrent: true, error: null });
       return definitionIntervalMs;
     }
-    const isLasting = failures > 0 || error.status === 403 || state.error !== null;
+    const isLasting = failures > 0 || error.status === 403 || error.code === 'kubernetes-timeout' || state.error !== null;
     logger[isLasting && state.error === null ? 'warn' : 'debug']({ path, reason: error.message }, 'Kubernetes watch failed');
     setState({ isCurrent: false, error: isLasting ? error : null });
     return Math.max(backoffMs(backoff, failures++, random()), Math.min(error.retryAfterMs ?? 0, backoff.maxMs));

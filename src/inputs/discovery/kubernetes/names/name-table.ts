@@ -11,8 +11,8 @@ import { objectKinds } from '../../../../base/values/vocabulary.ts';
 import { type ClusterName, clusterLimits, type ObjectKind } from '../../../../events/agents/clusters.ts';
 import type { ObjectReference } from '../objects.ts';
 import { type ObjectWarning, printableLine, type SetWarnings } from '../warning.ts';
-import type { ClaimIndex } from './claim-index.ts';
 import type { HostClaim } from './claims.ts';
+import type { ClusterClaims } from './cluster-claims.ts';
 import { mergeHostClaims } from './merge-claims.ts';
 import { type Ownership, oldestFirst } from './ownership.ts';
 
@@ -48,7 +48,7 @@ function lostHost({ object, host }: HostClaim, owner: string | undefined, assign
   return { object, reason: 'HostConflict', subject: '', text, remedy };
 }
 
-function drainCause({ services, lacksGrant, object }: HostClaim, index: ClaimIndex): Pick<ObjectWarning, 'text' | 'remedy'> | undefined {
+function drainCause({ services, lacksGrant, object }: HostClaim, index: ClusterClaims): Pick<ObjectWarning, 'text' | 'remedy'> | undefined {
   if (lacksGrant) {
     const text = `HTTPRoute ${object.namespace}/${object.name} may not use a backend in another namespace`;
     return { text, remedy: 'Create a ReferenceGrant in that namespace' };
@@ -58,7 +58,7 @@ function drainCause({ services, lacksGrant, object }: HostClaim, index: ClaimInd
   return { text: `Service ${service} ${index.faultOf(service)}`, remedy: 'Check the Service, its selector and the readiness of its pods' };
 }
 
-export function createNameTable(index: ClaimIndex, ownership: Ownership, setWarnings: SetWarnings): NameTable {
+export function createNameTable(index: ClusterClaims, ownership: Ownership, setWarnings: SetWarnings): NameTable {
   const names = new Map<string, ClusterName>();
   /** When each delayed drain begins, the earliest first. */
   const drainsAt = new Map<string, number>();

@@ -19,7 +19,7 @@ import type { ResourceName } from '../resources.ts';
 import type { SetWarnings } from '../warning.ts';
 import { claimsOfObject, type HostClaim, type ObjectClaims } from './claims.ts';
 
-export interface ClaimIndex {
+export interface ClusterClaims {
   readonly stores: Readonly<Record<ResourceName, ObjectStore<unknown>>>;
   /** Reads the changed objects of these kinds, and returns the hosts that may have changed since the last call. */
   takeChangedHosts(kinds: readonly ObjectKind[]): Set<string>;
@@ -41,7 +41,7 @@ class Groups<T> extends Map<string, Set<T>> {
 }
 
 /** `changed` is called when `takeChangedHosts` has work. */
-export function createClaimIndex(setWarnings: SetWarnings, changed: () => void): ClaimIndex {
+export function createClusterClaims(setWarnings: SetWarnings, changed: () => void): ClusterClaims {
   const objects = new Map<string, ObjectClaims>();
   const claimsByHost = new Groups<HostClaim>();
   const claimsByService = new Groups<HostClaim>();
