@@ -1,6 +1,7 @@
 /** Facts and events of every type in the catalogue, made up: the arbitraries that property tests draw from. */
+
 import fc from 'fast-check';
-import { agentRejectionReasons, keyStages } from '../../src/base/values/vocabulary.ts';
+import { agentRejectionReasons, clusterCheckTypes, keyStages, objectKinds } from '../../src/base/values/vocabulary.ts';
 import { domainSettings, regionSettings } from '../../src/events/configuration/runtime-changes.ts';
 import {
   type Actor,
@@ -515,6 +516,7 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
     NewEventOf<'heartbeat.received'>['data']
   >,
   'domain.discovered': record({ agent: agentName, behind: domainName, services: fc.array(domainName, { minLength: 1, maxLength: 3 }) }),
+  'domain.derived': record({ wildcard: domainName, services: fc.array(domainName, { minLength: 1, maxLength: 3 }) }),
   'domain.changed': changedDomain,
   'domain.reset': record({ name: domainName, reason: fc.option(sentence(100)) }),
   'domain.suspended': record({ name: domainName, reason: sentence(100) }),
@@ -536,6 +538,27 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'intent.merged': record({ from: label, changes: fc.array(intentChange, { maxLength: 2 }) }),
   'domain.removed': record({ services: fc.array(domainName, { minLength: 1, maxLength: 3 }) }),
   'container.restarted': record({ agent: agentName, container: label, reason: sentence(100), at: moment }),
+  'cluster.reported': record({
+    agent: agentName,
+    names: few(
+      record({
+        name: domainName,
+        kind: fc.constantFrom(...objectKinds),
+        namespace: label,
+        object: label,
+        isAssigned: fc.boolean(),
+        addresses: few(address),
+        dnsNames: fc.array(domainName, { maxLength: 1 }),
+        port,
+        check: fc.constantFrom(...clusterCheckTypes),
+        healthPath: fc.option(fc.constant('/ready')),
+        weight: fc.nat(1_000),
+        draining: fc.option(sentence(100)),
+      }),
+    ),
+    removed: few(domainName),
+    problems: fc.array(record({ reason: sentence(100), remedy: sentence(100) }), { maxLength: 1 }),
+  }),
   'labels.changed': record({
     agent: agentName,
     backends: fc.array(

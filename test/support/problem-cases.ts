@@ -309,12 +309,11 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     row: 'Backends of agent web-1 are rejected',
   },
   'cluster-failing': {
-    events: [
-      {
+    state: () =>
+      healthyState({
         type: 'cluster.reported',
         data: { agent: 'eu', names: [], removed: [], problems: [{ reason: 'ingresses are forbidden', remedy: 'Allow them.' }] },
-      },
-    ],
+      }),
     line: 'eu: ingresses are forbidden',
     row: 'Changes in cluster eu may not reach DNS',
   },

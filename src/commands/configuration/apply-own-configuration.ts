@@ -33,6 +33,7 @@ import {
 } from '../servers/static-servers.ts';
 import { configurationProblems } from '../settings/validate.ts';
 import { type DiscoveredUnder, discoveredUnder, domainsRemoved } from './discovered-domains.ts';
+import { lostDerivedName } from './name-guard.ts';
 import { nameserverProblems } from './nameserver-guard.ts';
 import { replacedChanges } from './replaced-changes.ts';
 
@@ -57,6 +58,8 @@ export function* applyConfiguration({ configuration, checkedDigest, force, isSta
   if (isKnown && ended.length + resumed.length === 0) return [];
   const [taken] = isStart ? [] : nameserverProblems(configured, state);
   if (taken !== undefined) return { rejected: 'configuration-inconsistent', ...taken };
+  const lost = force || isStart ? undefined : lostDerivedName(state, configured);
+  if (lost !== undefined) return lost;
   yield* servicesChangedInSteps(state.configuration, configured);
   const discovered = discoveredUnder(configured, state);
   const next = withDiscovered(configured, discovered.kept);

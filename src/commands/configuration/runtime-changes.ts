@@ -17,19 +17,17 @@
 import type { Steps } from '../../base/steps.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
 import { affects, type NewEvent, type NewEventOf } from '../../events/event.ts';
-import { isOfCluster } from '../../projections/agents/cluster-names.ts';
-import { answerOf } from '../../projections/answers/answers.ts';
 import { type ActiveConfiguration, differInRecordsOnly, isSame } from '../../projections/configuration/configuration.ts';
 import { changedSections, configurationAfter, type RuntimeChange } from '../../projections/configuration/runtime-changes.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
-import { serversIn, serversOf } from '../../projections/servers/registry.ts';
+import { serversIn } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { type ChangeAtRunTime, type Decision, isRejection, type Rejection } from '../command.ts';
 import { serversMax, tooManyServers } from '../servers/servers.ts';
 import { type ConsequenceType, domainConsequences } from './apply-own-configuration.ts';
 import { settingsAfter } from './changed-settings.ts';
 import { inconsistenciesOf } from './consistency.ts';
-import { templateOf } from './derived-domains.ts';
+import { lostDerivedName, lostName } from './name-guard.ts';
 import { nameserverProblems } from './nameserver-guard.ts';
 import { unknownService } from './unknown-service.ts';
 import { hiddenWildcard } from './wildcard-guard.ts';
@@ -91,15 +89,6 @@ export function lostNames(events: readonly NewEvent[], state: State): Rejection 
   return lostDerivedName(state, next) ?? hiddenWildcard(next, events, state);
 }
 
-/** The names of clusters end with their wildcard, and when a record takes their place. */
-function lostDerivedName(state: State, next: ActiveConfiguration): Rejection | undefined {
-  for (const [name, { isDerived }] of state.discovered) {
-    const lost = isDerived ? lostName(name, state, next) : undefined;
-    if (lost !== undefined) return lost;
-  }
-  return undefined;
-}
-
 /** The limits of single changes, for events that change many subjects. Removals do not count: the file limits them. */
 export function beyondLimits(events: readonly NewEvent[], state: State): Rejection | undefined {
   const event = events.find((each) => affects(each, 'configuration'));
@@ -114,23 +103,6 @@ export function beyondLimits(events: readonly NewEvent[], state: State): Rejecti
   const added = count('server.registered') - count('server.deregistered');
   const isByCommand = events.some(({ type, data }) => type === 'server.registered' && data.source === 'api');
   return isByCommand && added > 0 && serversIn(state.registry) + added > serversMax ? tooManyServers : undefined;
-}
-
-/** Clients may still query a name with healthy servers, or with failing ones that are answered because the checks may be wrong. */
-function lostName(name: string, state: State, next: ActiveConfiguration): Rejection | undefined {
-  const { configuration: active } = state;
-  if (active === undefined || active.configuration.guards.min_healthy_servers === 0) return undefined;
-  const lost = [name, ...(active.domains.get(name)?.aliases ?? [])].find((each) => !next.domains.has(each) && !next.aliases.has(each));
-  if (lost === undefined) return undefined;
-  if (lost === name && [...serversOf(state.registry, name)].some(isOfCluster) && typeof templateOf(next, name) === 'string')
-    return undefined;
-  const candidates = answerOf(state, name)?.candidates ?? [];
-  const healthy = candidates.filter(({ tier }) => tier === 'healthy').length;
-  const hasFallback = active.configuration.guards.prove_checks && candidates.some(({ tier }) => tier === 'unhealthy');
-  if (healthy === 0 && !hasFallback) return undefined;
-  const use = healthy === 0 ? 'is answered although its checks fail' : `has ${healthy} healthy ${healthy === 1 ? 'server' : 'servers'}`;
-  const error = `${lost} would not exist any more, and ${use}`;
-  return { rejected: 'would-empty-service', error, remedy: 'use force with a reason if no client needs it' };
 }
 
 function unknownChange({ subject, name }: Subject): Rejection {

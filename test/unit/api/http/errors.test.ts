@@ -46,6 +46,7 @@ describe('a rejected command', () => {
     'change-too-large': 409,
     'checkpoint-too-large': 409,
     'discovered-domain': 409,
+    'cannot-invite': 409,
     'domain-exists': 409,
     'key-tag-taken': 409,
     'key-unrelated': 409,

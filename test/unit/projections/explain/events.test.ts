@@ -183,6 +183,8 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     { type: 'primary.chosen', data: { service: app, primaries: [{ A: a, AAAA: null }], reason: 'promoted' } },
     `${a} chosen as primary of ${app}: promoted`,
   ],
+  [{ type: 'domain.derived', data: { wildcard: '*.example.com', services: [app] } }, `${app} added with the settings of *.example.com`],
+  [{ type: 'cluster.reported', data: { agent: 'eu', names: [], removed: [app], problems: [] } }, `cluster eu deleted ${app}`],
   [freezeEnded, 'freeze of all services ended'],
   [uncordoned(), 'agent web-1 uncordoned: done'],
   [

@@ -1,0 +1,34 @@
+/** Guards names that clients receive against changes that remove them altogether. */
+import { isOfCluster } from '../../projections/agents/cluster-names.ts';
+import { answerOf } from '../../projections/answers/answers.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import { serversOf } from '../../projections/servers/registry.ts';
+import type { State } from '../../projections/state.ts';
+import type { Rejection } from '../command.ts';
+import { templateOf } from './derived-domains.ts';
+
+/** Clients may still query a name with healthy servers, or with failing ones that are answered because the checks may be wrong. */
+export function lostName(name: string, state: State, next: ActiveConfiguration): Rejection | undefined {
+  const { configuration: active } = state;
+  if (active === undefined || active.configuration.guards.min_healthy_servers === 0) return undefined;
+  const lost = [name, ...(active.domains.get(name)?.aliases ?? [])].find((each) => !next.domains.has(each) && !next.aliases.has(each));
+  if (lost === undefined) return undefined;
+  if (lost === name && [...serversOf(state.registry, name)].some(isOfCluster) && typeof templateOf(next, name) === 'string')
+    return undefined;
+  const candidates = answerOf(state, name)?.candidates ?? [];
+  const healthy = candidates.filter(({ tier }) => tier === 'healthy').length;
+  const hasFallback = active.configuration.guards.prove_checks && candidates.some(({ tier }) => tier === 'unhealthy');
+  if (healthy === 0 && !hasFallback) return undefined;
+  const use = healthy === 0 ? 'is answered although its checks fail' : `has ${healthy} healthy ${healthy === 1 ? 'server' : 'servers'}`;
+  const error = `${lost} would not exist any more, and ${use}`;
+  return { rejected: 'would-empty-service', error, remedy: 'use force with a reason if no client needs it' };
+}
+
+/** The names of clusters end with their wildcard, and when a record takes their place. */
+export function lostDerivedName(state: State, next: ActiveConfiguration): Rejection | undefined {
+  for (const [name, { isDerived }] of state.discovered) {
+    const lost = isDerived ? lostName(name, state, next) : undefined;
+    if (lost !== undefined) return lost;
+  }
+  return undefined;
+}
