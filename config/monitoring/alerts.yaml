@@ -172,6 +172,14 @@ groups:
         annotations:
           summary: "{{ $labels.name }} is down"
           runbook: docs/runbooks/monitor-down.md
+      - alert: OpengslbClusterFailing
+        expr: opengslb_problems{code=~"cluster-failing|cluster-names-rejected"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Names of a Kubernetes cluster do not reach {{ $labels.instance }}: {{ $labels.code }}"
+          runbook: docs/runbooks/cluster-failing.md
       - alert: OpengslbNameNotServed
         expr: opengslb_problems{code=~"route-failing|certificate-missing",severity="critical"} > 0
         for: 5m

@@ -246,6 +246,15 @@ export const alerts: readonly Alert[] = [
     },
   },
   {
+    name: 'ClusterFailing',
+    severity: 'warning',
+    expression: 'opengslb_problems{code=~"cluster-failing|cluster-names-rejected"} > 0',
+    for: '5m',
+    summary: 'Names of a Kubernetes cluster do not reach $instance: $code',
+    fires: { [series('problems', 'code="cluster-failing",severity="warning"')]: '0 1x20' },
+    quiet: { [series('problems', 'code="cluster-failing",severity="warning"')]: '0 1 0x20' },
+  },
+  {
     name: 'NameNotServed',
     severity: 'critical',
     expression: 'opengslb_problems{code=~"route-failing|certificate-missing",severity="critical"} > 0',

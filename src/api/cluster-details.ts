@@ -28,7 +28,7 @@ export function* encodeCluster(state: Configured, agent: string): Steps<Partial<
     cluster: {
       ...terms,
       networks: terms.networks ?? null,
-      problems: [...(state.clusterProblems.get(agent)?.problems ?? [])],
+      problems: [...(state.clusterStatuses.get(agent)?.problems ?? [])],
       rejected: rejected.map(({ report, reason, remedy }) => ({ name: report.name, object: objectText(report), reason, remedy })),
     },
   };

@@ -393,7 +393,9 @@ const version10 = {
   holds: z.array(serviceHolds.extend(eventPosition.shape)).optional(),
   discovered: z.array(version9.discovered.unwrap().element.extend({ isDerived: z.literal(true).optional() })).optional(),
   clusterNames: z.array(clusterName.extend({ agent: agentName })).optional(),
-  clusterProblems: z.array(clusterReported.data.pick({ agent: true, problems: true }).extend({ since: timestamp })).optional(),
+  clusterStatuses: z
+    .array(clusterReported.data.pick({ agent: true, isListed: true, problems: true }).extend({ since: timestamp }))
+    .optional(),
   /** The number of `log.checkpoint_part` events that follow, with the other elements of its lists. Omitted: it is complete. */
   parts: z.int().positive().optional(),
 };

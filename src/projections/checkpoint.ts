@@ -202,9 +202,9 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
       return clusters;
     },
   },
-  clusterProblems: {
-    restate: (clusters) => Array.from(clusters, ([agent, { problems, since }]) => ({ agent, problems: [...problems], since })),
-    restore: (clusters) => new Map(clusters?.map(({ agent, ...problems }) => [agent, problems])),
+  clusterStatuses: {
+    restate: (clusters) => Array.from(clusters, ([agent, status]) => ({ agent, ...status, problems: [...status.problems] })),
+    restore: (clusters) => new Map(clusters?.map(({ agent, ...status }) => [agent, status])),
   },
   discovered: {
     restate: (discovered) => Array.from(discovered, ([service, domain]) => ({ service, ...domain })),

@@ -29,6 +29,7 @@ import { excludesStopped } from './answers/safe-to-stop.ts';
 import { evolveCheckpoint, evolveCheckpointPart } from './checkpoint.ts';
 import { evolveGeoMappings, servicesByRegion } from './clients/geo-mappings.ts';
 import { evolveEnteredLatency, evolveLatencies, removeLatenciesOf } from './clients/latencies.ts';
+import { servicesOf } from './configuration/configuration.ts';
 import { evolveDiscovered } from './configuration/discovered-domains.ts';
 import { evolveActive } from './configuration/evolve-configuration.ts';
 import { type Deadline, dueAt, takeDue } from './deadlines.ts';
@@ -152,9 +153,10 @@ const folds: { readonly [T in EventType]: (state: State, event: EventOf<T>) => S
   'agent.rejected': ignore,
   'labels.changed': (state, { data }) => evolveLabels(state.labels, data),
   'cluster.reported'(state, event) {
-    // Its domains, servers and drains have their own events.
+    const wasListed = state.clusterStatuses.get(event.data.agent)?.isListed ?? false;
     evolveClusterReport(state, event);
-    return none;
+    // Its domains, servers and drains have their own events.
+    return wasListed === event.data.isListed ? none : [...servicesOf(state.configuration)].filter((name) => name.startsWith('*'));
   },
   'container.restarted'(state, { data }) {
     evolveRestarted(state.claims, data);

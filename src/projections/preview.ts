@@ -166,7 +166,7 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     latencies: new Map(),
     labels: ofAgents(state.labels, (labels) => new Map(labels)),
     clusterNames: ofAgents(state.clusterNames, (names) => only(names, (name) => name)),
-    clusterProblems: new Map(),
+    clusterStatuses: new Map(state.clusterStatuses),
     // Monitors do not affect answers.
     monitors: new Map(),
     leases: new Map(),

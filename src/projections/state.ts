@@ -8,7 +8,7 @@ import type { ViewPrimaries } from '../events/traffic-moves/primaries.ts';
 import type { AgentDrains } from './agents/agent-drains.ts';
 import type { Livenesses } from './agents/agent-status.ts';
 import type { Claims } from './agents/claims.ts';
-import type { ClusterNames, ClusterProblems } from './agents/cluster-names.ts';
+import type { ClusterNames, ClusterStatuses } from './agents/cluster-names.ts';
 import type { ContainerLabels } from './agents/container-labels.ts';
 import type { Cordons } from './agents/cordons.ts';
 import type { Trust } from './agents/trust.ts';
@@ -113,7 +113,7 @@ export interface State {
   readonly claims: Claims;
   readonly labels: ContainerLabels;
   readonly clusterNames: ClusterNames;
-  readonly clusterProblems: ClusterProblems;
+  readonly clusterStatuses: ClusterStatuses;
   readonly agentDrains: AgentDrains;
   readonly cordons: Cordons;
   readonly regionDrains: RegionDrains;
@@ -168,7 +168,7 @@ export function initialState(): State {
     claims: new Map(),
     labels: new Map(),
     clusterNames: new Map(),
-    clusterProblems: new Map(),
+    clusterStatuses: new Map(),
     agentDrains: new Map(),
     cordons: new Map(),
     regionDrains: new Map(),

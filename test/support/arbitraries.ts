@@ -557,6 +557,7 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
       }),
     ),
     removed: few(domainName),
+    isListed: fc.boolean(),
     problems: fc.array(record({ reason: sentence(100), remedy: sentence(100) }), { maxLength: 1 }),
   }),
   'labels.changed': record({

@@ -312,7 +312,13 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     state: () =>
       healthyState({
         type: 'cluster.reported',
-        data: { agent: 'eu', names: [], removed: [], problems: [{ reason: 'ingresses are forbidden', remedy: 'Allow them.' }] },
+        data: {
+          agent: 'eu',
+          names: [],
+          removed: [],
+          isListed: true,
+          problems: [{ reason: 'ingresses are forbidden', remedy: 'Allow them.' }],
+        },
       }),
     line: 'eu: ingresses are forbidden',
     row: 'Changes in cluster eu may not reach DNS',

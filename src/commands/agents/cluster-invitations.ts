@@ -6,13 +6,12 @@ import { clusterTokenName } from '../../projections/agents/cluster-token.ts';
 import { hasSharedToken } from '../../projections/agents/shared-tokens.ts';
 import { trusted } from '../../projections/agents/trust.ts';
 import { isDerived } from '../../projections/configuration/discovered-domains.ts';
-import { nextTime, versionOf } from '../../projections/intent/intent.ts';
+import { copyOfIntent, mergeInto, nextTime, versionOf } from '../../projections/intent/intent.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import type { State } from '../../projections/state.ts';
 import type { InviteCluster, Rejection } from '../command.ts';
-import { withChanges } from '../intent/intent.ts';
 import type { Configured } from '../intent/intent-values.ts';
-import { verdictsOf } from './cluster-verdicts.ts';
+import { placementsOf } from './cluster-placements.ts';
 
 const cannotInvite = (error: string, remedy: string): Rejection => ({ rejected: 'cannot-invite', error, remedy });
 
@@ -30,7 +29,7 @@ export function endedInvitation(state: State, cluster: string): readonly IntentE
   return [{ section: 'cluster', name: cluster, value: null }, ...replacedToken(state, cluster)];
 }
 
-/** An enrolled agent keeps working with the replaced token. Whoever else has it cannot use the next invitation. */
+/** An enrolled agent keeps working with the replaced token. A copy of it admits no agent under the next invitation. */
 function replacedToken({ intent }: State, cluster: string): readonly IntentEntry[] {
   const name = clusterTokenName(cluster);
   return hasSharedToken(intent, name) ? [{ section: 'agent-token', name, value: null }] : [];
@@ -70,9 +69,10 @@ function missingDomain({ terms: { names, region } }: InviteCluster, { configurat
 
 /** The terms are replaced as a whole, so a flag that is left out by mistake would take names out of DNS. */
 function droppedNames(entry: IntentEntry, state: Configured): Rejection | undefined {
-  const after = withChanges(state, [{ id: '', version: versionOf(nextTime(state), ''), node: '', at: state.at, entries: [entry] }]);
+  const draft = { id: '', version: versionOf(nextTime(state), ''), node: '', at: state.at, entries: [entry] };
+  const after = { ...state, intent: mergeInto(copyOfIntent(state.intent), [draft]) };
   for (const name of new Set(serversOfCluster(state, entry.name).map(({ service }) => service))) {
-    const problemIn = (terms: Configured) => verdictsOf(terms, name).find(({ cluster }) => cluster === entry.name)?.problem;
+    const problemIn = (terms: Configured) => placementsOf(terms, name).find(({ cluster }) => cluster === entry.name)?.problem;
     const problem = problemIn(after);
     if (problem !== undefined && problemIn(state) === undefined)
       return cannotInvite(

@@ -8,7 +8,9 @@
  *     is missing, and the limit is reached   has it                                         ignored; the agent has the same limit
  *     any other                              has it                                         replaced
  */
+
 import type { Steps } from '../../base/steps.ts';
+import { objectKinds } from '../../base/values/vocabulary.ts';
 import { type ClusterName, clusterLimits } from '../../events/agents/clusters.ts';
 import { isClusterAgent } from '../../projections/agents/cluster-terms.ts';
 import { trusted } from '../../projections/agents/trust.ts';
@@ -21,15 +23,17 @@ import { reconcileNames } from './cluster-servers.ts';
 type Names = ReadonlyMap<string, ClusterName>;
 
 export function* receiveNames(command: ReceiveNames, state: Configured): Steps<Decision> {
-  const { agent, problems } = command;
+  const { agent, kinds, range, problems } = command;
   const pin = trusted(state.trust, agent);
   if (pin === undefined || !isClusterAgent(pin)) return unknownAgent(agent);
   const changes = changesOf(command, state.clusterNames.get(agent) ?? new Map());
-  if (changes.size === 0 && isSame(problems, state.clusterProblems.get(agent)?.problems ?? [])) return [];
+  const known = state.clusterStatuses.get(agent);
+  const isListed = known?.isListed === true || (range?.through === null && objectKinds.every((kind) => kinds.includes(kind)));
+  if (changes.size === 0 && isListed === known?.isListed && isSame(problems, known.problems)) return [];
   const names = [...changes.values()].filter((report) => report !== undefined);
   const removed = [...changes].flatMap(([name, report]) => (report === undefined ? [name] : []));
   const effects = yield* reconcileNames(state, changes.keys(), { cluster: agent, names: changes });
-  return [{ type: 'cluster.reported', data: { agent, names, removed, problems: [...problems] } }, ...effects];
+  return [{ type: 'cluster.reported', data: { agent, names, removed, isListed, problems: [...problems] } }, ...effects];
 }
 
 /** Undefined as a value: the name is removed. */

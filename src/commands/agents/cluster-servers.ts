@@ -1,6 +1,6 @@
 /**
- * The events that make domains, servers and drains follow the reports of clusters. Like a controller, this compares what the verdicts
- * (`cluster-verdicts.ts`) require with what exists, so it runs after any change of their inputs, and a second pass changes nothing.
+ * The events that make domains, servers and drains follow the reports of clusters. Like a controller, this compares what the placements
+ * (`cluster-placements.ts`) require with what exists, so it runs after any change of their inputs, and a second pass changes nothing.
  */
 import type { Steps } from '../../base/steps.ts';
 import type { ClusterName } from '../../events/agents/clusters.ts';
@@ -15,7 +15,7 @@ import { templateOf } from '../configuration/derived-domains.ts';
 import { domainsDerived, domainsRemoved } from '../configuration/discovered-domains.ts';
 import type { Configured } from '../intent/intent-values.ts';
 import { attributes, serversMax } from '../servers/servers.ts';
-import { type LoadBalancer, type PendingReports, type Verdict, verdictsOf } from './cluster-verdicts.ts';
+import { type LoadBalancer, type PendingReports, type Placement, placementsOf } from './cluster-placements.ts';
 
 /** After a change of the configuration, an invitation or a DNS name, and after the removal of an agent. */
 export function* reconcileClusters(state: Configured): Steps<readonly NewEvent[]> {
@@ -35,12 +35,12 @@ export function* reconcileNames(state: Configured, names: Iterable<string>, pend
   const emptied: string[] = [];
   const hasRoom = roomIn(state);
   for (const name of names) {
-    const wanted = verdictsOf(state, name, pending).flatMap((verdict) =>
-      verdict.servers
+    const wanted = placementsOf(state, name, pending).flatMap((placement) =>
+      placement.servers
         .filter(({ address, port }) => serverOf(state.registry, name, address, port) !== undefined || hasRoom())
-        .map((server) => ({ server, verdict })),
+        .map((server) => ({ server, placement })),
     );
-    for (const { server, verdict } of wanted) events.push(...registration(state, verdict, server), ...drain(state, verdict, server));
+    for (const { server, placement } of wanted) events.push(...registration(state, placement, server), ...drain(state, placement, server));
     const servers = [...serversOf(state.registry, name)];
     for (const { address, port } of servers.filter(isOfCluster)) {
       const isWanted = wanted.some(({ server }) => server.address === address && server.port === port);
@@ -64,7 +64,7 @@ function roomIn({ registry }: Configured): () => boolean {
   };
 }
 
-function registration({ registry }: Configured, { cluster, region, report }: Verdict, wanted: LoadBalancer): readonly NewEvent[] {
+function registration({ registry }: Configured, { cluster, region, report }: Placement, wanted: LoadBalancer): readonly NewEvent[] {
   const { address, port, weight } = wanted;
   const backend = { service: report.name, address, port };
   const known = serverOf(registry, report.name, address, port);
@@ -82,7 +82,7 @@ function checkOf({ check: type, healthPath: path }: ClusterName): HealthCheck {
   return path === null ? { type, path: '/', expected_status: ['200-499'] } : { type, path };
 }
 
-function drain({ agentDrains }: Configured, { cluster: agent, report }: Verdict, { address, port }: LoadBalancer): readonly NewEvent[] {
+function drain({ agentDrains }: Configured, { cluster: agent, report }: Placement, { address, port }: LoadBalancer): readonly NewEvent[] {
   const { name: service, draining: reason } = report;
   const known = agentDrainOn(agentDrains, service, address, port)?.reason ?? null;
   if (known === reason) return [];

@@ -7,7 +7,7 @@ import { endpointText } from '../../projections/servers/endpoint.ts';
 import { serverOf, serversIn, serversOf } from '../../projections/servers/registry.ts';
 import type { Configured } from '../intent/intent-values.ts';
 import { serversMax } from '../servers/servers.ts';
-import { verdictsOf } from './cluster-verdicts.ts';
+import { placementsOf } from './cluster-placements.ts';
 
 export interface RejectedName extends SourceProblem {
   readonly report: ClusterName;
@@ -21,9 +21,9 @@ const tooManyServers = {
 export function* rejectedNamesOf(state: Configured, cluster: string): Steps<readonly RejectedName[]> {
   const rejected: RejectedName[] = [];
   for (const [name, report] of [...(state.clusterNames.get(cluster) ?? [])]) {
-    const verdict = verdictsOf(state, name).find((each) => each.cluster === cluster);
-    const isMissing = verdict?.servers.some(({ address, port }) => serverOf(state.registry, name, address, port) === undefined);
-    const problem = verdict?.problem ?? (isMissing && serversIn(state.registry) >= serversMax ? tooManyServers : undefined);
+    const placement = placementsOf(state, name).find((each) => each.cluster === cluster);
+    const isMissing = placement?.servers.some(({ address, port }) => serverOf(state.registry, name, address, port) === undefined);
+    const problem = placement?.problem ?? (isMissing && serversIn(state.registry) >= serversMax ? tooManyServers : undefined);
     if (problem !== undefined) rejected.push({ report, ...problem });
     yield;
   }

@@ -259,7 +259,7 @@ function haveHostsChanged(state: State, services: ReadonlySet<string>): boolean 
   return wildcards.some((wildcard) => services.has(wildcard)) && !isSame(hostNamesOf(state), builtHosts.get(state)?.hosts);
 }
 
-/** Whether a wildcard may answer with more than SERVFAIL. One that is itself a copy is taken to. */
+/** Whether a wildcard may answer with an address or a CNAME. One that is itself a copy is taken to. */
 function hasAnswer({ configuration: active, registry }: State, wildcard: string): boolean {
   const domain = active?.domains.get(active.aliases.get(wildcard) ?? wildcard);
   return domain === undefined || registry.has(domain.name) || domain.fallback_cname !== undefined;

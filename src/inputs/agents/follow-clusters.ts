@@ -1,4 +1,4 @@
-/** Reconciles the servers of Kubernetes clusters after everything but their reports that the verdicts depend on. */
+/** Reconciles the servers of Kubernetes clusters after everything but their reports that the placements depend on. */
 import { isRejection } from '../../commands/command.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import type { Event } from '../../events/event.ts';
@@ -8,7 +8,7 @@ import { changesSection } from '../../projections/intent/intent.ts';
 const retryMs = 1_000;
 const envelope = { command: { kind: 'reconcileClusters' }, actor: { kind: 'system', name: 'overwatch' } } as const;
 
-function mayChangeVerdicts(event: Event): boolean {
+function mayChangePlacements(event: Event): boolean {
   if (event.type === 'dns_name.resolved' || event.type === 'agent.revoked' || event.type === 'agent.forgotten') return true;
   // The address or the name that it had may be free now.
   if (event.type === 'server.deregistered' || event.type === 'domain.removed') return event.actor?.kind !== 'agent';
@@ -29,7 +29,7 @@ export function followClusters(node: Pick<Runtime, 'engine' | 'world' | 'onChang
   }
 
   node.onChange(({ cause }) => {
-    if ('event' in cause && mayChangeVerdicts(cause.event)) reconcileAfter(0);
+    if ('event' in cause && mayChangePlacements(cause.event)) reconcileAfter(0);
   });
   node.onStart(() => {
     isRunning = true;

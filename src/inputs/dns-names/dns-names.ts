@@ -4,7 +4,7 @@
  */
 
 import { setMaxListeners } from 'node:events';
-import { loadBalancerNames } from '../../commands/agents/cluster-verdicts.ts';
+import { loadBalancerNames } from '../../commands/agents/cluster-placements.ts';
 import { resolvedAddressProblem } from '../../commands/servers/server-networks.ts';
 import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
 import { createNameResolver, type NameProblem, type NameResolver, type NameResolverOptions } from '../../dns/resolution/name-resolver.ts';

@@ -4,35 +4,42 @@
  */
 import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
 import type { EventOf } from '../../events/event.ts';
-import { isSame } from '../configuration/configuration.ts';
 import { getOrCreate } from '../servers/endpoint.ts';
 import { type Registry, type Server, serversOf } from '../servers/registry.ts';
 
 /** cluster -> name -> its latest report. */
 export type ClusterNames = Map<string, Map<string, ClusterName>>;
 
-/** cluster -> what its agent cannot read, and since when. Clusters without problems are missing. */
-export type ClusterProblems = Map<string, { readonly problems: readonly SourceProblem[]; readonly since: number }>;
+export interface ClusterStatus {
+  /** Whether this node has ever received all its names. */
+  readonly isListed: boolean;
+  /** What its agent cannot read, and since when it has had problems, or none. */
+  readonly problems: readonly SourceProblem[];
+  readonly since: number;
+}
+
+/** cluster -> its status. */
+export type ClusterStatuses = Map<string, ClusterStatus>;
 
 interface ClusterState {
   readonly clusterNames: ClusterNames;
-  readonly clusterProblems: ClusterProblems;
+  readonly clusterStatuses: ClusterStatuses;
 }
 
-export function evolveClusterReport({ clusterNames, clusterProblems }: ClusterState, { data, at }: EventOf<'cluster.reported'>): void {
-  const { agent, problems } = data;
+export function evolveClusterReport({ clusterNames, clusterStatuses }: ClusterState, { data, at }: EventOf<'cluster.reported'>): void {
+  const { agent, isListed, problems } = data;
   const names = getOrCreate(clusterNames, agent, () => new Map<string, ClusterName>());
   for (const name of data.removed) names.delete(name);
   for (const reported of data.names) names.set(reported.name, reported);
   if (names.size === 0) clusterNames.delete(agent);
-  const known = clusterProblems.get(agent);
-  if (problems.length === 0) clusterProblems.delete(agent);
-  else if (!isSame(known?.problems, problems)) clusterProblems.set(agent, { problems, since: known?.since ?? at });
+  const known = clusterStatuses.get(agent);
+  const since = known !== undefined && Math.sign(known.problems.length) === Math.sign(problems.length) ? known.since : at;
+  clusterStatuses.set(agent, { isListed, problems, since });
 }
 
-export function forgetCluster({ clusterNames, clusterProblems }: ClusterState, cluster: string): void {
+export function forgetCluster({ clusterNames, clusterStatuses }: ClusterState, cluster: string): void {
   clusterNames.delete(cluster);
-  clusterProblems.delete(cluster);
+  clusterStatuses.delete(cluster);
 }
 
 /** Whether it is a load balancer of a cluster. No other server that an agent adds is checked with a host name. */

@@ -6,6 +6,7 @@ import { domainName, serviceName } from '../../base/values/scalars.ts';
 import { matchesAny } from '../configuration/wildcards.ts';
 import { type Entry, entriesOf, type Intent, wholeEntry } from '../intent/intent.ts';
 import type { Registry } from '../servers/registry.ts';
+import type { ClusterStatuses } from './cluster-names.ts';
 import { clusterTokenName } from './cluster-token.ts';
 import type { Pin } from './trust.ts';
 
@@ -40,8 +41,27 @@ export function isClusterAgent({ agent, services }: Pick<Pin, 'agent' | 'service
   return services.includes(clusterTokenName(agent));
 }
 
-/** Whether the domain is a wildcard that only supplies the settings for the names of clusters, so that it needs no server. */
-export function isOnlyTemplate({ intent, registry }: { readonly intent: Intent; readonly registry: Registry }, domain: string): boolean {
-  if (!domain.startsWith('*') || registry.has(domain)) return false;
-  return invitedClusters(intent).some((cluster) => matchesAny(domain, clusterTermsOf(intent, cluster)?.names ?? []));
+interface Templates {
+  readonly intent: Intent;
+  readonly registry: Registry;
+}
+
+/** The clusters for whose names a wildcard without servers supplies the settings. */
+function clustersOfTemplate({ intent, registry }: Templates, domain: string): readonly string[] {
+  if (!domain.startsWith('*') || registry.has(domain)) return [];
+  return invitedClusters(intent).filter((cluster) => matchesAny(domain, clusterTermsOf(intent, cluster)?.names ?? []));
+}
+
+/** Whether the domain is such a wildcard, so that it needs no server. */
+export function isOnlyTemplate(state: Templates, domain: string): boolean {
+  return clustersOfTemplate(state, domain).length > 0;
+}
+
+/**
+ * Whether such a wildcard may answer that a name has no address. Until each of its clusters has listed its names here, a name may only be
+ * missing on this node, and SERVFAIL makes resolvers ask another one.
+ */
+export function isCompleteTemplate(state: Templates & { readonly clusterStatuses: ClusterStatuses }, domain: string): boolean {
+  const clusters = clustersOfTemplate(state, domain);
+  return clusters.length > 0 && clusters.every((cluster) => state.clusterStatuses.get(cluster)?.isListed);
 }

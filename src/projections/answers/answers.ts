@@ -3,9 +3,11 @@
  * addresses may answer, and `routing/route.ts` selects regions and servers among them. DNS, the REST API, explain and replay all use this
  * result, so they always agree.
  */
+
 import { answerAddressesMax } from '../../base/values/vocabulary.ts';
 import type { RoutingAlgorithm } from '../../events/settings/domains.ts';
 import { addedServersOf } from '../agents/added-servers.ts';
+import { isCompleteTemplate } from '../agents/cluster-terms.ts';
 import { type ClientView, clientViewsOf } from '../clients/client-views.ts';
 import { type ClientRegions, clientRegionsOf } from '../clients/geo-mappings.ts';
 import { fallbackPolicyOf, ttlSecondsOf } from '../configuration/configuration.ts';
@@ -151,7 +153,7 @@ function familyAnswers(
   const routes = plans.map(routeService);
   const isNodata = candidates.some(({ answers }) => answers) || fallbackPolicyOf(active.configuration, domain) === 'nodata';
   const familyAnswer = (family: Family): FamilyAnswer | undefined => {
-    if (all.length === 0) return noAnswer;
+    if (all.length === 0) return isCompleteTemplate(context.state, domain.name) ? nodataAnswer : noAnswer;
     if (!all.some((candidate) => candidate.family === family) && !mayBeCname(context)) return undefined;
     const ofFamily = candidates.filter((candidate) => candidate.family === family);
     const route = (routes.at(family === 'A' ? 0 : -1) as (typeof routes)[number])(family);

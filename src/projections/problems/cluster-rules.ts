@@ -9,7 +9,7 @@ const runbook = 'runbooks/cluster-failing.md';
 
 export const clusterRules = {
   'cluster-failing': {
-    meaning: 'The agent of a Kubernetes cluster cannot read its API server, or has never enrolled here',
+    meaning: 'The agent of a Kubernetes cluster cannot read its API server, or has never reported here',
     severities: ['warning'],
     remedy: 'Read the log of the agent in the cluster. Until then its names stay as they are.',
     runbook,
@@ -31,8 +31,9 @@ export const clusterRules = {
   },
 } satisfies Record<string, Rule>;
 
-function unreadableClusters({ clusterProblems }: State): readonly Occurrence[] {
-  return Array.from(clusterProblems, ([cluster, { problems, since }]) => ({
+function unreadableClusters({ clusterStatuses }: State): readonly Occurrence[] {
+  const unreadable = [...clusterStatuses].filter(([, { problems }]) => problems.length > 0);
+  return unreadable.map(([cluster, { problems, since }]) => ({
     subject: cluster,
     title: `Changes in cluster ${cluster} may not reach DNS`,
     text: problems.map(({ reason }) => reason).join('; '),
@@ -46,16 +47,16 @@ function unreadableClusters({ clusterProblems }: State): readonly Occurrence[] {
 const installationMs = 15 * 60_000;
 
 /** Its agent may reach the other overwatches, whose answers then differ. */
-function missingClusters({ intent, trust, at }: State): readonly Occurrence[] {
+function missingClusters({ intent, clusterStatuses, at }: State): readonly Occurrence[] {
   return invitedClusters(intent).flatMap((cluster) => {
     const since = (wholeEntry(entriesOf(intent, { section: 'cluster', name: cluster }))?.change.at ?? at) + installationMs;
-    if (trust.has(cluster) || since > at) return [];
+    if (clusterStatuses.has(cluster) || since > at) return [];
     const remedy = `Install the chart, let its pods reach the gossip port of this overwatch, or run "opengslb agents forget ${cluster}".`;
     return [
       {
         subject: cluster,
         title: `Cluster ${cluster} is missing`,
-        text: 'it is invited, but its agent has not enrolled here',
+        text: 'it is invited, but its agent has not reported here',
         remedy,
         since,
       },

@@ -8,6 +8,7 @@ import { statusSources, tiers } from '../../../base/values/vocabulary.ts';
 import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { isOnlyTemplate } from '../../../projections/agents/cluster-terms.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
 import type { Tier } from '../../../projections/answers/candidate-tiers.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
@@ -82,6 +83,7 @@ export function serverHealthMetrics(exposition: Exposition, state: State): Metri
     { name: 'service_candidates', help: 'Addresses by tier: healthy, draining, unknown, unhealthy, out.', labels: ['service', 'tier'] },
     function* (): Iterable<Sample> {
       for (const service of servicesOf(state.configuration)) {
+        if (isOnlyTemplate(state, service)) continue;
         const byTier = counted(tierLabels, serviceHealthOf(service).candidates ?? [], (tier) => tier ?? 'out');
         for (const [count, tier = ''] of byTier) yield [count, service, tier];
       }

@@ -1,8 +1,8 @@
-/** The reports of Kubernetes clusters on an overwatch: the truth tables of `cluster-reports.ts`, `cluster-verdicts.ts` and `derived-domains.ts`. */
+/** The reports of Kubernetes clusters on an overwatch: the truth tables of `cluster-reports.ts`, `cluster-placements.ts` and `derived-domains.ts`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
-import { loadBalancerNames } from '../../../../src/commands/agents/cluster-verdicts.ts';
+import { loadBalancerNames } from '../../../../src/commands/agents/cluster-placements.ts';
 import { unservedNamesOf } from '../../../../src/commands/agents/unserved-names.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { digest } from '../../../../src/projections/digest.ts';
@@ -93,12 +93,29 @@ describe('a name of clusters', () => {
     assert.deepEqual(allProblemsOf(state, answerOf(state, apps)), []);
   });
 
+  it('is denied by the wildcard only after each cluster has listed all its names', () => {
+    const node = withClusters();
+    const isDenied = () => answerOf(node.state, apps).families.A.answerSet.isNodata === true;
+    const all = { range: { after: null, through: null } };
+    for (const [cluster, words] of [
+      ['eu', all],
+      ['us', { ...all, kinds: ['Service'] }],
+      ['us', { range: { after: null, through: shop } }],
+    ]) {
+      node.execute(reporting(cluster, words));
+      assert.equal(isDenied(), false);
+    }
+    node.execute(reporting('us', { range: { after: shop, through: null } }));
+    node.execute(reporting('us', { kinds: [], problems: [{ reason: 'down', remedy: 'start it' }] }));
+    assert.equal(isDenied(), true);
+  });
+
   it('survives a snapshot and a checkpoint', () => {
     const node = inBoth();
     node.execute(reporting('eu', { problems: [{ reason: 'forbidden', remedy: 'allow it' }] }));
     const restored = given.stateOf(given.at(node.state.at, given.restated(node.state)));
     for (const state of [decodeState(encodeState(node.state)), restored]) {
-      assert.deepEqual([state.clusterNames, state.clusterProblems], [node.state.clusterNames, node.state.clusterProblems]);
+      assert.deepEqual([state.clusterNames, state.clusterStatuses], [node.state.clusterNames, node.state.clusterStatuses]);
       assert.deepEqual(state.configuration.domains.get(shop), node.state.configuration.domains.get(shop));
     }
     assert.equal(digest(decodeState(encodeState(node.state))), digest(node.state));

@@ -184,7 +184,10 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     `${a} chosen as primary of ${app}: promoted`,
   ],
   [{ type: 'domain.derived', data: { wildcard: '*.example.com', services: [app] } }, `${app} added with the settings of *.example.com`],
-  [{ type: 'cluster.reported', data: { agent: 'eu', names: [], removed: [app], problems: [] } }, `cluster eu deleted ${app}`],
+  [
+    { type: 'cluster.reported', data: { agent: 'eu', names: [], removed: [app], isListed: true, problems: [] } },
+    `cluster eu deleted ${app}`,
+  ],
   [freezeEnded, 'freeze of all services ended'],
   [uncordoned(), 'agent web-1 uncordoned: done'],
   [

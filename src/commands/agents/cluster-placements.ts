@@ -32,7 +32,7 @@ export interface LoadBalancer {
   readonly weight: number;
 }
 
-export interface Verdict {
+export interface Placement {
   readonly cluster: string;
   readonly report: ClusterName;
   readonly region: string;
@@ -56,13 +56,13 @@ interface Applicant {
 }
 
 /** One for each cluster that has the name. */
-export function verdictsOf(state: Configured, name: string, pending?: PendingReports): readonly Verdict[] {
+export function placementsOf(state: Configured, name: string, pending?: PendingReports): readonly Placement[] {
   const servers = [...serversOf(state.registry, name)];
   const applicants = applicantsOf(state, name, servers, pending);
   const problems = new Map(applicants.map((each) => [each, nameProblem(state.configuration, each, servers)]));
   const eligible = applicants.filter((each) => problems.get(each) === undefined);
   const taken = new Map(servers.map((server) => [endpointText(server.address, server.port), isOfCluster(server) ? server.agent : null]));
-  return applicants.map((applicant): Verdict => {
+  return applicants.map((applicant): Placement => {
     const { cluster, report, terms } = applicant;
     const problem = problems.get(applicant) ?? ownerProblem(applicant, eligible);
     if (terms === undefined || problem !== undefined) return { cluster, report, region: '', servers: [], problem };
@@ -132,7 +132,7 @@ function loadBalancersOf(
   terms: ClusterTerms,
   own: readonly Server[],
   taken: ReadonlyMap<string, string | null | undefined>,
-): Pick<Verdict, 'servers' | 'problem'> {
+): Pick<Placement, 'servers' | 'problem'> {
   const { port, weight } = report;
   const problemOf = (address: string): SourceProblem | undefined => {
     if (!isPermitted(state.configuration, terms, address))
