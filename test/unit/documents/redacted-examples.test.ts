@@ -50,7 +50,9 @@ test('each setting with a pattern or a refinement says how it is redacted', () =
 const filesIn = (folder: string, ending: string) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' }).flatMap((name) => (name.endsWith(ending) ? [`${folder}/${name}`] : []));
 const texts = [
-  ...filesIn('config', '.yaml').map((path) => [path, read(path)] as const),
+  ...filesIn('config', '.yaml')
+    .filter((path) => !path.startsWith('config/helm'))
+    .map((path) => [path, read(path)] as const),
   ...['README.md', ...filesIn('docs', '.md')].flatMap((path) =>
     Array.from(read(path).matchAll(/^( *)```yaml\n(.*?)^\1```$/gms), ([, , text = ''], index) => [`${path}#${index + 1}`, text] as const),
   ),

@@ -1,0 +1,83 @@
+# The guide is docs/kubernetes.md, and docs/reference/kubernetes.md has details. Unknown values are errors.
+
+image:
+  # Required: the place to which you pushed the image of docs/packages.md.
+  repository: ""
+  # Default: the version of the chart.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# From "opengslb invite cluster". The agent needs it until it has stored its identity.
+token: ""
+# Instead of token: the name of a Secret that has it under the key "token".
+tokenSecret: ""
+
+# Names or wildcards, each with the namespaces that may use it: { "*.shop.apps.example.com": [shop] }
+assign: {}
+
+agent:
+  enabled: true
+  # One reports. The second takes over within seconds if the node of the first is lost.
+  replicas: 2
+  # HOST:PORT of the gossip ports of overwatches, if the cluster cannot reach the addresses that they announce.
+  overwatches: []
+  logLevel: info
+  resources:
+    requests: { cpu: 20m, memory: 128Mi }
+    limits: { memory: 512Mi }
+  podAnnotations: {}
+  podLabels: {}
+  priorityClassName: ""
+  nodeSelector: {}
+  tolerations: []
+  # Default: the replicas prefer different nodes.
+  affinity: {}
+
+overwatch:
+  enabled: false
+  # Required: the static IP address of its load balancer. Resolvers, agents and peers use it.
+  address: ""
+  # Different for each overwatch, and fixed at its first start. Default: the name of the release.
+  name: ""
+  # The first overwatch has a zone. Each further one has a token of "opengslb invite overwatch", here or in a Secret under the key "token".
+  zone: ""
+  token: ""
+  tokenSecret: ""
+  # Settings of docs/configuration.md, on top of those that "init" or "join" wrote. Maps are merged, and lists are replaced.
+  settings: {}
+  # Variables of the container, for secrets that the settings refer to as ${NAME}.
+  env: []
+  service:
+    # Sets spec.loadBalancerIP to the address. Switch it off if your cloud takes the address from an annotation.
+    requestAddress: true
+    annotations: {}
+    loadBalancerClass: ""
+    # One Service for UDP and one for TCP, for clouds that reject both in one. They must share the address.
+    splitProtocols: false
+    # Adds port 8080. Also list the networks of its clients in settings.api.allowed_networks.
+    api: false
+  storage:
+    size: 10Gi
+    # Default: that of the cluster.
+    className: ""
+  # 0 rejects evictions, and so blocks the drain of its node. Use it while no other overwatch answers.
+  maxUnavailable: 1
+  resources:
+    requests: { cpu: 100m, memory: 512Mi }
+  podAnnotations: {}
+  podLabels: {}
+  priorityClassName: ""
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+# Needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  # Those that your Prometheus selects.
+  labels: {}
+
+# null leaves user and group to the cluster, as OpenShift requires.
+userId: 1000

@@ -1,0 +1,176 @@
+/** The Helm chart, with the real Helm and a real API server. Its pods run in `test/e2e/kubernetes.test.ts`. */
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { parse, parseAllDocuments } from 'yaml';
+import { version } from '../../../src/platform/version.ts';
+import { read } from '../../house/source.ts';
+import type { KubernetesObject } from '../../support/kubernetes/admin-client.ts';
+import { type ControlPlane, kubernetesMissing, type Rule, startControlPlane } from '../../support/kubernetes/control-plane.ts';
+import { run } from '../../support/kubernetes/programs.ts';
+import { until } from '../../support/until.ts';
+
+const chart = 'config/helm/opengslb';
+const agent = 'image.repository=opengslb,token=secret';
+const both = `${agent},overwatch.enabled=true,overwatch.address=192.0.2.53,overwatch.zone=example.com`;
+
+async function render(values: string): Promise<readonly KubernetesObject[]> {
+  const text = await run(['helm', 'template', 'gslb', chart, '--set', values]);
+  return parseAllDocuments(text).flatMap((document) => document.toJS() ?? []);
+}
+
+describe('the chart', { skip: kubernetesMissing }, () => {
+  test('has the version of the program', () => {
+    const { version: own, appVersion } = parse(read(`${chart}/Chart.yaml`));
+    assert.deepEqual([own, appVersion], [version, version]);
+  });
+
+  test('passes helm lint', async () => {
+    for (const values of [agent, `${both},serviceMonitor.enabled=true,overwatch.service.splitProtocols=true`]) {
+      assert.match(await run(['helm', 'lint', '--strict', chart, '--set', values]), /0 chart\(s\) failed/);
+    }
+  });
+
+  const rejections: readonly (readonly [string, string, RegExp])[] = [
+    ['an unknown value', `${agent},tokn=a`, /tokn/],
+    ['an unknown value in a section', `${both},overwatch.service.split=true`, /split/],
+    ['a namespace in place of a list', `${agent},assign.shop=shop`, /assign.shop/],
+    ['an invalid name in assign', `${agent},assign.Shop={shop}`, /Shop/],
+    ['a host name as the address', `${both},overwatch.address=ns1.example.com`, /overwatch.address/],
+    ['root', `${agent},userId=0`, /userId/],
+    ['a missing image', 'token=secret', /image.repository is missing/],
+    ['a missing token', 'image.repository=opengslb', /no identity yet. Set token/],
+    ['two tokens', `${agent},tokenSecret=own`, /both set/],
+    ['a token without an agent', `${both},agent.enabled=false`, /belong to the agent/],
+    ['an empty release', 'agent.enabled=false', /would be empty/],
+    ['values of an overwatch that is switched off', `${both},overwatch.enabled=false`, /Set overwatch.enabled/],
+    ['an overwatch without an address', `${both},overwatch.address=`, /overwatch.address is missing/],
+    ['an overwatch without zone and token', `${both},overwatch.zone=`, /Set one of/],
+    ['an overwatch with zone and token', `${both},overwatch.token=secret`, /Set one of/],
+  ];
+  for (const [title, values, message] of rejections) {
+    test(`rejects ${title}`, () =>
+      assert.rejects(render(values), (error: Error) => message.test(error.message.split('failed with code')[1]!)));
+  }
+
+  async function loadBalancers(values: string): Promise<readonly string[]> {
+    type Spec = { type?: string; externalTrafficPolicy: string; loadBalancerIP: string; ports: { port: number; protocol: string }[] };
+    return (await render(values))
+      .flatMap(({ kind, spec }) => (kind === 'Service' && (spec as Spec).type === 'LoadBalancer' ? [spec as Spec] : []))
+      .map((spec) =>
+        [spec.loadBalancerIP, spec.externalTrafficPolicy, ...spec.ports.map(({ port, protocol }) => `${port}/${protocol}`)].join(' '),
+      );
+  }
+
+  test('has UDP and TCP on port 53 from the start, and preserves the address of clients', async () => {
+    assert.deepEqual(await loadBalancers(both), ['192.0.2.53 Local 53/UDP 7946/UDP 53/TCP 7946/TCP 8443/TCP']);
+    assert.deepEqual(await loadBalancers(`${both},overwatch.service.splitProtocols=true,overwatch.service.api=true`), [
+      '192.0.2.53 Local 53/TCP 7946/TCP 8443/TCP 8080/TCP',
+      '192.0.2.53 Local 53/UDP 7946/UDP',
+    ]);
+  });
+
+  test('passes assignments to the agent, and reads the token from an existing Secret', async () => {
+    const objects = await render('image.repository=opengslb,tokenSecret=own,assign.*\\.shop\\.example\\.com={shop,test}');
+    const deployment = JSON.stringify(objects.find(({ kind }) => kind === 'Deployment'));
+    assert.ok(deployment.includes('"--assign=*.shop.example.com=shop,test"'), deployment);
+    assert.ok(deployment.includes('"secretKeyRef":{"name":"own","key":"token"'), deployment);
+  });
+
+  test('has a ServiceMonitor for each part on request, which selects its metrics port', async () => {
+    const monitorsIn = (objects: readonly KubernetesObject[]) => objects.filter(({ kind }) => kind === 'ServiceMonitor');
+    assert.deepEqual(monitorsIn(await render(both)), []);
+    const objects = await render(`${both},serviceMonitor.enabled=true`);
+    const selected = monitorsIn(objects).map(({ spec }) => {
+      const { selector, endpoints } = spec as { selector: { matchLabels: object }; endpoints: { port: string }[] };
+      const matches = ({ kind, metadata, spec: service }: KubernetesObject) =>
+        kind === 'Service' &&
+        Object.entries(selector.matchLabels).every(([name, value]) => (metadata.labels as Record<string, string>)[name] === value) &&
+        (service as { ports: { name: string }[] }).ports.some(({ name }) => name === endpoints[0]?.port);
+      return objects.filter(matches).map(({ metadata }) => metadata.name);
+    });
+    assert.deepEqual(selected, [['gslb-agent-metrics'], ['gslb-overwatch-metrics']]);
+  });
+});
+
+describe('a release', { skip: kubernetesMissing }, () => {
+  const namespace = 'restricted';
+  let plane: ControlPlane;
+  const helm = (line: string) => plane.helm([...line.split(' '), '--namespace', namespace]);
+
+  before(async () => {
+    plane = await startControlPlane({ controllers: true });
+    const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+    await plane.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
+    await helm(`install gslb ${chart} --set ${both}`);
+  });
+  after(() => plane?.close());
+
+  test('has only pods that the restricted Pod Security Standard admits, with a read-only root', async () => {
+    type Container = { securityContext: { readOnlyRootFilesystem: boolean } };
+    type Pods = { items: { spec: { containers: Container[]; initContainers?: Container[] } }[] };
+    const pods = await until('two agents and the overwatch are admitted', async () => {
+      const { items } = await plane.request<Pods>('GET', `/api/v1/namespaces/${namespace}/pods`);
+      return items.length === 3 && items;
+    });
+    const containers = pods.flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])]);
+    assert.deepEqual(
+      containers.map(({ securityContext }) => securityContext.readOnlyRootFilesystem),
+      [true, true, true, true],
+    );
+    const spec = { containers: [{ name: 'plain', image: 'opengslb' }] };
+    await assert.rejects(
+      plane.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'plain', namespace }, spec }),
+      /violates PodSecurity/,
+    );
+  });
+
+  /** Beyond those of any service account. */
+  async function rightsOf(account: string, place: string): Promise<readonly string[]> {
+    async function all(name: string): Promise<readonly string[]> {
+      const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectRulesReview', spec: { namespace: place } };
+      const words = ['create', '--validate=false', '--filename=-', '--output=json', `--as=system:serviceaccount:${namespace}:${name}`];
+      const rules: Rule[] = JSON.parse(await plane.kubectl(words, JSON.stringify(review))).status.resourceRules;
+      return rules.map(({ verbs, resources, resourceNames = [] }) => [verbs, resources, ...resourceNames].join(' '));
+    }
+    const ofAny = await all('other');
+    return (await all(account)).filter((right) => !ofAny.includes(right)).sort();
+  }
+
+  test('grants the agent only what it uses', async () => {
+    const everywhere = [
+      'create events',
+      'list,watch endpointslices',
+      'list,watch gateways,httproutes',
+      'list,watch ingresses',
+      'list,watch services',
+    ];
+    assert.deepEqual(await rightsOf('gslb-agent', 'default'), everywhere);
+    const own = ['get,update leases gslb-agent', 'get,update secrets gslb-agent'];
+    assert.deepEqual(await rightsOf('gslb-agent', namespace), [...everywhere, ...own].sort());
+    assert.deepEqual(await rightsOf('default', namespace), []);
+  });
+
+  // Helm 3 merges on the client, and Helm 4 on the server.
+  for (const serverSide of [true, false]) {
+    test(`keeps identity and Lease over upgrade, rollback and a new installation, with --server-side=${serverSide}`, async () => {
+      const release = `kept-${serverSide}`;
+      const metadata = { name: `${release}-agent`, namespace };
+      const secret = { apiVersion: 'v1', kind: 'Secret', metadata };
+      const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata };
+      await helm(`install ${release} ${chart} --set ${agent} --server-side=${serverSide}`);
+      const steps = [
+        `upgrade ${release} ${chart} --set image.repository=other --server-side=${serverSide}`,
+        `rollback ${release} 1`,
+        `uninstall ${release}`,
+        `install ${release} ${chart} --set image.repository=opengslb --server-side=${serverSide}`,
+      ];
+      for (const step of steps) {
+        const [data, spec] = [{ identity: btoa(step) }, { holderIdentity: step }];
+        await plane.patch(secret, { data });
+        await plane.patch(lease, { spec });
+        await helm(step);
+        assert.deepEqual([(await plane.get(secret)).data, (await plane.get(lease)).spec], [data, spec]);
+      }
+    });
+  }
+});
