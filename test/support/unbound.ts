@@ -1,6 +1,6 @@
 /**
  * Debian's unbound, as tests ask it: a real resolver in a process of its own, which validates or only caches, and never
- * leaves loopback. What it says is heard over the wire.
+ * leaves the machine. What it says is heard over the wire.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -25,6 +25,8 @@ export interface UnboundOptions {
   readonly isAggressive?: boolean;
   /** Ports of the servers of zones. */
   readonly stubs?: Readonly<Record<string, readonly number[]>>;
+  /** Addresses of the servers of zones, which listen on port 53. Only for a network namespace without a route out. */
+  readonly nameservers?: Readonly<Record<string, readonly string[]>>;
   /** Further lines of the section `server`. */
   readonly settings?: readonly string[];
   /** The port of the resolver that it asks everything. */
@@ -47,12 +49,12 @@ export interface Unbound {
 }
 
 function configuration(port: number, options: UnboundOptions): string {
-  const { anchor, caches = false, isAggressive = false, stubs = {}, settings = [], forwardTo } = options;
+  const { anchor, caches = false, isAggressive = false, stubs = {}, nameservers, settings = [], forwardTo } = options;
   return [
     'server:',
     `  interface: 127.0.0.1@${port}`,
     `  port: ${port}`,
-    '  outgoing-interface: 127.0.0.1',
+    ...(nameservers === undefined ? ['  outgoing-interface: 127.0.0.1'] : []),
     '  access-control: 127.0.0.0/8 allow',
     '  do-ip6: no',
     '  do-daemonize: no',
@@ -75,6 +77,11 @@ function configuration(port: number, options: UnboundOptions): string {
       'stub-zone:',
       `  name: "${zone}"`,
       ...ports.map((stub) => `  stub-addr: 127.0.0.1@${stub}`),
+    ]),
+    ...Object.entries(nameservers ?? {}).flatMap(([zone, addresses]) => [
+      'stub-zone:',
+      `  name: "${zone}"`,
+      ...addresses.map((address) => `  stub-addr: ${address}`),
     ]),
     ...(forwardTo === undefined ? [] : ['forward-zone:', '  name: "."', `  forward-addr: 127.0.0.1@${forwardTo}`]),
     '',

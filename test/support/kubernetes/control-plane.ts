@@ -68,7 +68,7 @@ export interface ControlPlane extends AdminClient {
 }
 
 /** Cluster addresses. The first one belongs to the Service `kubernetes`. */
-export const serviceNetwork = '10.96.0.0/16';
+const serviceNetwork = '10.96.0.0/16';
 
 const slowStart = { withinMs: 180_000, pause: 200 };
 

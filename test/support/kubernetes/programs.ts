@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { delimiter } from 'node:path';
 import { missing, pathWithServers } from '../programs.ts';
 
-export const kubernetesPath = [process.env.OPENGSLB_KUBERNETES ?? [], pathWithServers].flat().join(delimiter);
+const kubernetesPath = [process.env.OPENGSLB_KUBERNETES ?? [], pathWithServers].flat().join(delimiter);
 
 /** For `skip`: false where all programs are there. */
 export function programsMissing(...programs: readonly string[]): string | false {
@@ -12,7 +12,7 @@ export function programsMissing(...programs: readonly string[]): string | false 
   return absent !== undefined && `${absent} is neither on PATH nor in the folder of OPENGSLB_KUBERNETES (conda-forge has it)`;
 }
 
-export interface Outcome {
+interface Outcome {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -25,7 +25,7 @@ export interface RunOptions {
 }
 
 /** Runs a command to its end, without the variables of this process: a proxy or another cluster may be set there. */
-export async function attempt(words: readonly string[], { input = '', env, cwd }: RunOptions = {}): Promise<Outcome> {
+async function attempt(words: readonly string[], { input = '', env, cwd }: RunOptions = {}): Promise<Outcome> {
   const child = spawn('setpriv', ['--pdeathsig=KILL', ...words], { env: { PATH: kubernetesPath, ...env }, cwd });
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {
@@ -47,6 +47,7 @@ export async function run(words: readonly string[], options?: RunOptions): Promi
 }
 
 export interface Daemon {
+  readonly pid: number | undefined;
   /** Throws with the end of its output if it has exited. */
   assertRunning(): void;
   output(): string;
@@ -64,6 +65,7 @@ export function startDaemon(words: readonly string[]): Daemon {
   for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', collect);
   const hasExited = () => child.exitCode !== null || child.signalCode !== null;
   return {
+    pid: child.pid,
     assertRunning() {
       if (hasExited()) throw new Error(`${words.join(' ')} has exited: ${output}`);
     },

@@ -1,0 +1,183 @@
+/**
+ * docs/kubernetes.md works as written: two whole clusters with Traefik, two overwatches, and a client behind unbound. Each test continues the
+ * previous one.
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { after, before, describe, type TestContext, test } from 'node:test';
+import { parse } from 'yaml';
+import { read } from '../house/source.ts';
+import { becomeRouter, type Cluster, clusterMissing, images, startCluster } from '../support/kubernetes/cluster.ts';
+import { run } from '../support/kubernetes/programs.ts';
+import { deployWorkloads, scaleShop, signalTraefik } from '../support/kubernetes/workloads.ts';
+import { missing } from '../support/programs.ts';
+import { startUnbound, type Unbound } from '../support/unbound.ts';
+import { until } from '../support/until.ts';
+import {
+  answerOf,
+  countDuring,
+  host,
+  observeFor,
+  replaceAgents,
+  reporting,
+  requestAt,
+  requestThrough,
+  untilAnswer,
+} from './kubernetes-clients.ts';
+
+const blocks = (language: string) =>
+  Array.from(read('docs/kubernetes.md').matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms')), ([, text = '']) => text);
+const [policy = ''] = blocks('yaml');
+const { regions, domains } = parse(policy);
+const ttlMs = domains[0].ttl * 1_000;
+const overwatches = Array.from(
+  blocks('zone')
+    .join('')
+    .matchAll(/ IN A (\S+)/g),
+  ([, address = '']) => address,
+);
+const loadBalancers = { eu: '192.0.2.80', us: '198.51.100.80' };
+const bothClusters = `${loadBalancers.eu} ${loadBalancers.us}`;
+
+/** One file with a context for each cluster. */
+function kubeconfigOf(clusters: Readonly<Record<string, Cluster>>): string {
+  const own = Object.entries(clusters).map(([name, { kubeconfig }]) => ({ name, file: JSON.parse(readFileSync(kubeconfig, 'utf8')) }));
+  return JSON.stringify({
+    clusters: own.map(({ name, file }) => ({ ...file.clusters[0], name })),
+    users: own.map(({ name, file }) => ({ ...file.users[0], name })),
+    contexts: own.map(({ name }) => ({ name, context: { cluster: name, user: name } })),
+  });
+}
+
+describe('the guide to Kubernetes', { skip: clusterMissing || missing('unbound') || missing('dig', 'bind9-dnsutils') }, () => {
+  let folder: string;
+  let eu: Cluster;
+  let us: Cluster;
+  let resolver: Unbound;
+  const unused = new Set(blocks('sh'));
+  const step = (title: string, body: (context: TestContext) => Promise<void>) =>
+    test(
+      title,
+      reporting(() => [eu, us], body),
+    );
+
+  function block(start: string): string {
+    const found = blocks('sh').find((text) => text.startsWith(start)) ?? assert.fail(`the guide has no command ${start}`);
+    unused.delete(found);
+    return found;
+  }
+
+  function type(start: string, flags = ''): Promise<string> {
+    const env = { IMAGE: images.opengslb, HOME: folder, KUBECONFIG: join(folder, 'kubeconfig') };
+    return run(['bash', '-ec', `${block('opengslb()')}${block(start).trim()} ${flags}`], { env, cwd: folder });
+  }
+
+  /** Also for a TTL afterwards, in which a wrong answer would still reach the client. */
+  async function failsNoRequest(context: TestContext, action: () => Promise<unknown>): Promise<void> {
+    const results = await countDuring(requestThrough(resolver.port), () => action().then(() => observeFor(ttlMs)));
+    context.diagnostic(`responses: ${JSON.stringify(results)}`);
+    assert.deepEqual(
+      Object.entries(results).filter(([result]) => !(result in loadBalancers)),
+      [],
+    );
+  }
+
+  before(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'opengslb-guide-'));
+    await becomeRouter();
+    eu = await startCluster(1, '192.0.2.0/24');
+    await deployWorkloads(eu, { address: loadBalancers.eu, host, text: 'eu' });
+    us = await startCluster(2, '198.51.100.0/24');
+    await deployWorkloads(us, { address: loadBalancers.us, host, text: 'us' });
+    symlinkSync(resolve('config'), join(folder, 'config'));
+    writeFileSync(join(folder, 'kubeconfig'), kubeconfigOf({ eu, us }), { mode: 0o600 });
+    writeFileSync(join(folder, 'gslb.yaml'), policy);
+    resolver = await startUnbound({ folder, caches: true, nameservers: { 'apps.example.com': overwatches } });
+  });
+  after(async () => {
+    await Promise.all([resolver?.end(), eu?.close(), us?.close()]);
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  step('leads from two clusters to one name', async () => {
+    for (const start of ['helm install ns1', 'helm install ns2', 'opengslb apply', 'for cluster']) await type(start);
+    await untilAnswer(overwatches, bothClusters);
+    const shown = await type('dig @');
+    assert.match(shown, /^(192\.0\.2|198\.51\.100)\.80\n/);
+    assert.match(shown, /default\/shop/);
+  });
+
+  step('fails no request during a rolling update of the application', (context) =>
+    failsNoRequest(context, () =>
+      Promise.all(
+        [eu, us].map(async (cluster) => {
+          await cluster.kubectl(['rollout', 'restart', 'deployment/shop']);
+          await cluster.kubectl(['rollout', 'status', 'deployment/shop']);
+        }),
+      ),
+    ),
+  );
+
+  /** The other cluster would hide a missing one from the client. */
+  async function changesNothing(context: TestContext, action: () => Promise<unknown>): Promise<void> {
+    const look = async () => (await Promise.all(overwatches.map((overwatch) => answerOf(overwatch)))).join(', ');
+    const answers = await countDuring(look, () => failsNoRequest(context, action));
+    assert.deepEqual(Object.keys(answers), [`${bothClusters}, ${bothClusters}`], JSON.stringify(answers));
+  }
+
+  step('fails no request and changes no answer during an upgrade of the agent', (context) =>
+    changesNothing(context, () => replaceAgents(eu, () => type('helm upgrade', '--set agent.podLabels.release=next'))),
+  );
+
+  step('fails no request and changes no answer during a minute without an API server', (context) =>
+    changesNothing(context, async () => {
+      await eu.stopApiServer();
+      await observeFor(60_000);
+      await eu.startApiServer();
+    }),
+  );
+
+  step('fails no request when a cluster is drained, and then stops', (context) =>
+    failsNoRequest(context, async () => {
+      await until('kubectl reaches the pod again', () =>
+        eu.kubectl('exec --namespace opengslb ns1-overwatch-0 -- true'.split(' ')).catch(() => false),
+      );
+      assert.match(await type('opengslb regions drain'), /safe to stop/);
+      await signalTraefik(eu, 'SIGSTOP');
+      await observeFor(ttlMs);
+      await signalTraefik(eu, 'SIGCONT');
+      await type('opengslb regions undrain');
+      await untilAnswer(overwatches, bothClusters);
+    }),
+  );
+
+  step('removes a cluster from all overwatches within a second of its last endpoint', async (context) => {
+    const times: number[] = [];
+    for (let round = 0; round < 7; round += 1) {
+      assert.deepEqual(await Promise.all(overwatches.map((overwatch) => answerOf(overwatch))), [bothClusters, bothClusters]);
+      // From the request, so the time includes the controllers of Kubernetes.
+      const [timeMs] = await Promise.all([untilAnswer(overwatches, loadBalancers.eu), scaleShop(us, 0)]);
+      times.push(timeMs);
+      await scaleShop(us, 1);
+      await untilAnswer(overwatches, bothClusters);
+    }
+    const median = times.sort((a, b) => a - b)[3]!;
+    context.diagnostic(`median ${median} ms of ${times.join(', ')}`);
+    assert.ok(median <= 1_000, `${median} ms`);
+  });
+
+  step('removes a cluster within the guarantee of its checks when the ingress controller hangs', async (context) => {
+    const { interval, timeout, failure_threshold: failures } = regions[0].health_check;
+    const guaranteeMs = (failures * Number.parseInt(interval, 10) + Number.parseInt(timeout, 10)) * 1_000;
+    await until('the application responds', () => requestAt(loadBalancers.us).catch(() => false));
+    await signalTraefik(us, 'SIGSTOP');
+    const timeMs = await untilAnswer(overwatches, loadBalancers.eu);
+    context.diagnostic(`${timeMs} ms; the guarantee is ${guaranteeMs} ms`);
+    assert.ok(timeMs <= guaranteeMs, `${timeMs} ms`);
+    assert.doesNotMatch(await us.kubectl(['get', 'pods', '--output=jsonpath={..ready}']), /false/);
+  });
+
+  test('has no other command', () => assert.deepEqual([...unused], []));
+});
