@@ -8,6 +8,7 @@ const files = {
   backup: 'test/e2e/backup.test.ts',
   backups: 'test/integration/backup.test.ts',
   budget: 'test/unit/inputs/agents/limits.test.ts',
+  clusters: 'test/unit/commands/agents/clusters.test.ts',
   connections: 'test/unit/platform/connection-limit.test.ts',
   events: 'test/unit/engine/audit/security-events.test.ts',
   browser: 'test/e2e/dashboard.test.ts',
@@ -202,6 +203,22 @@ export const threatModel: Evidence<keyof typeof files> = {
         claim: "An agent's drain ends when the configuration lists the server",
         tests: { reload: ['replaces servers that the configuration lists now'] },
       },
+    ],
+    'A Kubernetes cluster': [
+      {
+        claim: 'A cluster gets only the names and addresses of its invitation',
+        tests: {
+          clusters: [
+            'an address outside the networks of its invitation, or of another cluster',
+            'a name with configured servers, unless its invitation lists the name',
+          ],
+        },
+      },
+      {
+        claim: 'A namespace cannot take the name of another one',
+        tests: { clusters: ['cannot take a name from another namespace in another cluster, until that deletes it'] },
+      },
+      { claim: 'A revocation removes names and invitation', tests: { clusters: ['remove a cluster with its invitation, on peers too'] } },
     ],
     'A join token': [
       {

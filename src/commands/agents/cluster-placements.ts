@@ -11,7 +11,7 @@
  *     any other                                                         one for each permitted address that is no other server
  *
  * A namespace is the same owner in all clusters. A name belongs to the namespaces that agents assign it to, else to the one that has
- * servers for it, else to that of the first cluster in the alphabet.
+ * servers for it, else to that of the first cluster in the alphabet that reports a load balancer.
  */
 import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
 import { isOfCluster } from '../../projections/agents/cluster-names.ts';
@@ -116,7 +116,8 @@ function nameProblem(active: ActiveConfiguration, applicant: Applicant, servers:
 
 function ownerProblem({ report }: Applicant, eligible: readonly Applicant[]): SourceProblem | undefined {
   const assigned = eligible.filter((each) => each.report.isAssigned);
-  const owners = assigned.length > 0 ? assigned : eligible.slice(0, 1);
+  const serving = eligible.filter((each) => each.isHolder || each.report.addresses.length + each.report.dnsNames.length > 0);
+  const owners = assigned.length > 0 ? assigned : serving.slice(0, 1);
   const [owner] = owners;
   if (owner === undefined || owners.some((each) => each.report.namespace === report.namespace)) return undefined;
   return {

@@ -7,11 +7,13 @@
  *     the name of a region              /regions/TARGET/drain: `region-drain.ts`
  *     that of an agent and of a region  nowhere: wrong usage
  */
+
 import { drainHost, getHostDrain, undrainHost } from '../../../api/operations/agents/host-drains.ts';
 import { parseTarget } from '../../../api/operations/targets.ts';
 import { counted } from '../../../projections/problems/words.ts';
 import { targetText } from '../../../projections/servers/endpoint.ts';
 import { namesText, type WaitScope } from '../../../projections/waits/drain-status.ts';
+import { fetchAgent, fetchAgents } from '../../client/agents.ts';
 import { type Answer, type NodeClient, unlessUnknown, yes } from '../../client/client.ts';
 import { fetchItems } from '../../client/domains.ts';
 import { noneReachable } from '../../client/many-nodes.ts';
@@ -52,14 +54,29 @@ export async function moveTarget(action: Action, target: string, flags: MoveFlag
 
 /** The first node that knows the name decides, so that one in a lost region delays nothing. */
 async function agentOrRegion(clients: readonly NodeClient[], action: Action, name: string): Promise<WaitScope> {
-  const kinds = await Promise.any(clients.map((client) => kindsOf(client, name))).catch(({ errors }: AggregateError) => {
-    const final = errors.find((error) => !(error instanceof NodeError) || error.kind === 'rejected');
-    throw final ?? noneReachable(errors);
-  });
+  const kinds = await Promise.any(clients.map(async (client) => ({ client, ...(await kindsOf(client, name)) }))).catch(
+    ({ errors }: AggregateError) => {
+      const final = errors.find((error) => !(error instanceof NodeError) || error.kind === 'rejected');
+      throw final ?? noneReachable(errors);
+    },
+  );
   if (!kinds.isRegion) return { agent: name };
   if (!kinds.isAgent) return { region: name };
+  const ofCluster = await scopeOfCluster(kinds.client, action, name);
+  if (ofCluster !== undefined) return ofCluster;
   const remedy = `use "opengslb regions ${action} ${name}" for the region, or an address of the host`;
   throw new CommandFailure(`${plain(name)} is both a region and an agent`, exitCodes.usage, plain(remedy));
+}
+
+/** A Kubernetes cluster has the name of its region by default. Undefined: the agent is none. */
+async function scopeOfCluster(client: NodeClient, action: Action, name: string): Promise<WaitScope | undefined> {
+  const { agents } = await fetchAgents(client);
+  const agent = agents.some(({ agent_id: id }) => id === name) ? await fetchAgent(client, name) : undefined;
+  if (agent?.cluster === undefined) return undefined;
+  if (action === 'undrain' && agent.cordon != null) return { agent: name };
+  if (action === 'undrain' || agents.every(({ agent_id: id, region }) => (id === name) === (region === name))) return { region: name };
+  const remedy = `use "opengslb regions drain ${name}" for the whole region, or "opengslb agents cordon ${name}" for the cluster`;
+  throw new CommandFailure(`${plain(name)} is both a region and one of its clusters`, exitCodes.usage, plain(remedy));
 }
 
 /** Throws if it is neither. A node of an earlier release tells only whether it is a region. */

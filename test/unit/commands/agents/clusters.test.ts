@@ -249,6 +249,13 @@ describe('a namespace', () => {
     assert.deepEqual(node.answered(), [a]);
   });
 
+  it('reserves no name with an object that has no load balancer', () => {
+    const node = withClusters();
+    node.report('eu', { namespace: 'other', addresses: [] });
+    node.report('us', { addresses: [b] });
+    assert.deepEqual(node.answered(), [b]);
+  });
+
   it('does not inherit the place of another one in its own cluster', () => {
     const node = inBoth();
     node.report('eu', { namespace: 'other' });
