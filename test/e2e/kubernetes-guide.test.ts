@@ -15,17 +15,7 @@ import { deployWorkloads, scaleShop, signalTraefik } from '../support/kubernetes
 import { missing } from '../support/programs.ts';
 import { startUnbound, type Unbound } from '../support/unbound.ts';
 import { until } from '../support/until.ts';
-import {
-  answerOf,
-  countDuring,
-  host,
-  observeFor,
-  replaceAgents,
-  reporting,
-  requestAt,
-  requestThrough,
-  untilAnswer,
-} from './kubernetes-clients.ts';
+import { answerOf, countDuring, host, observeFor, replaceAgents, reporting, requestThrough, untilAnswer } from './kubernetes-clients.ts';
 
 const blocks = (language: string) =>
   Array.from(read('docs/kubernetes.md').matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms')), ([, text = '']) => text);
@@ -171,12 +161,15 @@ describe('the guide to Kubernetes', { skip: clusterMissing || missing('unbound')
   step('removes a cluster within the guarantee of its checks when the ingress controller hangs', async (context) => {
     const { interval, timeout, failure_threshold: failures } = regions[0].health_check;
     const guaranteeMs = (failures * Number.parseInt(interval, 10) + Number.parseInt(timeout, 10)) * 1_000;
-    await until('the application responds', () => requestAt(loadBalancers.us).catch(() => false));
+    const readiness = () => us.kubectl(['get', 'pods', '--output=jsonpath={..ready}']);
+    await until('only Traefik and one pod of the application are left', async () => (await readiness()) === 'true true');
+    // Checks that failed in the previous test would shorten the time.
+    await observeFor(guaranteeMs);
     await signalTraefik(us, 'SIGSTOP');
     const timeMs = await untilAnswer(overwatches, loadBalancers.eu);
     context.diagnostic(`${timeMs} ms; the guarantee is ${guaranteeMs} ms`);
     assert.ok(timeMs <= guaranteeMs, `${timeMs} ms`);
-    assert.doesNotMatch(await us.kubectl(['get', 'pods', '--output=jsonpath={..ready}']), /false/);
+    assert.equal(await readiness(), 'true true');
   });
 
   test('has no other command', () => assert.deepEqual([...unused], []));

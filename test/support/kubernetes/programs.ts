@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { delimiter } from 'node:path';
 import { missing, pathWithServers } from '../programs.ts';
 
-const kubernetesPath = [process.env.OPENGSLB_KUBERNETES ?? [], pathWithServers].flat().join(delimiter);
+export const kubernetesPath = [process.env.OPENGSLB_KUBERNETES ?? [], pathWithServers].flat().join(delimiter);
 
 /** For `skip`: false where all programs are there. */
 export function programsMissing(...programs: readonly string[]): string | false {
