@@ -10,7 +10,6 @@ import {
   createLabelledCounter,
   disabledExposition,
   type Exposition,
-  type Sample,
 } from '../../outputs/metrics/exposition.ts';
 import { gossipMetrics } from '../../outputs/metrics/gossip.ts';
 import { processMetrics, reloadCounter } from '../../outputs/metrics/node.ts';
@@ -105,15 +104,11 @@ export function createAgentMetrics(readings: AgentReadings, isEnabled = true): A
   };
 }
 
-/** Returns the function that counts the events of the links. `overwatches` returns undefined while the agent has no links. */
-export function linkMetrics(exposition: Exposition, overwatches: () => AgentStatus['overwatches'] | undefined): AgentCounters['linkEvent'] {
+/** Returns the function that counts the events of the links. */
+export function linkMetrics(exposition: Exposition, overwatches: () => AgentStatus['overwatches']): AgentCounters['linkEvent'] {
   let heartbeats = 0;
   let broadcasts = 0;
   let failures = 0;
-  const count = (counts: (overwatch: AgentStatus['overwatches'][number]) => boolean) => (): Sample[] => {
-    const found = overwatches()?.filter(counts);
-    return found === undefined ? [] : [[found.length]];
-  };
   exposition.counter({ name: 'agent_heartbeats_sent_total', help: 'Heartbeats sent to overwatches.' }, () => [[heartbeats]]);
   exposition.counter({ name: 'agent_heartbeat_failures_total', help: 'Failed attempts to reach an overwatch or to enroll.' }, () => [
     [failures],
@@ -132,14 +127,12 @@ export function linkMetrics(exposition: Exposition, overwatches: () => AgentStat
       buckets: [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1],
     })
     .withLabels();
-  exposition.gauge(
-    { name: 'agent_overwatch_connections_active', help: 'Connected overwatches that accept this agent.' },
-    count(({ reached }) => reached),
-  );
-  exposition.gauge(
-    { name: 'agent_overwatch_current', help: 'Connected overwatches that have acknowledged all changes.' },
-    count(({ reached, current }) => reached && current),
-  );
+  exposition.gauge({ name: 'agent_overwatch_connections_active', help: 'Connected overwatches that accept this agent.' }, () => [
+    [overwatches().filter(({ reached }) => reached).length],
+  ]);
+  exposition.gauge({ name: 'agent_overwatch_current', help: 'Connected overwatches that have acknowledged all changes.' }, () => [
+    [overwatches().filter(({ reached, current }) => reached && current).length],
+  ]);
   return (event) => {
     const { kind } = event;
     if (kind === 'sent') heartbeats += 1;

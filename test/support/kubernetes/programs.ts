@@ -12,7 +12,7 @@ export function programsMissing(...programs: readonly string[]): string | false 
   return absent !== undefined && `${absent} is neither on PATH nor in the folder of OPENGSLB_KUBERNETES (conda-forge has it)`;
 }
 
-interface Outcome {
+export interface Outcome {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -25,7 +25,7 @@ export interface RunOptions {
 }
 
 /** Runs a command to its end, without the variables of this process: a proxy or another cluster may be set there. */
-async function attempt(words: readonly string[], { input = '', env, cwd }: RunOptions = {}): Promise<Outcome> {
+export async function attempt(words: readonly string[], { input = '', env, cwd }: RunOptions = {}): Promise<Outcome> {
   const child = spawn('setpriv', ['--pdeathsig=KILL', ...words], { env: { PATH: kubernetesPath, ...env }, cwd });
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {

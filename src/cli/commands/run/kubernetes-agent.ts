@@ -1,18 +1,7 @@
 /** `opengslb agent kubernetes` runs the agent of a cluster in a pod. It has flags and variables, and no configuration file. */
 import { type Command, Option } from 'commander';
 import { commandWith } from '../../terminal/node-flags.ts';
-
-export interface KubernetesFlags {
-  readonly secret: string;
-  readonly lease: string;
-  readonly assign?: readonly string[];
-  readonly overwatch?: readonly string[];
-  readonly metricsAddress: string;
-  readonly gossipAddress: string;
-  readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
-  readonly serviceAccount: string;
-  readonly stateDir: string;
-}
+import type { KubernetesFlags } from './run-kubernetes-agent.ts';
 
 export function kubernetesAgentCommand(): Command {
   const examples = [

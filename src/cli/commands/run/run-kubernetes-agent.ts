@@ -10,7 +10,18 @@ import { keepMemorySmall } from '../../../platform/release-memory.ts';
 import { version } from '../../../platform/version.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { nextEndSignal } from '../../terminal/node-signals.ts';
-import type { KubernetesFlags } from './kubernetes-agent.ts';
+
+export interface KubernetesFlags {
+  readonly secret: string;
+  readonly lease: string;
+  readonly assign?: readonly string[];
+  readonly overwatch?: readonly string[];
+  readonly metricsAddress: string;
+  readonly gossipAddress: string;
+  readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
+  readonly serviceAccount: string;
+  readonly stateDir: string;
+}
 
 export async function runKubernetesAgent(flags: KubernetesFlags): Promise<void> {
   const options = optionsOf(flags, process.env);

@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { connectionErrorCode } from '../../../platform/error-code.ts';
 import { type HttpRequest, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
 import { readLimited, readLines } from '../../../platform/read-limited.ts';
-import { connectionError, KubernetesError, rejectionError } from './kubernetes-error.ts';
+import { apiServerConnectionError, apiServerRejection, KubernetesError } from './kubernetes-error.ts';
 
 /** Limits of answers. */
 export const kubernetesLimits = {
@@ -76,13 +76,13 @@ async function sendRequest<Schema extends z.ZodType>(
   try {
     const options = { ...httpRequestOf(access, request), timeoutMs, bytesMax: kubernetesLimits.answerBytesMax };
     const { status, headers, bytes, json } = await requestJson(access.origin, options);
-    if (status >= 300) throw rejectionError(path, status, bytes, headers['retry-after']);
+    if (status >= 300) throw apiServerRejection(path, status, bytes, headers['retry-after']);
     if (bytes === undefined) throw invalidAnswer(path, 'it is too large');
     const parsed = schema.safeParse(json());
     if (!parsed.success) throw invalidAnswer(path, z.prettifyError(parsed.error).split('\n', 2).join(''));
     return parsed.data;
   } catch (error) {
-    throw connectionError(access.origin, path, error);
+    throw apiServerConnectionError(access.origin, path, error);
   }
 }
 
@@ -99,7 +99,8 @@ async function* watchLines(access: KubernetesAccess, request: KubernetesRequest,
   try {
     const answer = await openResponse(access.origin, httpRequestOf(access, { ...request, signal: ending.signal }));
     const { statusCode: status = 0, headers } = answer;
-    if (status >= 300) throw rejectionError(path, status, await readLimited(answer, kubernetesLimits.lineBytesMax), headers['retry-after']);
+    if (status >= 300)
+      throw apiServerRejection(path, status, await readLimited(answer, kubernetesLimits.lineBytesMax), headers['retry-after']);
     clearTimeout(acceptance);
     opened?.();
     for await (const line of readLines(answer, kubernetesLimits.lineBytesMax)) {
@@ -108,7 +109,7 @@ async function* watchLines(access: KubernetesAccess, request: KubernetesRequest,
     }
     ending.signal.throwIfAborted();
   } catch (error) {
-    if (!signal?.aborted) throw connectionError(access.origin, path, ending.signal.reason ?? error);
+    if (!signal?.aborted) throw apiServerConnectionError(access.origin, path, ending.signal.reason ?? error);
   } finally {
     clearTimeout(acceptance);
     clearTimeout(deadline);

@@ -42,7 +42,12 @@ const reasonLengthMax = 400;
 const statusObject = z.object({ message: z.string().min(1) });
 
 /** The body is a `Status` object, or plain text: that of a 404 for an API group that is not installed, or the page of a proxy. */
-export function rejectionError(path: string, status: number, body: Buffer | undefined, retryAfter: string | undefined): KubernetesError {
+export function apiServerRejection(
+  path: string,
+  status: number,
+  body: Buffer | undefined,
+  retryAfter: string | undefined,
+): KubernetesError {
   const text = body?.toString() ?? '';
   const reason = (statusObject.safeParse(parseJson(text)).data?.message ?? text).replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
   return new KubernetesError(
@@ -62,7 +67,7 @@ function remedyOf(status: number): string {
 }
 
 /** The error of a request that got no complete answer. */
-export function connectionError(origin: string, path: string, error: unknown): KubernetesError {
+export function apiServerConnectionError(origin: string, path: string, error: unknown): KubernetesError {
   if (error instanceof KubernetesError) return error;
   if (isTimeout(error))
     return new KubernetesError(

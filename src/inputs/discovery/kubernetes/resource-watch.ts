@@ -15,7 +15,7 @@ import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import type { KubernetesClient } from './api-client.ts';
-import { KubernetesError, rejectionError } from './kubernetes-error.ts';
+import { apiServerRejection, KubernetesError } from './kubernetes-error.ts';
 import type { ObjectSink } from './object-store.ts';
 import type { Resource } from './resources.ts';
 
@@ -112,7 +112,7 @@ export function watchResource({ client, clock, random, logger, resource, sink, s
     const event = watchEvent.safeParse(parseJson(line)).data;
     if (event === undefined)
       throw new KubernetesError('kubernetes-answer-invalid', `the watch of ${path} has an invalid line`, proxyRemedy);
-    if (event.type === 'ERROR') throw rejectionError(path, event.object.code, Buffer.from(event.object.message), undefined);
+    if (event.type === 'ERROR') throw apiServerRejection(path, event.object.code, Buffer.from(event.object.message), undefined);
     if (event.type === 'DELETED') sink.remove(event.object);
     else if (event.type !== 'BOOKMARK') sink.put(event.object);
     return event.object.metadata.resourceVersion;

@@ -15,7 +15,7 @@ import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { redeemClusterToken, TokenRejected } from '../../install/redeem-token.ts';
-import { fileOf, type SecretFiles, textOf } from './identity-secret.ts';
+import { fileText, type SecretFiles, textAsFile } from './identity-secret.ts';
 
 const file = 'admission.json';
 export const certificateFile = 'agent.crt';
@@ -33,13 +33,13 @@ const redeemedMax = 32;
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-const newTokenRemedy =
-  'run "opengslb invite cluster" on an overwatch, with --replace if the cluster was invited before, and then "helm upgrade" with the new token';
+export const newTokenRemedy =
+  'run "opengslb invite cluster" on an overwatch, with --replace if the cluster is still invited, and then "helm upgrade" with the new token';
 
 /** Undefined: the Secret has none. Throws a `ProgramError` if it is damaged. */
 export function admissionIn(files: SecretFiles, secret: string): StoredAdmission | undefined {
   if (files[file] === undefined) return undefined;
-  const { data } = storedAdmission.safeParse(parseJson(textOf(files[file])));
+  const { data } = storedAdmission.safeParse(parseJson(fileText(files[file])));
   if (data !== undefined) return data;
   throw new ProgramError(`${file} in the Secret ${secret} is damaged`, `restore the Secret; or remove that key, ${newTokenRemedy}`);
 }
@@ -60,19 +60,22 @@ export function hasEarlierCertificate(files: SecretFiles, { earlierCertificate }
  *     pins, peers                    dropped: the token may be that of a rebuilt overwatch               dropped
  */
 export function withAdmission(files: SecretFiles, admission: ClusterAdmission, token: string): SecretFiles {
-  const before = storedAdmission.safeParse(parseJson(textOf(files[file]))).data;
+  const before = storedAdmission.safeParse(parseJson(fileText(files[file]))).data;
   const certificate = before?.name === admission.name ? files[certificateFile] : undefined;
   const stays = (name: string) => {
     if (name === 'boot') return true;
     if (certificate === undefined || name === 'overwatches.json' || name === 'peers.json') return false;
-    return name !== gossipKeysFile || textOf(files[name]).includes(admission.gossip.key);
+    return name !== gossipKeysFile || fileText(files[name]).includes(admission.gossip.key);
   };
   const stored: StoredAdmission = {
     ...admission,
     redeemed: [...(before?.redeemed ?? []), digestOf(token)].slice(-redeemedMax),
     ...(certificate !== undefined && { earlierCertificate: digestOf(certificate) }),
   };
-  return { ...Object.fromEntries(Object.entries(files).filter(([name]) => stays(name))), [file]: fileOf(`${JSON.stringify(stored)}\n`) };
+  return {
+    ...Object.fromEntries(Object.entries(files).filter(([name]) => stays(name))),
+    [file]: textAsFile(`${JSON.stringify(stored)}\n`),
+  };
 }
 
 /** The token of this pod. */

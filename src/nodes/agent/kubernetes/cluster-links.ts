@@ -14,7 +14,7 @@ import { createOverwatchLinks, type OverwatchLinks } from '../links/overwatch-li
 import { type AgentKeyRing, openReceivedCredentials } from '../links/received-credentials.ts';
 import { createReconnect } from '../links/reconnect.ts';
 import { openPins } from '../state-folder.ts';
-import type { StoredAdmission } from './admission.ts';
+import { newTokenRemedy, type StoredAdmission } from './admission.ts';
 import type { SecretCopy } from './secret-copy.ts';
 
 export interface ClusterLinksOptions extends Pick<LinkOptions, 'boot' | 'transport' | 'report' | 'namesAck'> {
@@ -30,6 +30,8 @@ export interface ClusterLinksOptions extends Pick<LinkOptions, 'boot' | 'transpo
 }
 
 export const heartbeatIntervalMs = 10_000;
+/** Shorter than for hosts: clusters are few, and each has many names. */
+const reconnectMsMax = 5_000;
 const claims: Claims = { missedThreshold: 3, predictive: null, backends: [], host: null };
 
 /** Throws `StateFolderError`. */
@@ -58,7 +60,7 @@ export function createClusterLinks(options: ClusterLinksOptions): { readonly lin
     credentials: async (overwatch, received) => (await credentials.receive(overwatch, received)) && copy.isStored(),
     whenStored: (confirm) => void copy.isStored().then((isStored) => isStored && confirm()),
     remedyOf,
-    reconnect: createReconnect({ addresses: known.addresses() }),
+    reconnect: createReconnect({ addresses: known.addresses(), longestMs: reconnectMsMax }),
     nonce: () => new Uint8Array(randomBytes(16)),
     report(event) {
       logEvent(event);
@@ -72,22 +74,21 @@ export function createClusterLinks(options: ClusterLinksOptions): { readonly lin
   return { links, nextSequence: outbox.nextSequence };
 }
 
-const inviteAgain = 'run "opengslb invite cluster --replace" on an overwatch, and "helm upgrade" with the new token';
-
 /** The usual remedies name settings and files that a pod does not have. */
 function remedyOf({ by, reason }: Pick<LinkEvent & { readonly kind: 'rejected' }, 'by' | 'reason'>): string | undefined {
   if (by === 'agent')
     return reason === 'fingerprint-mismatch' || reason === 'false-overwatch'
-      ? `It is not the overwatch that this cluster knows. If it was rebuilt and no peer announces it, ${inviteAgain}.`
+      ? `It is not the overwatch that this cluster knows. If it was rebuilt and no peer announces it, ${newTokenRemedy}.`
       : undefined;
   switch (reason) {
     case 'unknown-service':
-      return `The overwatch has no invitation of this cluster. Upgrade it, and check that it reaches its peers. If the cluster was forgotten, ${inviteAgain}.`;
-    case 'wrong-token':
+      return `The overwatch has no invitation of this cluster. Upgrade it, and check that it reaches its peers. If the cluster was forgotten, ${newTokenRemedy}.`;
     case 'fingerprint-mismatch':
+      return 'Another certificate is pinned for this cluster. If the Secret was lost, this one is accepted when the earlier agent is stale, within a minute. Otherwise another installation has the same name: invite one with another --name.';
+    case 'wrong-token':
     case 'superseded-certificate':
     case 'revoked':
-      return `The identity in the Secret is not valid there. Check that no other cluster has this name. Then ${inviteAgain}.`;
+      return `The identity in the Secret is no longer valid there. To admit this installation again, ${newTokenRemedy}.`;
     case 'too-old-boot':
       return 'A later agent of this cluster has enrolled. If it is not the new leader, another installation has a copy of the Secret: uninstall one.';
     default:

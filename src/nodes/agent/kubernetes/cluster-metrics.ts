@@ -1,4 +1,4 @@
-/** Metrics of a cluster's agent. A standby has no values about names and overwatches, so that it causes no alert about them. */
+/** Metrics of a cluster's agent. A standby has neither names nor overwatches. */
 import { createExposition } from '../../../outputs/metrics/exposition.ts';
 import { gossipMetrics } from '../../../outputs/metrics/gossip.ts';
 import { processMetrics } from '../../../outputs/metrics/node.ts';
@@ -27,14 +27,13 @@ export function createClusterMetrics(readings: ClusterReadings): Pick<AgentMetri
   exposition.gauge({ name: 'agent_kubernetes_leader', help: '1 if this replica reports for the cluster, otherwise 0.' }, () => [
     [reporter() === undefined ? 0 : 1],
   ]);
-  exposition.gauge({ name: 'agent_kubernetes_names', help: 'Names of the labelled objects in the cluster.' }, () => {
-    const names = reporter()?.source.names();
-    return names === undefined ? [] : [[names.size]];
-  });
+  exposition.gauge({ name: 'agent_kubernetes_names', help: 'Names of the labelled objects in the cluster.' }, () => [
+    [reporter()?.source.names().size ?? 0],
+  ]);
   exposition.gauge({ name: 'agent_kubernetes_problems', help: 'Problems with the API server, the Secret, the Lease or the token.' }, () => [
     [problems()],
   ]);
-  const linkEvent = linkMetrics(exposition, () => reporter()?.overwatches());
+  const linkEvent = linkMetrics(exposition, () => reporter()?.overwatches() ?? []);
   const counters = () => reporter()?.counters() ?? Promise.reject(new Error('the gossip does not run'));
   const { beforeScrape: refreshGossip } = gossipMetrics(exposition, { gossip: { counters } });
 

@@ -35,16 +35,16 @@ export function openIdentitySecret(client: KubernetesClient, name: string): Iden
   };
 }
 
-export const textOf = (file: string | undefined): string => Buffer.from(file ?? '', 'base64').toString();
+export const fileText = (file: string | undefined): string => Buffer.from(file ?? '', 'base64').toString();
 
-export const fileOf = (text: string): string => Buffer.from(text).toString('base64');
+export const textAsFile = (text: string): string => Buffer.from(text).toString('base64');
 
 /** 0: missing or damaged. */
 export function bootOf({ boot }: SecretFiles): number {
-  return /^\d{1,15}\n?$/.test(textOf(boot)) ? Number(textOf(boot)) : 0;
+  return /^\d{1,15}\n?$/.test(fileText(boot)) ? Number(fileText(boot)) : 0;
 }
 
 /** As on a host, the number is at least the seconds since 1970, so it also rises after the Secret was restored from a backup. */
 export function withNextBoot(files: SecretFiles, now: number): SecretFiles {
-  return { ...files, boot: fileOf(`${Math.max(bootOf(files) + 1, Math.floor(now / 1_000))}\n`) };
+  return { ...files, boot: textAsFile(`${Math.max(bootOf(files) + 1, Math.floor(now / 1_000))}\n`) };
 }

@@ -112,7 +112,7 @@ function execute(request: ControlRequest, replica: Replica | undefined, status: 
     return rejectControl(
       'drain-unsupported',
       'the agent of a Kubernetes cluster does not drain',
-      'run "opengslb drain region" on an overwatch, or set the annotation opengslb/weight of an object to 0',
+      'run "opengslb regions drain REGION" on an overwatch, or set the annotation opengslb/weight of an object to 0',
     );
   if (replica?.role() !== 'standby') return executeKeyRequest(request, replica?.reporter()?.keys, status);
   return rejectControl('gossip-key-rejected', 'a standby has no gossip keys', 'run the command in the pod that holds the Lease');

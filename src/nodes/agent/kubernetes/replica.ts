@@ -93,10 +93,11 @@ async function isElected({ secret, lease, token, logger, problems, state, stoppi
   }
   if (state.admission !== undefined) problems.clear('identity');
   const isHeld = await holdLease({ lease, problems }, stopping);
-  state.mayHoldLease ||= isHeld === true;
+  // A request that a stop has aborted may have succeeded.
+  state.mayHoldLease ||= isHeld ?? stopping.aborted;
   if (isHeld === undefined) return false;
   const isStandby = !isHeld && state.admission !== undefined;
-  if (isStandby && !state.isStandby) logger.info({ leader: lease.holder() }, 'standing by');
+  if (isStandby && !state.isStandby) logger.info({ leader: lease.holder() }, 'running as standby');
   if (!isHeld) problems.clear('start');
   state.isStandby = isStandby;
   return isHeld;

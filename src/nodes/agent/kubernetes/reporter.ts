@@ -8,7 +8,7 @@ import type { Gossip, GossipKeys } from '../../../cluster/gossip/host/gossip.ts'
 import type { KeyAction } from '../../../cluster/gossip/host/gossip-commands.ts';
 import { fingerprintOf, openStoredKeys } from '../../../cluster/gossip/host/gossip-keys.ts';
 import { openAgentIdentity, type RenewingIdentity } from '../../../cluster/identity/node-identity.ts';
-import { type IdentityPaths, openIdentity, rotateIdentity } from '../../../cluster/identity/own-certificate.ts';
+import { type IdentityPaths, type OwnIdentity, openIdentity, rotateIdentity } from '../../../cluster/identity/own-certificate.ts';
 import { gossipPreset } from '../../../events/settings/fields.ts';
 import { type Closer, closeAll } from '../../../platform/close-all.ts';
 import { errorCode } from '../../../platform/error-code.ts';
@@ -16,7 +16,7 @@ import type { AgentStatus } from '../control/control-messages.ts';
 import { gossipTransport, startAgentGossip } from '../links/agent-gossip.ts';
 import type { LinkEvent } from '../links/link.ts';
 import type { StateFolder } from '../state-folder.ts';
-import { certificateFile, gossipKeysFile, hasEarlierCertificate, type StoredAdmission } from './admission.ts';
+import { certificateFile, gossipKeysFile, hasEarlierCertificate, newTokenRemedy, type StoredAdmission } from './admission.ts';
 import { createClusterLinks, heartbeatIntervalMs } from './cluster-links.ts';
 import { bootOf, type IdentitySecret, type StoredSecret, withNextBoot } from './identity-secret.ts';
 import { type NameReports, type NameReportsOptions, startNameReports } from './name-reports.ts';
@@ -55,6 +55,8 @@ interface TakenIdentity {
   readonly folder: StateFolder;
   readonly boot: number;
   readonly identity: RenewingIdentity;
+  /** The certificate that was written to the Secret. */
+  readonly written: OwnIdentity;
 }
 
 const leaveTimeoutMs = 300;
@@ -88,28 +90,30 @@ async function takeIdentity(
   if (hasEarlierCertificate(files, admission)) rotateIdentity(paths, openIdentity(paths, clock.systemNow()), clock.systemNow());
   const identity = openAgentIdentity({ paths, clock, logger, renewed });
   closers.push(() => identity.stop());
+  const written = identity.current();
   await secret.write(read, filesIn(folder));
-  return { folder, boot: bootOf(files), identity };
+  return { folder, boot: bootOf(files), identity, written };
 }
 
 async function startLinks(
   options: ReporterOptions,
   { admission, resign }: Takeover,
-  { folder, boot, identity }: TakenIdentity,
+  { folder, boot, identity, written }: TakenIdentity,
   closers: Closer[],
 ): Promise<{ readonly reporter: Reporter; readonly changed: () => void }> {
   const { secret, clock, logger, problems, version, linkEvent } = options;
   const overwatches = options.overwatches.length > 0 ? options.overwatches : admission.gossip.overwatches;
   const storedKeys = openStoredKeys(join(folder.path, gossipKeysFile), admission.gossip.key);
-  let storedIdentity = identity.current();
+  let storedIdentity = written;
   let names: NameReports | undefined;
 
   const superseded = () => resign('another replica has a higher boot number');
   const copy = startSecretCopy({ secret, folder, boot, clock, problems, stored: useStored, superseded });
   closers.push(() => copy.stop());
 
+  const reportKeys = () => links.reportKeys(storedKeys.texts().map(fingerprintOf));
   function useStored(): void {
-    links.reportKeys(storedKeys.texts().map(fingerprintOf));
+    reportKeys();
     if (storedIdentity === identity.current()) return;
     storedIdentity = identity.current();
     links.enrollAgain();
@@ -158,7 +162,7 @@ async function startLinks(
   closers.push(() => gossip.close(), links.stop);
   const reports = startNameReports({ ...options, folder: copy.folder, links, nextSequence, intervalMs: heartbeatIntervalMs });
   names = reports;
-  useStored();
+  reportKeys();
   links.start();
 
   const reporter: Reporter = {
@@ -186,6 +190,6 @@ function inTermsOfPod(error: unknown, { secret }: ReporterOptions): unknown {
   if (code !== 'identity-damaged' && code !== 'state-damaged' && code !== 'gossip-keys-unusable') return error;
   return new ProgramError(
     `the Secret ${secret.label} is damaged. In its copy, ${error.message}`,
-    'restore the Secret; or remove its data, run "opengslb invite cluster --replace", and "helm upgrade" with the new token',
+    `restore the Secret; or remove its data, ${newTokenRemedy}`,
   );
 }
