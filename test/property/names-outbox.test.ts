@@ -52,7 +52,9 @@ function createWorld(namesMax: number) {
   const markOf = (ofBoot: number, ofSequence: number) => ofBoot * 1e6 + ofSequence;
 
   function list(next: readonly ObjectKind[], changed: readonly string[]): void {
-    const touched = hosts.filter((host) => next.includes(kindOf(host)) && (changed.includes(host) || !kinds.includes(kindOf(host))));
+    // A first list says nothing of the objects that were deleted before.
+    const isTouched = (host: string) => (kinds.includes(kindOf(host)) ? changed.includes(host) : objects.has(host));
+    const touched = hosts.filter((host) => next.includes(kindOf(host)) && isTouched(host));
     kinds = next;
     for (const host of touched) objects.has(host) ? listed.set(host, objects.get(host)!) : listed.delete(host);
     outbox.change(touched, now);
