@@ -122,7 +122,7 @@ function ownerProblem({ report }: Applicant, eligible: readonly Applicant[]): So
   if (owner === undefined || owners.some((each) => each.report.namespace === report.namespace)) return undefined;
   return {
     reason: `the name belongs to the namespace ${owner.report.namespace} in cluster ${owner.cluster}`,
-    remedy: 'use the same namespace in all clusters, or assign the name in the chart of each (agent.assign)',
+    remedy: 'use the same namespace in all clusters, or assign the name with the value "assign" of the chart in each',
   };
 }
 
