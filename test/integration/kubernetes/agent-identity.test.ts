@@ -163,7 +163,7 @@ describe('the identity of a cluster', { skip: kubernetesMissing }, () => {
       await ns1.stop();
       await ns1.start();
       await until('it enrolls again', () => enrollments > before);
-      assert(await isPinned(read.data));
+      assert(await isPinned(read.data), 'the overwatch has a certificate that the Secret lacks');
       isWritable = true;
       await until('the stored renewal is pinned', async () => !(await isPinned(read.data)) && isPinned(await stored()));
       await fleet.plane.patch(secretIn('opengslb'), { data: null });
