@@ -1,10 +1,12 @@
 /** An overwatch without sockets, with invited Kubernetes clusters whose reports a test writes. */
+
 import type { Command, ReceiveNames } from '../../src/commands/command.ts';
 import type { ClusterName } from '../../src/events/agents/clusters.ts';
 import type { ClusterTerms } from '../../src/projections/agents/cluster-terms.ts';
 import { clusterTokenName } from '../../src/projections/agents/cluster-token.ts';
 import { availableAddresses } from '../../src/projections/answers/answer-differences.ts';
 import { a, configurationOf, pinned } from './given.ts';
+import { clusterNameOf } from './kubernetes/cluster-name.ts';
 import { overwatchState } from './traffic-moves.ts';
 
 export const apps = '*.apps.example.com';
@@ -24,21 +26,8 @@ export function withWildcard(settings: Partial<Domains[number]> = {}, domains: D
   });
 }
 
-export function hostOfCluster(words: Partial<ClusterName> = {}): ClusterName {
-  const object = { kind: 'Ingress', namespace: 'shop', object: 'web', isAssigned: false } as const;
-  return {
-    name: shop,
-    ...object,
-    addresses: [a],
-    dnsNames: [],
-    port: 443,
-    check: 'https',
-    healthPath: null,
-    weight: 100,
-    draining: null,
-    ...words,
-  };
-}
+export const hostOfCluster = (words: Partial<ClusterName> = {}): ClusterName =>
+  clusterNameOf(shop, { addresses: [a], port: 443, check: 'https', ...words });
 
 export function inviting(cluster: string, terms: Partial<ClusterTerms> = {}, replaces = false): Command {
   return { kind: 'inviteCluster', cluster, terms: { region: cluster, names: [apps], dns_suffixes: [], ...terms }, replaces };

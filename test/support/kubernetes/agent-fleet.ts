@@ -26,7 +26,7 @@ import { type Rule, startControlPlane } from './control-plane.ts';
 import { attempt, type Outcome } from './programs.ts';
 
 const wildcard = '*.apps.example.com';
-const hostOf = (app: string): string => `${app}.apps.example.com`;
+export const hostOf = (app: string): string => `${app}.apps.example.com`;
 /** Of the load balancer. */
 export const balancerAddress = '127.0.1.1';
 /** The answer for the application `blog` while the cluster drains it. A name without another server would stay as it is. */
@@ -206,11 +206,15 @@ export async function startFleet(interval = '1s') {
     plane,
     startPod,
     /** Without a fallback, so that the answer shows each removal. */
-    async startFirstOverwatch(name = 'ns1'): Promise<Overwatch> {
-      const [node, setup] = [await newNode(name), firstOverwatch('example.com', ['127.0.0.0/8'])];
+    async startFirstOverwatch(overwatch: object = {}): Promise<Overwatch> {
+      const [node, setup] = [await newNode('ns1'), firstOverwatch('example.com', ['127.0.0.0/8'])];
       const files = overwatchFiles(node, {
         ...setup,
-        settings: { ...setup.settings, dns: { zones: ['example.com'], return_drained: false } },
+        settings: {
+          ...setup.settings,
+          overwatch: { ...Object(setup.settings.overwatch), ...overwatch },
+          dns: { zones: ['example.com'], return_drained: false },
+        },
       });
       const check = { interval, timeout: '900ms', failure_threshold: 10, success_threshold: 1 };
       const servers = [{ service: hostOf('blog'), address: spareAddress, port: balancerPort }];
