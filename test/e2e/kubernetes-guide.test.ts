@@ -126,6 +126,8 @@ describe('the guide to Kubernetes', { skip: clusterMissing || missing('unbound')
       await eu.stopApiServer();
       await observeFor(60_000);
       await eu.startApiServer();
+      // The agent repeats its requests within ten seconds.
+      await observeFor(10_000);
     }),
   );
 

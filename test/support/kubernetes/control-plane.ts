@@ -58,7 +58,10 @@ export interface ControlPlane extends AdminClient {
   serviceAccount(options?: AccountOptions): Promise<string>;
   /** Installs the definitions in the folder of `OPENGSLB_GATEWAY_API`, or else minimal ones, which set no defaults. */
   installGatewayApi(): Promise<void>;
-  /** Kills the API server. `startApiServer` starts it again, on the same port and with the same objects. */
+  /**
+   * Kills the API server, and the controller manager, which in a real cluster exits when it cannot renew its Lease. `startApiServer`
+   * starts them again, on the same port and with the same objects.
+   */
   stopApiServer(): Promise<void>;
   startApiServer(): Promise<void>;
   /** Stops it with SIGSTOP: connections stay open, and nothing responds. */
@@ -142,6 +145,11 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
     server = startDaemon(['kube-apiserver', ...serverFlags, ...(options.flags ?? [])]);
     await whenServed('/readyz', server);
     await whenServed('/api/v1/namespaces/default', server);
+    if (options.controllers) await startControllers();
+  }
+
+  async function stopApiServer(): Promise<void> {
+    await Promise.all([controllers?.kill(), server?.kill()]);
   }
 
   async function startControllers(): Promise<void> {
@@ -152,14 +160,13 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
 
   async function close(): Promise<void> {
     admin.close();
-    await Promise.all([controllers?.kill(), server?.kill()]);
+    await stopApiServer();
     await etcd.remove();
     rmSync(folder, { recursive: true, force: true });
   }
 
   try {
     await startApiServer();
-    if (options.controllers) await startControllers();
   } catch (error) {
     await close();
     throw error;
@@ -184,7 +191,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       else await kubectl(['apply', '--server-side', '--filename', definitions]);
       for (const { plural } of gatewayKinds) await whenServed(`/apis/${gatewayGroup}/v1/${plural}`, server!);
     },
-    stopApiServer: () => server!.kill(),
+    stopApiServer,
     startApiServer,
     pauseApiServer: () => server!.signal('SIGSTOP'),
     resumeApiServer: () => server!.signal('SIGCONT'),
