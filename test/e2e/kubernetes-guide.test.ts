@@ -136,11 +136,11 @@ describe('the guide to Kubernetes', { skip: clusterMissing || missing('unbound')
       await until('kubectl reaches the pod again', () =>
         eu.kubectl('exec --namespace opengslb ns1-overwatch-0 -- true'.split(' ')).catch(() => false),
       );
-      assert.match(await type('opengslb regions drain'), /safe to stop/);
+      assert.match(await type('opengslb drain'), /safe to stop/);
       await signalTraefik(eu, 'SIGSTOP');
       await observeFor(ttlMs);
       await signalTraefik(eu, 'SIGCONT');
-      await type('opengslb regions undrain');
+      await type('opengslb undrain');
       await untilAnswer(overwatches, bothClusters);
     }),
   );

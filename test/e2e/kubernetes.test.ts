@@ -71,7 +71,7 @@ describe('a cluster with the chart', { skip: clusterMissing || missing('dig', 'b
   step('puts a labelled Ingress into DNS', async () => {
     await opengslb('apply -', JSON.stringify(policy));
     await upgrade(`agent.enabled=true,token=${(await opengslb('invite cluster --region eu --names *.apps.example.com')).trim()}`);
-    assert.equal(await answerOf(overwatch), 'ESERVFAIL');
+    await untilAnswer([overwatch], 'ENODATA');
     await cluster.kubectl(['label', 'ingress', 'shop', 'opengslb/enabled=true']);
     await untilAnswer([overwatch], loadBalancer);
     assert.equal(await requestAt(loadBalancer), 'eu');
