@@ -70,7 +70,8 @@ describe('a cluster with the chart', { skip: clusterMissing || missing('dig', 'b
 
   step('puts a labelled Ingress into DNS', async () => {
     await opengslb('apply -', JSON.stringify(policy));
-    await upgrade(`agent.enabled=true,token=${(await opengslb('invite cluster --region eu --names *.apps.example.com')).trim()}`);
+    const token = await opengslb('invite cluster --region eu --names *.apps.example.com');
+    await upgrade(`agent.enabled=true,token=${token.trim()}`);
     await untilAnswer([overwatch], 'ENODATA');
     await cluster.kubectl(['label', 'ingress', 'shop', 'opengslb/enabled=true']);
     await untilAnswer([overwatch], loadBalancer);
@@ -101,13 +102,23 @@ describe('a cluster with the chart', { skip: clusterMissing || missing('dig', 'b
     await untilAnswer([overwatch], loadBalancer);
   });
 
-  const status = async () => (await opengslb(`explain ${host}`)).split('\n').find((line) => line.includes(loadBalancer)) ?? '';
-
-  step('drains the name when its last endpoint stops serving', async () => {
+  step('leaves DNS when its last endpoint stops serving', async () => {
+    // The only server of a name is answered also while it drains. Any open port serves as a second one.
+    const { hostname: other, port } = new URL(cluster.origin);
+    const apply = (servers: readonly object[]) => {
+      const us = { name: 'us', health_check: { type: 'tcp', interval: '1s', timeout: '1s' }, servers };
+      const domain = { name: host, regions: ['eu', 'us'] };
+      return opengslb('apply -', JSON.stringify({ regions: [...policy.regions, us], domains: [...policy.domains, domain] }));
+    };
+    await apply([]);
+    // A cluster shares a name with other servers only if its invitation lists that name.
+    await opengslb(`invite cluster --region eu --names *.apps.example.com --names ${host} --replace`);
+    await apply([{ service: host, address: other, port }]);
+    await untilAnswer([overwatch], `${other} ${loadBalancer}`);
     await scaleShop(cluster, 0);
-    await until('the load balancer is draining', async () => /draining/.test(await status()));
-    assert.equal(await answerOf(overwatch), 'ESERVFAIL');
+    await untilAnswer([overwatch], other);
+    assert.match(await opengslb(`explain ${host}`), new RegExp(`^${loadBalancer}:80: draining`, 'm'));
     await scaleShop(cluster, 1);
-    await untilAnswer([overwatch], loadBalancer);
+    await untilAnswer([overwatch], `${other} ${loadBalancer}`);
   });
 });
