@@ -93,6 +93,10 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'The key whose DS is at the parent replaces the other. Without a DS, stop one overwatch, move its `secrets/dnssec` and log away, and start it',
   ],
   'no-key': ['The zone has no key yet', "Wait for a peer's key, or set `overwatch.dnssec.bootstrap: true` on exactly one overwatch"],
+  'cluster-server': [
+    'The change would alter or remove a server that a Kubernetes cluster reports',
+    'Change the object in the cluster, or drain the server',
+  ],
   'cannot-invite': ['The overwatch cannot create this join token', 'Follow the remedy in the response'],
   'no-peers': ['Key sync has no peers', 'Configure `overwatch.peers`'],
   'no-rotation': ['No rotation of the zone is at this stage', 'See `opengslb dnssec status`'],

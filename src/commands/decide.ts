@@ -18,6 +18,7 @@ import { isPreviewed } from '../projections/servers/server-order.ts';
 import type { State } from '../projections/state.ts';
 import { agentLeft, forgetAgent, pinAgent, removeAgent, replaceAgentToken, rotateAgent } from './agents/agents.ts';
 import { receiveClaims } from './agents/claims.ts';
+import { clusterGuard } from './agents/cluster-guard.ts';
 import { inviteCluster } from './agents/cluster-invitations.ts';
 import { receiveNames } from './agents/cluster-reports.ts';
 import { reconcileClusters } from './agents/cluster-servers.ts';
@@ -111,7 +112,7 @@ function* decideUntried(
   yield;
   const rejection =
     tooLarge ??
-    (isForced(command) ? undefined : zoneGuard(command, events, state, recentQueries)) ??
+    (isForced(command) ? undefined : (zoneGuard(command, events, state, recentQueries) ?? clusterGuard(events, state))) ??
     (isForced(command) ? undefined : yield* guard([...events, ...shared.filter(isPreviewed)], state, recentQueries, onChange, onPlan));
   if (rejection !== undefined) return rejection;
   if (envelope.isDryRun && isForced(command)) plan = yield* unguardedPlan(events, state);

@@ -11,6 +11,7 @@ export const rejectionReasons = [
   'check-fails',
   'check-inconsistent',
   'checkpoint-too-large',
+  'cluster-server',
   'configuration-inconsistent',
   'discovered-domain',
   'domain-exists',

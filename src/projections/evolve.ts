@@ -29,9 +29,9 @@ import { excludesStopped } from './answers/safe-to-stop.ts';
 import { evolveCheckpoint, evolveCheckpointPart } from './checkpoint.ts';
 import { evolveGeoMappings, servicesByRegion } from './clients/geo-mappings.ts';
 import { evolveEnteredLatency, evolveLatencies, removeLatenciesOf } from './clients/latencies.ts';
-import { servicesOf } from './configuration/configuration.ts';
 import { evolveDiscovered } from './configuration/discovered-domains.ts';
 import { evolveActive } from './configuration/evolve-configuration.ts';
+import { wildcardDomainsOf } from './configuration/wildcards.ts';
 import { type Deadline, dueAt, takeDue } from './deadlines.ts';
 import { evolveExecutedCommands, removeExecutedCommand } from './executed-commands.ts';
 import { endFreeze, evolveFreezes } from './freezes/freezes.ts';
@@ -156,7 +156,7 @@ const folds: { readonly [T in EventType]: (state: State, event: EventOf<T>) => S
     const wasListed = state.clusterStatuses.get(event.data.agent)?.isListed ?? false;
     evolveClusterReport(state, event);
     // Its domains, servers and drains have their own events.
-    return wasListed === event.data.isListed ? none : [...servicesOf(state.configuration)].filter((name) => name.startsWith('*'));
+    return wasListed === event.data.isListed ? none : wildcardDomainsOf(state.configuration);
   },
   'container.restarted'(state, { data }) {
     evolveRestarted(state.claims, data);

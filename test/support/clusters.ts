@@ -46,7 +46,7 @@ export function reporting(agent: string, words: Partial<ReceiveNames>): Command 
   };
 }
 
-const pinnedCluster = (cluster: string) => pinned(cluster, { region: cluster, services: [clusterTokenName(cluster)] });
+export const pinnedCluster = (cluster: string) => pinned(cluster, { region: cluster, services: [clusterTokenName(cluster)] });
 
 /** With the clusters `eu` and `us`. */
 export function withClusters(configuration = withWildcard(), terms: Partial<ClusterTerms> = {}) {

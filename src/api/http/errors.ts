@@ -57,6 +57,7 @@ const apiStatuses = {
 const rejectionStatuses: Readonly<Record<RejectionReason, number>> = {
   outranked: 403,
   'cannot-invite': 409,
+  'cluster-server': 409,
   'service-alias': 404,
   'unknown-agent': 404,
   'unknown-api-token': 404,

@@ -75,3 +75,24 @@ function addressesSetting(agent: string, backends: readonly RejectedBackend[]): 
 /** The same as `fingerprint-mismatch`, where an agent rejects the certificate of an overwatch. */
 export const overwatchMismatch =
   'The certificate is not the one that this agent pinned for the name of the overwatch. If two overwatches have the same name, set another overwatch.identity.node_id and data_dir on the newer one. If the overwatch was replaced, one of its peers sends the new certificate to this agent. If the agent reaches none, delete overwatches.json in agent.state_dir and restart the agent.';
+
+export const newTokenRemedy =
+  'run "opengslb invite cluster" on an overwatch, with --replace if the cluster is still invited, and then "helm upgrade" with the new token';
+
+/** For the agent of a Kubernetes cluster: the usual texts name settings and files that a pod does not have. */
+export function clusterRejectionText(reason: AgentRejectionReason, cluster: string): string {
+  switch (reason) {
+    case 'unknown-service':
+      return `The overwatch has no invitation of this cluster. Upgrade it, and check that it reaches its peers. If the cluster was forgotten, ${newTokenRemedy}.`;
+    case 'fingerprint-mismatch':
+      return 'Another certificate is pinned for this cluster. If the Secret was lost, the new one is accepted when the earlier agent is stale, within a minute. Otherwise another installation has the same name: invite one with another --name.';
+    case 'wrong-token':
+    case 'superseded-certificate':
+    case 'revoked':
+      return `The identity in the Secret is no longer valid. To admit that installation again, ${newTokenRemedy}.`;
+    case 'too-old-boot':
+      return 'A later agent of this cluster has enrolled. If it is not the new leader, another installation has a copy of the Secret: uninstall one.';
+    default:
+      return rejectionText(reason, cluster);
+  }
+}

@@ -5,7 +5,6 @@ import { clusterTermsOf, isClusterAgent } from '../../projections/agents/cluster
 import { clusterTokenName } from '../../projections/agents/cluster-token.ts';
 import { hasSharedToken } from '../../projections/agents/shared-tokens.ts';
 import { trusted } from '../../projections/agents/trust.ts';
-import { isDerived } from '../../projections/configuration/discovered-domains.ts';
 import { copyOfIntent, mergeInto, nextTime, versionOf } from '../../projections/intent/intent.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import type { State } from '../../projections/state.ts';
@@ -53,7 +52,7 @@ function nameTaken({ cluster, replaces }: InviteCluster, { intent, trust }: Stat
 function missingDomain({ terms: { names, region } }: InviteCluster, { configuration }: Configured): Rejection | undefined {
   for (const name of names) {
     const domain = configuration.domains.get(name);
-    if (domain === undefined || isDerived(domain))
+    if (domain === undefined)
       return cannotInvite(
         `there is no domain named ${name}`,
         `add it first, with the region ${region} and without servers: opengslb apply FILE`,

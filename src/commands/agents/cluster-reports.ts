@@ -23,17 +23,23 @@ import { reconcileNames } from './cluster-servers.ts';
 type Names = ReadonlyMap<string, ClusterName>;
 
 export function* receiveNames(command: ReceiveNames, state: Configured): Steps<Decision> {
-  const { agent, kinds, range, problems } = command;
+  const { agent, problems } = command;
   const pin = trusted(state.trust, agent);
   if (pin === undefined || !isClusterAgent(pin)) return unknownAgent(agent);
   const changes = changesOf(command, state.clusterNames.get(agent) ?? new Map());
   const known = state.clusterStatuses.get(agent);
-  const isListed = known?.isListed === true || (range?.through === null && objectKinds.every((kind) => kinds.includes(kind)));
+  const isListed = known?.isListed === true || completesList(command);
   if (changes.size === 0 && isListed === known?.isListed && isSame(problems, known.problems)) return [];
   const names = [...changes.values()].filter((report) => report !== undefined);
   const removed = [...changes].flatMap(([name, report]) => (report === undefined ? [name] : []));
   const effects = yield* reconcileNames(state, changes.keys(), { cluster: agent, names: changes });
   return [{ type: 'cluster.reported', data: { agent, names, removed, isListed, problems: [...problems] } }, ...effects];
+}
+
+/** The last page does, and so does a poll, which an agent sends only after that. */
+function completesList({ kinds, names, removed, range }: ReceiveNames): boolean {
+  const isLast = range === null ? names.length + removed.length === 0 : range.through === null;
+  return isLast && objectKinds.every((kind) => kinds.includes(kind));
 }
 
 /** Undefined as a value: the name is removed. */

@@ -7,13 +7,15 @@
  *     is cordoned             agent.cordoned if the reason differs   agent.uncordoned
  */
 
+import { clusterTermsOf } from '../../projections/agents/cluster-terms.ts';
 import { trusted } from '../../projections/agents/trust.ts';
 import type { State } from '../../projections/state.ts';
 import type { CordonAgent, Decision, UncordonAgent } from '../command.ts';
 import { unknownAgent } from './agents.ts';
 
 export function cordonAgent({ agent, reason }: CordonAgent, state: State): Decision<'agent.cordoned'> {
-  if (trusted(state.trust, agent) === undefined) return unknownAgent(agent);
+  // An invited cluster may have to be cordoned before it reports its first name.
+  if (trusted(state.trust, agent) === undefined && clusterTermsOf(state.intent, agent) === undefined) return unknownAgent(agent);
   return state.cordons.get(agent)?.reason === reason ? [] : [{ type: 'agent.cordoned', data: { agent, reason } }];
 }
 

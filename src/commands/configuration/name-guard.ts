@@ -11,7 +11,11 @@ import { templateOf } from './derived-domains.ts';
 export function lostName(name: string, state: State, next: ActiveConfiguration): Rejection | undefined {
   const { configuration: active } = state;
   if (active === undefined || active.configuration.guards.min_healthy_servers === 0) return undefined;
-  const lost = [name, ...(active.domains.get(name)?.aliases ?? [])].find((each) => !next.domains.has(each) && !next.aliases.has(each));
+  // An alias in its place would have the answer of another name.
+  const isDerived = state.discovered.get(name)?.isDerived === true;
+  const lost = [name, ...(active.domains.get(name)?.aliases ?? [])].find(
+    (each) => !next.domains.has(each) && (isDerived || !next.aliases.has(each)),
+  );
   if (lost === undefined) return undefined;
   if (lost === name && [...serversOf(state.registry, name)].some(isOfCluster) && typeof templateOf(next, name) === 'string')
     return undefined;

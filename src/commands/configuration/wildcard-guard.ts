@@ -12,10 +12,14 @@ export function hiddenWildcard(next: ActiveConfiguration, events: readonly NewEv
   const before = state.configuration?.configuration;
   if (before === undefined || before.guards.min_healthy_servers === 0) return undefined;
   const added = new Set(events.flatMap(({ type, data }) => (type === 'server.registered' ? [data.service] : [])));
-  const [hidden, ...others] = hiddenNames(before, next.configuration, (domain, when) => {
+  const all = hiddenNames(before, next.configuration, (domain, when) => {
     const answer = when === 'before' ? answerOf(state, domain) : undefined;
     return when === 'before' ? answer !== undefined && hasHealthyServer(answer) : state.registry.has(domain) || added.has(domain);
   });
+  // The names of clusters have answers of their own.
+  const [hidden, ...others] = all
+    .map((each) => ({ ...each, lost: each.lost.filter((name) => !state.discovered.get(name)?.isDerived) }))
+    .filter(({ lost }) => lost.length > 0);
   if (hidden === undefined) return undefined;
   const { wildcard, lost, by } = hidden;
   const domain = next.domains.get(next.aliases.get(wildcard) ?? wildcard);

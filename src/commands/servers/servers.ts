@@ -9,6 +9,7 @@
  *     register    no        -             any other region                  rejected: unknown-region
  *     register    yes       any           any                               rejected: server-exists
  *     update      no        -             any                               rejected: unknown-server
+ *     update      yes       a cluster     any                               rejected: cluster-server; so is deregister
  *     update      yes       any           region not of the domain          rejected: unknown-region
  *     update      yes       any           change                            server.updated, with all attributes
  *     update      yes       any           no change                         nothing
@@ -25,6 +26,7 @@
 import { durationMs } from '../../base/values/duration.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
+import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { type AnyCheck, inheritedCheck, singleChecksOf } from '../../projections/health/check-parts.ts';
 import { type CheckedServer, checkSettingsOf, secretSettings } from '../../projections/health/check-settings.ts';
@@ -65,6 +67,7 @@ export function updateServer(command: UpdateServer, state: State): Decision<'ser
   const known = knownServer(command, state);
   if (isRejection(known)) return known;
   const { server, active } = known;
+  if (isOfCluster(server)) return reportedByCluster(server);
   const { service, address, port } = server;
   const region = command.region ?? server.region;
   const host = changed(command.host, server.host);
@@ -80,6 +83,7 @@ export function deregisterServer(command: DeregisterServer, state: State): Decis
   const known = knownServer(command, state);
   if (isRejection(known)) return known;
   const { service, address, port, source } = known.server;
+  if (isOfCluster(known.server)) return reportedByCluster(known.server);
   if (source === 'static') {
     return {
       rejected: 'static-server',
@@ -88,6 +92,15 @@ export function deregisterServer(command: DeregisterServer, state: State): Decis
     };
   }
   return [{ type: 'server.deregistered', data: { service, address, port } }];
+}
+
+/** The report of the cluster would restore it at once. */
+function reportedByCluster({ service, address, port, agent }: Server): Rejection {
+  return {
+    rejected: 'cluster-server',
+    error: `${endpointText(address, port)} of ${service} is reported by cluster ${agent}`,
+    remedy: 'change the label or the annotations of its object; until then, drain it with an override',
+  };
 }
 
 /** Why this node does not accept a server with these attributes; undefined if it does. `known`: the server, if it exists. */

@@ -61,7 +61,7 @@ export const clusterReported = defineEvent({
     agent: agentName,
     names: z.array(clusterName).max(clusterLimits.namesMax),
     removed: z.array(serviceName).max(clusterLimits.namesMax),
-    /** Whether this node has received all names of the cluster, now or before. */
+    /** Whether this node has all names of the cluster. */
     isListed: z.boolean(),
     problems: z.array(sourceProblem).max(clusterLimits.problemsMax),
   }),

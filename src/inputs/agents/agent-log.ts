@@ -12,7 +12,7 @@
  */
 
 import { hostOf } from '../../base/values/host-port.ts';
-import { rejectionText } from '../../cluster/identity/rejections.ts';
+import { clusterRejectionText, rejectionText } from '../../cluster/identity/rejections.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -66,9 +66,11 @@ export interface AgentLogOptions {
   readonly clock: Pick<Clock, 'now'>;
   readonly logger: Pick<Logger, 'warn'>;
   readonly isPinned: (agent: string) => boolean;
+  /** Whether a Kubernetes cluster of that name is invited. Default: none is. */
+  readonly isCluster?: (agent: string) => boolean;
 }
 
-export function createAgentLog({ clock, logger, isPinned }: AgentLogOptions): AgentLog {
+export function createAgentLog({ clock, logger, isPinned, isCluster = () => false }: AgentLogOptions): AgentLog {
   /** The last reported rejection of each agent. */
   const rejections = new Map<string, RejectedAgent>();
   /** The first rejected backend, by agent and reason. */
@@ -76,6 +78,9 @@ export function createAgentLog({ clock, logger, isPinned }: AgentLogOptions): Ag
   /** Heartbeats over TCP since the last one over UDP, by agent. */
   const overTcp = new Map<string, number>();
   const isRecent = ({ at }: RejectedAgent) => clock.now() - at <= recentMs;
+  /** The agent has enrolled since then, or its cluster was invited again. */
+  const isSolved = (one: RejectedAgent) =>
+    one.isPinned !== isPinned(one.agent) || (one.reason === 'unknown-service' && isCluster(one.agent));
 
   function hasRoomForUnpinned(): boolean {
     const unpinned = [...rejections.values()].filter((rejection) => !rejection.isPinned);
@@ -84,8 +89,7 @@ export function createAgentLog({ clock, logger, isPinned }: AgentLogOptions): Ag
   }
 
   return {
-    // An agent that has enrolled since then has solved its problem.
-    rejectedAgents: () => [...rejections.values()].filter((one) => isRecent(one) && one.isPinned === isPinned(one.agent)),
+    rejectedAgents: () => [...rejections.values()].filter((one) => isRecent(one) && !isSolved(one)),
     isUdpBlocked: (agent) => (overTcp.get(agent) ?? 0) >= heartbeatsOverTcp,
     rejected({ agent, reason, address }) {
       const pinned = isPinned(agent);
@@ -94,7 +98,8 @@ export function createAgentLog({ clock, logger, isPinned }: AgentLogOptions): Ag
       if (!pinned && last === undefined && !hasRoomForUnpinned()) return;
       rejections.set(agent, { agent, reason, address, at: clock.now(), isPinned: pinned });
       if (last?.reason === reason && last.address === address) return;
-      logger.warn({ agent, address, reason, remedy: rejectionText(reason, agent) }, 'agent rejected');
+      const remedy = isCluster(agent) ? clusterRejectionText(reason, agent) : rejectionText(reason, agent);
+      logger.warn({ agent, address, reason, remedy }, 'agent rejected');
     },
     backendsRejected({ agent, reason, address, count }) {
       const key = `${agent} ${reason}`;

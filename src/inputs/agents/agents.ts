@@ -15,7 +15,7 @@ import { isEarlyVersion } from '../../cluster/identity/member-metadata.ts';
 import type { OwnIdentity } from '../../cluster/identity/own-certificate.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
-import { invitedClusters } from '../../projections/agents/cluster-terms.ts';
+import { clusterTermsOf, invitedClusters } from '../../projections/agents/cluster-terms.ts';
 import { clusterTokenName } from '../../projections/agents/cluster-token.ts';
 import { sharedTokensOf } from '../../projections/agents/shared-tokens.ts';
 import { trusted } from '../../projections/agents/trust.ts';
@@ -105,7 +105,7 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
   const batcher = createHeartbeatBatcher(clock, engine.observe);
   const messenger = createAgentMessenger(() => gossip?.current());
   const isPinned = (agent: string) => state.trust.has(agent);
-  const log = createAgentLog({ clock, logger, isPinned });
+  const log = createAgentLog({ clock, logger, isPinned, isCluster: (agent) => clusterTermsOf(state.intent, agent) !== undefined });
   const rejections = createRejectionLog({
     clock,
     isPinned,

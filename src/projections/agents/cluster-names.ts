@@ -11,7 +11,7 @@ import { type Registry, type Server, serversOf } from '../servers/registry.ts';
 export type ClusterNames = Map<string, Map<string, ClusterName>>;
 
 export interface ClusterStatus {
-  /** Whether this node has ever received all its names. */
+  /** Whether this node has received all its names since it started, and since the agent was last stale. */
   readonly isListed: boolean;
   /** What its agent cannot read, and since when it has had problems, or none. */
   readonly problems: readonly SourceProblem[];
@@ -35,6 +35,13 @@ export function evolveClusterReport({ clusterNames, clusterStatuses }: ClusterSt
   const known = clusterStatuses.get(agent);
   const since = known !== undefined && Math.sign(known.problems.length) === Math.sign(problems.length) ? known.since : at;
   clusterStatuses.set(agent, { isListed, problems, since });
+}
+
+/** This node may miss reports from now on. Returns whether it had all names. */
+export function endListing({ clusterStatuses }: ClusterState, cluster: string): boolean {
+  const status = clusterStatuses.get(cluster);
+  if (status?.isListed) clusterStatuses.set(cluster, { ...status, isListed: false });
+  return status?.isListed === true;
 }
 
 export function forgetCluster({ clusterNames, clusterStatuses }: ClusterState, cluster: string): void {

@@ -6,6 +6,7 @@
 
 import type { Heartbeat } from '../../events/agents/heartbeats.ts';
 import type { EventOf } from '../../events/event.ts';
+import { wildcardDomainsOf } from '../configuration/wildcards.ts';
 import type { State } from '../state.ts';
 import { forgetDrainsOf } from './agent-drains.ts';
 import {
@@ -19,7 +20,7 @@ import {
   staleSinceOf,
 } from './agent-status.ts';
 import { evolveClaims, serversOfAgent, servicesOfAgent } from './claims.ts';
-import { forgetCluster } from './cluster-names.ts';
+import { endListing, forgetCluster } from './cluster-names.ts';
 import { containerServersOf, isUnconfirmed } from './container-servers.ts';
 import { agentsMax, evolveTrust, raiseMark, trusted } from './trust.ts';
 import { evolveWeightReduction, removeWeightReduction, stepWeightReduction } from './weight-reduction.ts';
@@ -119,7 +120,12 @@ function forgetAgent(state: State, agent: string): readonly string[] {
 /** The deadline `agent-stale` fired. */
 export function expireAgent(state: State, agent: string): readonly string[] {
   markStale(state.liveness, agent, state.at, state.position);
-  return afterStaleness(state, agent);
+  return [...afterStaleness(state, agent), ...endListings(state, [agent])];
+}
+
+/** Wildcards deny names only while the lists of their clusters are complete. */
+function endListings(state: State, clusters: readonly string[]): readonly string[] {
+  return clusters.filter((cluster) => endListing(state, cluster)).length === 0 ? none : wildcardDomainsOf(state.configuration);
 }
 
 /** The deadline `weight-step` fired. */
@@ -131,7 +137,13 @@ export function stepAgentWeight(state: State, agent: string): readonly string[] 
 export function evolveNodeStarted(state: State, { at }: EventOf<'node.started'>): readonly string[] {
   const revived = extendDeadlines(state.liveness, state.deadlines, at, state.livedAt);
   const unconfirmed = [...state.claims.keys()].flatMap((agent) => containerServersOf(state, agent).map(({ service }) => service));
-  return [...new Set([...revived.flatMap((agent) => afterStaleness(state, agent)), ...unconfirmed])];
+  return [
+    ...new Set([
+      ...revived.flatMap((agent) => afterStaleness(state, agent)),
+      ...unconfirmed,
+      ...endListings(state, [...state.clusterStatuses.keys()]),
+    ]),
+  ];
 }
 
 /** Staleness changes the direction of the weight reduction: see the second truth table of `weight-reduction.ts`. */

@@ -61,3 +61,7 @@ export function tokenNameOf(active: Names & Pick<ActiveConfiguration, 'configura
 export function hasProven(active: ActiveConfiguration | undefined, { services }: Pick<Pin, 'services'>, service: string): boolean {
   return services.includes(service) || (active !== undefined && services.includes(tokenNameOf(active, service)));
 }
+
+export function wildcardDomainsOf(active: ActiveConfiguration | undefined): readonly string[] {
+  return [...(active?.domains.keys() ?? [])].filter((name) => name.startsWith('*'));
+}

@@ -115,7 +115,10 @@ function clusterCommand(): Command {
       warn(
         `the token is a secret, and admits cluster ${name ?? region} until ${minuteOf(answer.expires_at)}: helm install --set token=TOKEN`,
       );
-      if (replace) warn('the new terms apply now. An agent that still has its Secret does not need the token');
+      if (replace)
+        warn(
+          'the new terms apply now, and an agent with its Secret needs no token. In another cluster, the token replaces all names: use --name',
+        );
     }
     const overwatches = answer.change?.overwatches ?? [];
     requireMember(overwatches, '');

@@ -7,9 +7,11 @@
  *     has an admission                is missing, or was used     the admission applies
  *     has an admission                any other                   the admission applies until the token is redeemed
  */
+
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { ProgramError } from '../../../base/program-error.ts';
+import { newTokenRemedy } from '../../../cluster/identity/rejections.ts';
 import { type ClusterAdmission, forCluster, type JoinToken, parseJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -32,9 +34,6 @@ export type StoredAdmission = z.output<typeof storedAdmission>;
 const redeemedMax = 32;
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
-
-export const newTokenRemedy =
-  'run "opengslb invite cluster" on an overwatch, with --replace if the cluster is still invited, and then "helm upgrade" with the new token';
 
 /** Undefined: the Secret has none. Throws a `ProgramError` if it is damaged. */
 export function admissionIn(files: SecretFiles, secret: string): StoredAdmission | undefined {

@@ -2,9 +2,11 @@
  * The links of a cluster to its overwatches. They are those of a host without backends, except that nothing is confirmed before the Secret
  * has it: an overwatch that has a confirmation may retire the gossip key, token or peer that the successor of this pod would still use.
  */
+
 import { randomBytes } from 'node:crypto';
 import type { Claims } from '../../../cluster/identity/agent-messages.ts';
 import type { OwnIdentity } from '../../../cluster/identity/own-certificate.ts';
+import { clusterRejectionText, newTokenRemedy } from '../../../cluster/identity/rejections.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { openKnownOverwatches } from '../links/known-overwatches.ts';
@@ -14,7 +16,7 @@ import { createOverwatchLinks, type OverwatchLinks } from '../links/overwatch-li
 import { type AgentKeyRing, openReceivedCredentials } from '../links/received-credentials.ts';
 import { createReconnect } from '../links/reconnect.ts';
 import { openPins } from '../state-folder.ts';
-import { newTokenRemedy, type StoredAdmission } from './admission.ts';
+import type { StoredAdmission } from './admission.ts';
 import type { SecretCopy } from './secret-copy.ts';
 
 export interface ClusterLinksOptions extends Pick<LinkOptions, 'boot' | 'transport' | 'report' | 'namesAck'> {
@@ -59,7 +61,7 @@ export function createClusterLinks(options: ClusterLinksOptions): { readonly lin
     signals: () => null,
     credentials: async (overwatch, received) => (await credentials.receive(overwatch, received)) && copy.isStored(),
     whenStored: (confirm) => void copy.isStored().then((isStored) => isStored && confirm()),
-    remedyOf,
+    remedyOf: (event) => remedyOf(event, agent),
     reconnect: createReconnect({ addresses: known.addresses(), longestMs: reconnectMsMax }),
     nonce: () => new Uint8Array(randomBytes(16)),
     report(event) {
@@ -75,23 +77,10 @@ export function createClusterLinks(options: ClusterLinksOptions): { readonly lin
 }
 
 /** The usual remedies name settings and files that a pod does not have. */
-function remedyOf({ by, reason }: Pick<LinkEvent & { readonly kind: 'rejected' }, 'by' | 'reason'>): string | undefined {
+function remedyOf({ by, reason }: Pick<LinkEvent & { readonly kind: 'rejected' }, 'by' | 'reason'>, cluster: string): string | undefined {
   if (by === 'agent')
     return reason === 'fingerprint-mismatch' || reason === 'false-overwatch'
       ? `It is not the overwatch that this cluster knows. If it was rebuilt and no peer announces it, ${newTokenRemedy}.`
       : undefined;
-  switch (reason) {
-    case 'unknown-service':
-      return `The overwatch has no invitation of this cluster. Upgrade it, and check that it reaches its peers. If the cluster was forgotten, ${newTokenRemedy}.`;
-    case 'fingerprint-mismatch':
-      return 'Another certificate is pinned for this cluster. If the Secret was lost, this one is accepted when the earlier agent is stale, within a minute. Otherwise another installation has the same name: invite one with another --name.';
-    case 'wrong-token':
-    case 'superseded-certificate':
-    case 'revoked':
-      return `The identity in the Secret is no longer valid there. To admit this installation again, ${newTokenRemedy}.`;
-    case 'too-old-boot':
-      return 'A later agent of this cluster has enrolled. If it is not the new leader, another installation has a copy of the Secret: uninstall one.';
-    default:
-      return undefined;
-  }
+  return clusterRejectionText(reason, cluster);
 }

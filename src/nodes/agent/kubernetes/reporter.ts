@@ -9,6 +9,7 @@ import type { KeyAction } from '../../../cluster/gossip/host/gossip-commands.ts'
 import { fingerprintOf, openStoredKeys } from '../../../cluster/gossip/host/gossip-keys.ts';
 import { openAgentIdentity, type RenewingIdentity } from '../../../cluster/identity/node-identity.ts';
 import { type IdentityPaths, type OwnIdentity, openIdentity, rotateIdentity } from '../../../cluster/identity/own-certificate.ts';
+import { newTokenRemedy } from '../../../cluster/identity/rejections.ts';
 import { gossipPreset } from '../../../events/settings/fields.ts';
 import { type Closer, closeAll } from '../../../platform/close-all.ts';
 import { errorCode } from '../../../platform/error-code.ts';
@@ -16,7 +17,7 @@ import type { AgentStatus } from '../control/control-messages.ts';
 import { gossipTransport, startAgentGossip } from '../links/agent-gossip.ts';
 import type { LinkEvent } from '../links/link.ts';
 import type { StateFolder } from '../state-folder.ts';
-import { certificateFile, gossipKeysFile, hasEarlierCertificate, newTokenRemedy, type StoredAdmission } from './admission.ts';
+import { certificateFile, gossipKeysFile, hasEarlierCertificate, type StoredAdmission } from './admission.ts';
 import { createClusterLinks, heartbeatIntervalMs } from './cluster-links.ts';
 import { bootOf, type IdentitySecret, type StoredSecret, withNextBoot } from './identity-secret.ts';
 import { type NameReports, type NameReportsOptions, startNameReports } from './name-reports.ts';

@@ -23,7 +23,7 @@ import { serve, withStatus } from '../../../api/serve.ts';
 import { effectiveStatusText } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { readCertificate } from '../../../cluster/identity/certificate.ts';
-import { type RejectedBackend, rejectionText } from '../../../cluster/identity/rejections.ts';
+import { clusterRejectionText, type RejectedBackend, rejectionText } from '../../../cluster/identity/rejections.ts';
 import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import { claimRejectionOf, hasToken } from '../../../commands/agents/claims.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
@@ -188,7 +188,8 @@ export function agentRoutes(api: Api, context: AgentContext): void {
   const listed = (pins: readonly Pin[], thresholdDays: number) => ({
     agents: pins.map((pin) => encodeAgent(context, pin)),
     rejected: (context.agents?.rejectedAgents() ?? []).map(({ agent, isPinned, reason, address, at }) => {
-      return { agent_id: agent, pinned: isPinned, reason, remedy: rejectionText(reason, agent), address, last_rejected: formatTime(at) };
+      const remedy = clusterTermsOf(state.intent, agent) === undefined ? rejectionText(reason, agent) : clusterRejectionText(reason, agent);
+      return { agent_id: agent, pinned: isPinned, reason, remedy, address, last_rejected: formatTime(at) };
     }),
     total: pins.length,
     revoked: pins.filter(({ revokedAt }) => revokedAt !== null).length,

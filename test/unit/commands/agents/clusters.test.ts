@@ -10,7 +10,7 @@ import { checkSettingsOf } from '../../../../src/projections/health/check-settin
 import { allProblemsOf } from '../../../../src/projections/problems/rankings.ts';
 import { serversOf } from '../../../../src/projections/servers/registry.ts';
 import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
-import { apps, hostOfCluster, inviting, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
+import { apps, hostOfCluster, inviting, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import * as given from '../../../support/given.ts';
 
 const { a, a6, applying, b, c, changing, checked, failing, resolved } = given;
@@ -108,6 +108,13 @@ describe('a name of clusters', () => {
     node.execute(reporting('us', { range: { after: shop, through: null } }));
     node.execute(reporting('us', { kinds: [], problems: [{ reason: 'down', remedy: 'start it' }] }));
     assert.equal(isDenied(), true);
+    for (const lose of [() => node.record(given.started()), () => node.wait(60_000)]) {
+      node.record(given.received(given.heartbeat(node.state.position, { agent: 'eu', claims: given.claims() })));
+      lose();
+      assert.equal(isDenied(), false);
+      for (const cluster of ['eu', 'us']) node.execute(reporting(cluster, {}));
+      assert.equal(isDenied(), true);
+    }
   });
 
   it('survives a snapshot and a checkpoint', () => {
@@ -313,6 +320,7 @@ describe('operators', () => {
     const record = { name: 'shop.apps', type: 'CNAME', target: 'example.org.' };
     const commands = [
       changing('domain', apps, 'remove'),
+      changing('domain', apps, { aliases: [shop] }),
       changing('domain', apps, { regions: ['asia'] }),
       applying(withWildcard({}, [], { domains: [other] })),
       applying(withWildcard({}, [other], { dns: { zones: [{ name: 'example.com', records: [record] }] } })),
@@ -322,6 +330,30 @@ describe('operators', () => {
       const node = inBoth(withWildcard({}, [other], { regions: [{ name: 'eu' }, { name: 'us' }, { name: 'asia' }] }));
       assert.equal(node.execute(command), 'would-empty-service', JSON.stringify(command).slice(0, 100));
     }
+  });
+
+  it('cannot change or remove the server of a cluster, which its report would restore', () => {
+    for (const kind of ['updateServer', 'deregisterServer'])
+      assert.equal(inBoth().execute({ kind, ...ofShop, address: a, weight: 5, force: true }), 'cluster-server');
+  });
+
+  it('add another server to a name of clusters only if their invitations list it', () => {
+    const node = inBoth(withWildcard({}, [], given.unchecked));
+    const register = () => node.execute({ kind: 'registerServer', ...ofShop, address: c, region: 'eu', weight: 100, force: false });
+    for (const cluster of ['eu', 'us']) {
+      assert.equal(register(), 'cluster-server');
+      node.execute(inviting(cluster, { names: [apps, shop] }, true));
+    }
+    assert.deepEqual([register(), node.reconcile(), node.answered()], [['server.registered'], [], [a, b, c]]);
+  });
+
+  it('cordon an invited cluster before its agent enrolls', () => {
+    const node = inBoth();
+    node.execute(inviting('green', { region: 'eu' }));
+    assert.deepEqual(node.execute({ kind: 'cordonAgent', agent: 'green', reason: 'not ready', force: false }), ['agent.cordoned']);
+    node.record(pinnedCluster('green'));
+    node.report('green', { addresses: [c] });
+    assert.deepEqual([node.answered(), [...serversOf(node.state.registry, shop)].length], [[a, b], 3]);
   });
 
   it('get the names back with the wildcard, without the agents', () => {
