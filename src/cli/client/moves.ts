@@ -43,3 +43,7 @@ export async function fetchMoves(client: NodeClient): Promise<Moves> {
     ...(addresses.length > 0 && { address_drains: addresses }),
   };
 }
+
+export function isFrozenBy({ service, derived_names: derived = [] }: ShownFreeze, name: string): boolean {
+  return service === null || service === name || derived.includes(name);
+}

@@ -6,13 +6,14 @@
  *     start     all        one, also for services that are added later
  *     start     some       each of them
  *     end       all        every freeze
- *     end       some       each of them; rejected for one that only the freeze of all services covers
+ *     end       some       each of them; rejected for one that only the freeze of all services, or of its wildcard, covers
  */
 import { durationText } from '../../base/values/duration.ts';
 import { freezeMsMax } from '../../base/values/vocabulary.ts';
 import type { NewEvent } from '../../events/event.ts';
 import { freezeStarted } from '../../events/freezes/freezes.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
+import { freezeOf } from '../../projections/freezes/freezes.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
 import { isSet } from '../../projections/overrides/override-origin.ts';
 import { allServices } from '../../projections/traffic-moves/traffic-moves.ts';
@@ -34,6 +35,13 @@ export function endFreezeEntries({ services }: EndFreeze, state: Configured): re
   // The freeze of a service that was removed can still be ended.
   for (const service of services?.filter((each) => !state.freezes.has(each)) ?? []) {
     if (!state.configuration.domains.has(service)) return unknownService(state, service);
+    const wildcard = freezeOf(state, service)?.service;
+    if (wildcard !== undefined && !services?.includes(wildcard))
+      return {
+        rejected: 'configuration-inconsistent',
+        error: `${service} has no freeze of its own: it is frozen with ${wildcard}`,
+        remedy: `freeze the names that need it with "opengslb freeze --service", then run "opengslb freeze --end --service '${wildcard}'"`,
+      };
     if (state.freezes.has(allServices))
       return {
         rejected: 'configuration-inconsistent',

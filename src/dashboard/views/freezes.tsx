@@ -24,7 +24,9 @@ export function Freezes({ service }: { readonly service?: string }) {
   const [change, setChange] = useState<string>();
   const node = useOperator();
   const isShown = (of: string | null) => service === undefined || of === null || of === service;
-  const freezes = (useCurrent('GET /freezes', {}, change)?.freezes ?? []).filter((freeze) => isShown(freeze.service));
+  const freezes = (useCurrent('GET /freezes', {}, change)?.freezes ?? []).filter(
+    (freeze) => isShown(freeze.service) || freeze.derived_names?.some(isShown),
+  );
   const heldBack = freezes.flatMap((freeze) => freeze.held_back).filter((server) => isShown(server.service));
   const servers = new Map(heldBack.map((server) => [`${server.service} ${endpointText(server.address, server.port)}`, server]));
   if (freezes.length === 0 && change === undefined) return null;

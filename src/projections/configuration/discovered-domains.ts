@@ -55,6 +55,17 @@ export function isDerived(domain: Domain | undefined): boolean {
   return domain !== undefined && derivedDomains.has(domain);
 }
 
+/** The wildcard that a name of a cluster is derived from. Undefined: it is no such name, or has a domain of its own. */
+export function derivedFrom(discovered: DiscoveredDomains, service: string): string | undefined {
+  const domain = discovered.get(service);
+  return domain?.isDerived ? domain.behind : undefined;
+}
+
+export function namesDerivedFrom(discovered: DiscoveredDomains, wildcard: string): readonly string[] {
+  if (!wildcard.startsWith('*.')) return [];
+  return [...discovered.keys()].filter((service) => derivedFrom(discovered, service) === wildcard);
+}
+
 /** The fields of the state that discovery reads and changes. */
 interface DomainState {
   configuration: ActiveConfiguration | undefined;

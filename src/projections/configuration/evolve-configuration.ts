@@ -10,7 +10,7 @@ import { endReplacements } from '../servers/evolve-replacements.ts';
 import type { State } from '../state.ts';
 import { removeDrainsOfRemoved } from '../traffic-moves/drain-decay.ts';
 import { type ActiveConfiguration, servicesChanged } from './configuration.ts';
-import { removeConfigured, withDiscovered } from './discovered-domains.ts';
+import { derivedFrom, removeConfigured, withDiscovered } from './discovered-domains.ts';
 import { type ConfigurationChange, configurationAfter } from './runtime-changes.ts';
 
 const none: readonly string[] = [];
@@ -23,6 +23,8 @@ export function evolveActive(state: State, event: ConfigurationChange): readonly
   const changed = servicesBetween(before, configured, event, discovered);
   state.runtimeChanges = runtimeChanges;
   if (before !== undefined && before.file !== configured.file) supersedeEntries(state.intent, before.file, configured.file);
+  // A name that gets a domain of its own leaves the freeze of its wildcard, even if its settings stay the same.
+  const released = [...state.holds.keys()].filter((name) => derivedFrom(discovered, name) !== undefined && configured.domains.has(name));
   removeConfigured(discovered, configured);
   state.configuration = withDiscovered(configured, discovered);
   noteChangedChecks(state, before, changed);
@@ -32,7 +34,7 @@ export function evolveActive(state: State, event: ConfigurationChange): readonly
   removeDrainsOfRemoved(state.measuredDrains, state.configuration);
   state.keptUntil = cachedUntilAfter(state.keptUntil, before, state.configuration);
   setKeyDeadlines(state, state.keys.keys());
-  return changed;
+  return released.length === 0 ? changed : [...new Set([...changed, ...released])];
 }
 
 /** The services whose answers may change with such an event. */

@@ -6,6 +6,7 @@ import type { healthStatuses, statusSources } from '../../base/values/vocabulary
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
 import { remainingTenths, type WeightReductions } from '../agents/weight-reduction.ts';
 import { type ActiveConfiguration, servicesOf } from '../configuration/configuration.ts';
+import { type DiscoveredDomains, derivedFrom, namesDerivedFrom } from '../configuration/discovered-domains.ts';
 import { type Deadlines, setDeadline } from '../deadlines.ts';
 import { type Health, healthOf } from '../health/health.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -48,6 +49,7 @@ export type Holds = Map<string, ServiceHolds>;
 interface FreezeState {
   readonly at: number;
   readonly configuration: ActiveConfiguration | undefined;
+  readonly discovered: DiscoveredDomains;
   readonly deadlines: Deadlines;
   readonly health: Health;
   readonly weightReductions: WeightReductions;
@@ -70,8 +72,15 @@ export function endFreeze(state: FreezeState, scope: string): readonly string[] 
   return state.freezes.delete(scope) ? servicesInScope(state, scope) : [];
 }
 
-export function servicesInScope({ configuration }: Pick<FreezeState, 'configuration'>, scope: string = allServices): readonly string[] {
-  return scope === allServices ? [...servicesOf(configuration)] : [scope];
+/** A wildcard includes the names of clusters that are derived from it. */
+export function servicesInScope(state: Pick<FreezeState, 'configuration' | 'discovered'>, scope: string = allServices): readonly string[] {
+  return scope === allServices ? [...servicesOf(state.configuration)] : [scope, ...namesDerivedFrom(state.discovered, scope)];
+}
+
+/** The narrowest one that includes the service. */
+export function freezeOf({ freezes, discovered }: Pick<FreezeState, 'freezes' | 'discovered'>, service: string): Freeze | undefined {
+  if (freezes.size === 0) return undefined;
+  return freezes.get(service) ?? freezes.get(derivedFrom(discovered, service) ?? allServices) ?? freezes.get(allServices);
 }
 
 export const scopeText = (scope: string = allServices): string => (scope === allServices ? 'all services' : scope);

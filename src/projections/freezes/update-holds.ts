@@ -19,8 +19,7 @@ import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../se
 import { type Endpoint, endpointText } from '../servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
-import { allServices } from '../traffic-moves/traffic-moves.ts';
-import { type Hold, holdOn, isFailureConfirmed, servicesInScope, tenthsOf } from './freezes.ts';
+import { freezeOf, type Hold, holdOn, isFailureConfirmed, servicesInScope, tenthsOf } from './freezes.ts';
 
 /**
  * Must be called after every change that may affect the answer of the service, before its failover state is updated. `only`: the one server
@@ -28,7 +27,7 @@ import { type Hold, holdOn, isFailureConfirmed, servicesInScope, tenthsOf } from
  */
 export function updateHolds(state: State, service: string, only?: Endpoint): void {
   const before = state.holds.get(service);
-  const freeze = state.freezes.get(service) ?? state.freezes.get(allServices);
+  const freeze = freezeOf(state, service);
   if (freeze === undefined || !state.configuration?.domains.has(service)) {
     if (before !== undefined) release(state, service);
     return;

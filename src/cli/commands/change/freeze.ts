@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander';
 import { endFreeze, startFreeze } from '../../../api/operations/freezes/freeze-changes.ts';
 import { listFreezes } from '../../../api/operations/freezes/freezes.ts';
 import { yes } from '../../client/client.ts';
-import type { ShownFreeze } from '../../client/moves.ts';
+import { isFrozenBy, type ShownFreeze } from '../../client/moves.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceNames, withChangeFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { freezeLines, heldBackLines, secondOf } from '../../terminal/move-rows.ts';
@@ -67,7 +67,7 @@ function end(flags: FreezeFlags): Promise<void> {
   const { service: services, force = false, reason } = flags;
   requireReason(force, reason);
   const query = { services: services?.join(), force: yes(force), reason };
-  const remains = ({ service }: ShownFreeze) => service === null || services === undefined || services.includes(service);
+  const remains = (freeze: ShownFreeze) => services === undefined || services.some((service) => isFrozenBy(freeze, service));
   return applyToNodes(flags, {
     apply: async (client, key) => {
       const freeze = (await client.call(endFreeze, { query, key })).freezes.find(remains);

@@ -13,7 +13,7 @@ import { answerLine, familiesText, textsByRegion, variantTexts } from '../../cli
 import { type AnswersCandidate, type AnswersClient, fetchExplanation, type ServiceAnswers } from '../../client/answers.ts';
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { eventsAt } from '../../client/events.ts';
-import { fetchMoves, type Moves, type ShownAddressDrain } from '../../client/moves.ts';
+import { fetchMoves, isFrozenBy, type Moves, type ShownAddressDrain } from '../../client/moves.ts';
 import type { ShownEvent } from '../../client/node-api.ts';
 import { readResponse } from '../../client/read-response.ts';
 import { choiceLines } from '../../drains/primary-text.ts';
@@ -115,7 +115,7 @@ function movesIn({ name, candidates }: ServiceAnswers, { drains, shifts, freezes
     drains: [...regions].flatMap((region) => drainOf(name, region) ?? drainOf(null, region) ?? []),
     ...(ofAddresses && { address_drains: ofAddresses.filter(covers) }),
     shifts: shifts.filter(({ service }) => service === name),
-    ...(freezes && { freezes: freezes.filter(({ service }) => service === null || service === name) }),
+    ...(freezes && { freezes: freezes.filter((freeze) => isFrozenBy(freeze, name)) }),
   };
 }
 

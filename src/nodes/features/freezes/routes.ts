@@ -16,6 +16,7 @@ import type { Steps } from '../../../base/steps.ts';
 import type { FreezeCommand } from '../../../commands/freezes/freeze-commands.ts';
 import { encodeStatus } from '../../../history/encode-answers.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { namesDerivedFrom } from '../../../projections/configuration/discovered-domains.ts';
 import type { Freeze } from '../../../projections/freezes/freezes.ts';
 import { type HeldBack, heldBackInSteps } from '../../../projections/freezes/update-holds.ts';
 import { entriesOf, wholeEntry } from '../../../projections/intent/intent.ts';
@@ -57,8 +58,10 @@ function encodeFreeze(
   heldBack: readonly HeldBack[],
 ): z.output<typeof freezeSchema> {
   const change = wholeEntry(entriesOf(state.intent, { section: 'freeze', name: service ?? allServices }))?.change;
+  const derived = namesDerivedFrom(state.discovered, service ?? allServices);
   return {
     service: service ?? null,
+    ...(derived.length > 0 && { derived_names: [...derived] }),
     reason,
     actor,
     node: change?.node,
