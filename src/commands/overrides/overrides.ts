@@ -6,6 +6,7 @@ import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { ClearOverride, Decision, Rejection, SetOverride } from '../command.ts';
 import { unknownService } from '../configuration/unknown-service.ts';
+import { onlyTemplate } from '../traffic-moves/only-template.ts';
 
 type Target = Pick<SetOverride, 'service' | 'address' | 'port'>;
 
@@ -24,6 +25,12 @@ function unknownTarget({ service, address, port }: Target, state: State): Reject
     return unknownService(state, service);
   }
   if (servers.some((server) => server.address === address && (port === null || server.port === port))) return undefined;
+  const template = onlyTemplate(
+    state,
+    service,
+    `set the override for each name, or drain the address for all with "opengslb drain ${address}"`,
+  );
+  if (template !== undefined) return template;
   return {
     rejected: 'unknown-server',
     error: `${service} has no server ${targetText(address, port)}`,

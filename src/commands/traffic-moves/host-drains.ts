@@ -36,6 +36,7 @@ import { unknownService } from '../configuration/unknown-service.ts';
 import { cordonEntry, overrideEntries } from '../intent/intent-entries.ts';
 import { type Configured, fieldsOf, type Valued } from '../intent/intent-values.ts';
 import type { DrainHost, UndrainHost } from './move-commands.ts';
+import { onlyTemplate } from './only-template.ts';
 
 type Target = Omit<AddressDrainSubject, 'authority'>;
 
@@ -153,6 +154,8 @@ function unknownServices(host: Host, services: readonly string[] | null, state: 
   const service = services?.find((each) => serversOfHost(state, host, [each]).length === 0);
   if (service === undefined) return undefined;
   if (!state.configuration?.domains.has(service)) return unknownService(state, service);
+  const template = onlyTemplate(state, service, `pass these names with --service, or omit it for all services of ${hostText(host)}`);
+  if (template !== undefined) return template;
   const known = [...new Set(serversOfHost(state, host, null).map((server) => server.service))];
   return {
     rejected: 'unknown-server',

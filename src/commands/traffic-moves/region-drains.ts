@@ -31,6 +31,7 @@ import type { Rejection } from '../command.ts';
 import { unknownService } from '../configuration/unknown-service.ts';
 import { type Configured, fieldsOf, type Valued } from '../intent/intent-values.ts';
 import type { DrainRegion, RegionMove, UndrainRegion } from './move-commands.ts';
+import { onlyTemplate } from './only-template.ts';
 
 type Subject = Pick<RegionDrain, 'region' | 'service'>;
 
@@ -99,7 +100,8 @@ function unknownRegion(region: string, { configuration: { regions } }: Configure
 function notInRegion(service: string, region: string, state: Configured): Rejection | undefined {
   const regions = state.configuration.domains.get(service)?.regions;
   if (regions === undefined) return unknownService(state, service);
-  if (regions.includes(region)) return undefined;
+  if (regions.includes(region))
+    return onlyTemplate(state, service, 'pass these names with --service, or omit it for all services of the region');
   return { rejected: 'unknown-region', error: `${service} has no region ${region}`, remedy: `use one of ${regions.join(', ')}` };
 }
 

@@ -26,6 +26,7 @@ import type { Rejection } from '../command.ts';
 import { unknownService } from '../configuration/unknown-service.ts';
 import type { Configured, Valued } from '../intent/intent-values.ts';
 import type { AbortShift, EndShift, StartShift } from './move-commands.ts';
+import { onlyTemplate } from './only-template.ts';
 import { clockEffects } from './shift-clock.ts';
 
 const { id: shiftId, to: target, steps: percentages, everyMs: interval, reason: reasonText } = shiftFields;
@@ -46,6 +47,9 @@ export function shiftEntries(command: StartShift, state: Configured): readonly I
   return [{ section: 'shift', name: service, value, ...(until !== null && { until }), previous: remainderOf(known, state.at) }];
 }
 
+const movesOfAllNames =
+  'shift each name. To move all names, drain the other region gradually with "opengslb drain REGION --over 10m", or set the weights of the regions';
+
 function targetOf({ service, to: text }: StartShift, state: Configured): TrafficShift['to'] | Rejection {
   const domain = state.configuration.domains.get(service);
   if (domain === undefined) return unknownService(state, service);
@@ -53,6 +57,8 @@ function targetOf({ service, to: text }: StartShift, state: Configured): Traffic
     const error = `DNS answers for ${service} with ${domain.behind}`;
     return { rejected: 'discovered-domain', error, remedy: `shift ${domain.behind}, or change the weights of the servers` };
   }
+  const template = onlyTemplate(state, service, movesOfAllNames);
+  if (template !== undefined) return template;
   const servers = serversInUse(state, service);
   const { host, port } = splitHostPort(text);
   const ofServers = [
@@ -96,7 +102,8 @@ export function endEntry(shift: TrafficShift, at: number): IntentEntry {
 export function endShiftEntries({ service }: EndShift, state: Configured): readonly IntentEntry[] | Rejection {
   const known = state.shifts.get(service);
   if (known !== undefined) return [endEntry(known, state.at)];
-  return state.configuration.domains.has(service) ? [] : unknownService(state, service);
+  if (!state.configuration.domains.has(service)) return unknownService(state, service);
+  return onlyTemplate(state, service, 'end the shift of each name; "opengslb status" lists the shifts') ?? [];
 }
 
 /** Without `previous`, so it cannot be undone. */
