@@ -1,5 +1,6 @@
 /** The commands that the engine decides in steps, so that the event loop runs meanwhile. */
 import type { Command } from '../commands/command.ts';
+import { namesDerivedFrom } from '../projections/configuration/discovered-domains.ts';
 import { subjectsIn } from '../projections/intent/intent.ts';
 import { serversIn } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
@@ -22,9 +23,10 @@ const mayAffectAllNames: ReadonlySet<Command['kind']> = new Set([
   'inviteCluster',
 ]);
 
-export function isLarge(command: Command, { configuration, registry, intent }: State): boolean {
+export function isLarge(command: Command, { configuration, registry, intent, discovered }: State): boolean {
   if (command.kind === 'takeCheckpoint') return serversIn(registry) + subjectsIn(intent) >= manyEntries;
   if (command.kind === 'reconcileClusters') return registry.size >= manyEntries;
+  if (command.kind === 'choosePrimary') return namesDerivedFrom(discovered, command.service).length >= manyEntries;
   if (command.kind === 'compactIntent') return subjectsIn(intent) >= manyEntries;
   if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
   if (command.kind === 'applyFile') {

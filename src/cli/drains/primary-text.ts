@@ -1,6 +1,7 @@
 /** The primaries of failover services in words. */
 import type { z } from 'zod';
 import type { movedPrimaryFields } from '../../api/operations/command-fields.ts';
+import { counted } from '../../projections/problems/words.ts';
 import type { ServiceAnswers } from '../client/answers.ts';
 import { momentOf, plain } from '../terminal/table.ts';
 
@@ -15,6 +16,15 @@ const namedMax = 3;
 
 export function primaryText({ address, region, failback_at: failbackAt }: ShownPrimary): string {
   return `${address} in ${region}${failbackAt === undefined ? '' : `, until the failback at ${momentOf(failbackAt)} (failback: delay)`}`;
+}
+
+/** The names of a wildcard after a failover. */
+export type SwitchedNames = Readonly<Record<'switched' | 'left', readonly string[]>>;
+
+export function switchedText({ switched, left }: SwitchedNames, to: string): string {
+  const text = `${to} is the primary of ${switched.length} of ${counted(switched.length + left.length, 'name')}`;
+  if (left.length === 0) return text;
+  return `${text}; not of ${left.slice(0, namedMax).join(', ')}${left.length > namedMax ? ` and ${left.length - namedMax} more` : ''}`;
 }
 
 /** Only for a chosen primary: otherwise the candidates explain it. */

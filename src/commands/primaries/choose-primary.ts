@@ -11,7 +11,11 @@
  *
  * The entry names the primaries of all views, because a peer that was away receives only the last one. A view without the target keeps
  * its primaries.
+ *
+ * A wildcard stands for itself and the names of clusters that are derived from it. Those that the table rejects stay as they are, and the
+ * command is rejected only if all are.
  */
+import { mapInSteps, type Steps } from '../../base/steps.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { NewEvent, NewEventOf } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
@@ -25,6 +29,7 @@ import { areFamiliesIndependent } from '../../projections/answers/family-groups.
 import { arePrimariesApart, primariesOfService } from '../../projections/answers/primaries.ts';
 import { isLeaving, isUsable } from '../../projections/answers/primary-choice.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
+import { namesDerivedFrom } from '../../projections/configuration/discovered-domains.ts';
 import { statusText } from '../../projections/explain/statuses.ts';
 import { type Entry, entriesOf, type Subject, wholeEntry } from '../../projections/intent/intent.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
@@ -35,12 +40,39 @@ import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
 import { unknownService } from '../configuration/unknown-service.ts';
 import type { Configured } from '../intent/intent-values.ts';
+import { onlyTemplate } from '../traffic-moves/only-template.ts';
 import type { AdoptPrimaries, ChoosePrimary } from './primary-commands.ts';
 
-export function primaryEntries({ service, to, reason }: ChoosePrimary, state: Configured): readonly IntentEntry[] | Rejection {
+type Choice = NewEventOf<'primary.chosen'>;
+
+export function* primaryEntries({ service, to, reason }: ChoosePrimary, state: Configured): Steps<readonly IntentEntry[] | Rejection> {
   const domain = state.configuration.domains.get(service);
   if (domain === undefined) return unknownService(state, service);
   if (!delaysFailback(domain)) return withoutPrimary(domain);
+  const domains = domainsOfChoice(state, service);
+  const empty = domains.length === 0 ? onlyTemplate(state, service, 'repeat the command when a cluster has such a name') : undefined;
+  if (empty !== undefined) return empty;
+  const choices = yield* mapInSteps(domains.length === 0 ? [domain] : domains, (each) => choiceOf(each, to, reason, state));
+  const events = choices.filter((choice) => 'type' in choice);
+  const { after } = stateAfter(state, events);
+  const results = yield* mapInSteps(choices, (choice) =>
+    'rejected' in choice ? choice : (whyUndone(choice, to, domain, state, after) ?? entryOf(choice, state)),
+  );
+  const entries = results.filter((result) => 'section' in result);
+  if (entries.length > 0) return entries;
+  const rejections = results.filter((result) => 'rejected' in result);
+  const rejection = rejections.find(({ rejected }) => rejected !== 'unknown-server') ?? (rejections[0] as Rejection);
+  return rejections.length === 1 ? rejection : { ...rejection, error: `no name of ${service} can switch. For example, ${rejection.error}` };
+}
+
+/** The service if it has servers, and the names that are derived from it. */
+function domainsOfChoice({ configuration, discovered, registry }: State, service: string): readonly Domain[] {
+  const names = [...(registry.has(service) ? [service] : []), ...namesDerivedFrom(discovered, service)];
+  return names.flatMap((name) => configuration?.domains.get(name) ?? []);
+}
+
+function choiceOf(domain: Domain, to: string, reason: string, state: Configured): Choice | Rejection {
+  const { name: service } = domain;
   const named = candidatesNamed(to, domain, candidatesWithin(state, service, undefined));
   if (named === undefined) {
     const error = `${service} has no region or address ${to}: its regions are ${domain.regions.join(', ')}`;
@@ -48,12 +80,27 @@ export function primaryEntries({ service, to, reason }: ChoosePrimary, state: Co
   }
   const available = named.filter(isAvailable);
   if (available.length === 0) return unavailable(service, to, named);
-  const before = primariesOfService(state, service);
-  const primaries = before.map((view) => movedTo(available, view, domain, state));
-  const undone = whyUndone({ type: 'primary.chosen', data: { service, primaries, reason } }, to, domain, state);
-  if (undone !== undefined) return undone;
-  const previous = { value: toJson({ primaries: before, reason: 'the primary before a failover' }) };
-  return [{ section: 'primary', name: service, value: toJson({ primaries, reason }), previous }];
+  const primaries = primariesOfService(state, service).map((view) => movedTo(available, view, domain, state));
+  return { type: 'primary.chosen', data: { service, primaries, reason } };
+}
+
+function entryOf({ data: { service, primaries, reason } }: Choice, state: Configured): IntentEntry {
+  const previous = { value: toJson({ primaries: primariesOfService(state, service), reason: 'the primary before a failover' }) };
+  return { section: 'primary', name: service, value: toJson({ primaries, reason }), previous };
+}
+
+/** The names of a wildcard, by whether a usable server of the target is their primary now. Undefined: no name is derived from it. */
+export function namesByPrimary(state: State, wildcard: string, to: string): Record<'switched' | 'left', string[]> | undefined {
+  const domains = domainsOfChoice(state, wildcard);
+  if (domains.every(({ name }) => name === wildcard)) return undefined;
+  const names = { switched: [] as string[], left: [] as string[] };
+  for (const domain of domains) {
+    const [primaries] = primariesOfService(state, domain.name);
+    const targets = candidatesNamed(to, domain, candidatesWithin(state, domain.name, undefined)) ?? [];
+    const isSwitched = targets.some((target) => isAvailable(target) && primaries?.[target.family] === target.address);
+    names[isSwitched ? 'switched' : 'left'].push(domain.name);
+  }
+  return names;
 }
 
 function withoutPrimary({ name, routing_algorithm: algorithm }: Domain): Rejection {
@@ -108,9 +155,9 @@ function movedTo(targets: readonly Candidate[], view: ViewPrimaries, domain: Dom
 }
 
 /** By the rules of the failover state, which may prefer another server at once. */
-function whyUndone(event: NewEventOf<'primary.chosen'>, to: string, domain: Domain, state: Configured): Rejection | undefined {
+function whyUndone(event: Choice, to: string, domain: Domain, state: Configured, after: State): Rejection | undefined {
   const { service, primaries } = event.data;
-  const [wanted, found] = [primaries[0], primariesOfService(stateAfter(state, [event]).after, service)[0]];
+  const [wanted, found] = [primaries[0], primariesOfService(after, service)[0]];
   if (wanted === undefined || found === undefined) return undefined;
   if (wanted.A === null && found.A !== null) {
     const error = `${to} cannot become the primary of ${service}: its region has no healthy IPv4 server`;
@@ -119,7 +166,7 @@ function whyUndone(event: NewEventOf<'primary.chosen'>, to: string, domain: Doma
   if (domain.failback !== 'delay' || !arePrimariesApart(state, service, wanted, found)) return undefined;
   const earlier = found.A === wanted.A ? found.AAAA : found.A;
   const error = `${service} has failback: delay, and ${earlier} has been healthy for ${domain.failback_delay}, so it would take over again at once`;
-  return { rejected: 'configuration-inconsistent', error, remedy: stay(service) };
+  return { rejected: 'configuration-inconsistent', error, remedy: stay(domain.name) };
 }
 
 /** An entry applies when it arrives, and never again. */

@@ -22,7 +22,15 @@ export const choosePrimary = operation({
     })
     .refine(({ force, reason }) => !force || reason !== undefined, { path: ['reason'], message: 'expected a reason: force requires one' }),
   responses: {
-    200: z.strictObject({ primary: primarySchema.nullable().describe('On this overwatch now.'), repeated: z.boolean(), ...changeFields }),
+    200: z.strictObject({
+      primary: primarySchema.nullable().describe('On this overwatch now.'),
+      derived_names: z
+        .strictObject({ switched: z.array(z.string()), left: z.array(z.string()) })
+        .optional()
+        .describe('Of a wildcard with names of Kubernetes clusters: those whose primary is the target now, and the others.'),
+      repeated: z.boolean(),
+      ...changeFields,
+    }),
   },
   preview: dryRunSchema,
 });

@@ -5,10 +5,10 @@ import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { fetchExplanation } from '../../client/answers.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { fetchShifts } from '../../client/moves.ts';
-import { primaryText } from '../../drains/primary-text.ts';
+import { primaryText, type SwitchedNames, switchedText } from '../../drains/primary-text.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { completionWords, type MoveView, notComplete } from '../../terminal/follow-move.ts';
+import { completionWords, type FollowedMove, type MoveView, notComplete } from '../../terminal/follow-move.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
 
 interface FailoverFlags extends ChangeFlags {
@@ -35,9 +35,14 @@ function run(name: string, flags: FailoverFlags): Promise<void> {
   if (to === undefined) throw new CommandFailure('missing target', exitCodes.usage, 'add --to REGION or --to ADDRESS');
   requireReason(force, reason);
   const request = { params: { name }, query: {}, body: { to, reason, force } };
+  const ofNodes: SwitchedNames[] = [];
   return applyToNodes(flags, {
     apply: async (client, key) => {
-      const { primary } = await client.call(choosePrimary, { ...request, key });
+      const { primary, derived_names: derived } = await client.call(choosePrimary, { ...request, key });
+      if (derived !== undefined) {
+        ofNodes.push(derived);
+        return switchedText(derived, to);
+      }
       if (primary?.awaited !== undefined) return `waits until ${primary.awaited} is healthy`;
       return primary === null ? 'no primary' : `primary ${primaryText(primary)}`;
     },
@@ -45,11 +50,27 @@ function run(name: string, flags: FailoverFlags): Promise<void> {
     notes: (client) => shiftNotes(client, name),
     afterUpgrade: 'repeat the command then',
     failedText: notComplete,
-    follow: async () => ({
-      words: completionWords('failover', `the primary of ${name} is ${to} on all overwatches`),
-      viewOf: (client) => viewOf(client, name, to),
-    }),
+    follow: async () => {
+      if (ofNodes.length > 0) return followedWildcard(name, to, ofNodes);
+      return {
+        words: completionWords('failover', `the primary of ${name} is ${to} on all overwatches`),
+        viewOf: (client) => viewOf(client, name, to),
+      };
+    },
   });
+}
+
+/** The names switch in one change and have the same TTL, so one of them is followed. */
+function followedWildcard(wildcard: string, to: string, ofNodes: readonly SwitchedNames[]): FollowedMove {
+  const partial = ofNodes.find(({ left }) => left.length > 0);
+  if (partial !== undefined) {
+    const remedy = `show the reason with "opengslb explain ${partial.left[0]} --all"`;
+    throw new CommandFailure(`${notComplete}: ${switchedText(partial, to)}`, exitCodes.failed, remedy);
+  }
+  return {
+    words: completionWords('failover', `all overwatches have the choice of ${to} for the names of ${wildcard}`),
+    viewOf: (client) => viewOf(client, ofNodes[0]?.switched[0] ?? wildcard, to),
+  };
 }
 
 async function shiftNotes(client: NodeClient, name: string): Promise<readonly string[]> {

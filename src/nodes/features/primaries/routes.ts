@@ -5,6 +5,7 @@ import type { Api } from '../../../api/http/server.ts';
 import { choosePrimary } from '../../../api/operations/configuration/primaries.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
+import { namesByPrimary } from '../../../commands/primaries/choose-primary.ts';
 import { encodePrimary } from '../../../history/encode-primary.ts';
 
 export function primaryRoutes(api: Api, context: RouteContext): void {
@@ -15,6 +16,8 @@ export function primaryRoutes(api: Api, context: RouteContext): void {
     const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
-    return { primary: encodePrimary(context.engine.state, params.name) ?? null, repeated, change };
+    const { state } = context.engine;
+    const derived = namesByPrimary(state, params.name, to);
+    return { primary: encodePrimary(state, params.name) ?? null, ...(derived && { derived_names: derived }), repeated, change };
   });
 }
