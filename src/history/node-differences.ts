@@ -8,8 +8,8 @@ export interface Difference {
   readonly subject: string;
   /** All values with the nodes that returned them, most common value first. */
   readonly versions: readonly { readonly value: string; readonly nodes: readonly string[] }[];
-  /** Whether the configuration files differ, or what was changed at run time. Omitted: unknown. */
-  readonly cause?: 'file' | 'run-time';
+  /** Whether the configuration files differ, or what was changed at run time. `cluster`: it is a name of a Kubernetes cluster. Omitted: unknown. */
+  readonly cause?: 'file' | 'run-time' | 'cluster';
 }
 
 export interface Section extends SectionDigest {
@@ -116,6 +116,8 @@ const remedies = {
     'a change is suspended: correct the configuration file of that node and run "opengslb config reload", or run "opengslb undo ID"',
   missed: 'a node missed a change: run "opengslb sync". Only overwatches in "opengslb peers list" share changes',
   agent: 'compare "opengslb agents list --api URL" of the nodes, and "opengslb agent status" on the host of the agent',
+  cluster:
+    'each overwatch learns the names of a cluster from its agent: check with "opengslb agents list --api URL" that it is healthy on each node, and start it if not. If it is, compare the reasons with "opengslb explain NAME --all"',
   answer: 'compare the reasons with "opengslb explain NAME --all"',
 } as const;
 
@@ -125,13 +127,16 @@ export function remedyOfDifferences(
   { hasSuspended, arePeers }: Record<'hasSuspended' | 'arePeers', boolean>,
 ): string {
   const has = (wanted: string) => differences.some(({ kind, cause }) => (kind !== 'key' && cause === wanted) || kind === wanted);
+  const settings = differences.filter(({ kind }) => kind === 'settings');
   const isOfRunTime = has('run-time') || has('override');
   const causes = [
     has('key') && (arePeers ? remedies.copying : remedies.key),
-    (has('file') || (has('settings') && !has('run-time'))) && remedies.file,
+    (has('file') || (settings.some(({ cause }) => cause !== 'cluster') && !has('run-time'))) && remedies.file,
     isOfRunTime && (hasSuspended ? remedies.suspended : remedies.missed),
+    settings.some(({ cause }) => cause === 'cluster') && remedies.cluster,
   ].filter((remedy) => remedy !== false);
   if (causes.length > 0) return causes.join('\n    ');
+  if (has('cluster')) return remedies.cluster;
   return has('agent') ? remedies.agent : remedies.answer;
 }
 

@@ -7,6 +7,7 @@ import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { runSteps } from '../base/steps.ts';
 import { agentStatusOf } from '../projections/agents/agent-status.ts';
+import { isOnlyTemplate } from '../projections/agents/cluster-terms.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
 import { type Causes, causesOf } from '../projections/causes/causes.ts';
@@ -66,6 +67,7 @@ export function lazyOverviewOf(
   const { causes: all, keysOfNames } = known ?? runSteps(causesOf(state, {}));
   const causes = service === undefined ? all : all.filter(({ key }) => keysOfNames.get(names[0] as string)?.has(key));
   const onlyDrained = found.filter(({ name, isOnlyDrained }) => isOnlyDrained && !keysOfNames.has(name)).length;
+  const templates = found.filter(({ name }) => isOnlyTemplate(state, name)).length;
   const { search, status, region, offset = 0 } = filter;
   const wanted = search?.trim().toLowerCase() ?? '';
   const matching = found.filter(
@@ -82,6 +84,7 @@ export function lazyOverviewOf(
     ...([...(active?.regions.values() ?? [])].some(({ capacity }) => capacity !== undefined) && { has_capacity: true as const }),
     totals: { services: found.length, critical: worst('critical'), warning: worst('warning'), notice: worst('notice') },
     ...(onlyDrained > 0 && { only_drained: onlyDrained }),
+    ...(templates > 0 && { only_settings: templates }),
     causes: causes
       .slice(0, servicesMax)
       .map(causeDetails(state, found, keysOfNames))

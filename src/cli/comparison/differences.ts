@@ -3,6 +3,7 @@
  * subject out. Timestamps and log positions are specific to each node and are not compared.
  */
 import { type Difference, differing } from '../../history/node-differences.ts';
+import { isBelow, matchesAny } from '../../projections/configuration/wildcards.ts';
 import { overrideSubject } from '../../projections/drift/override-subject.ts';
 import type { ShownAgent } from '../client/agents.ts';
 import type { ServiceSummary, ShownOverride } from '../client/node-api.ts';
@@ -22,6 +23,7 @@ export interface NodeValues {
 /** An override for one node only is meant to differ, so that node is left out for the override and for the answer of its service. */
 export function differencesOfNodes(nodes: readonly NodeValues[]): readonly Difference[] {
   const local = ({ overrides }: NodeValues) => overrides.filter((override) => override.only_this_node === true);
+  const isOfCluster = ofClusterNames(nodes);
   return [
     ...differing(
       'answer',
@@ -40,7 +42,20 @@ export function differencesOfNodes(nodes: readonly NodeValues[]): readonly Diffe
     ),
     ...differing('agent', nodes, ({ agents }) => agentTexts(agents), 'left or unknown'),
     ...differing('key', nodes, ({ zoneKeys }) => keyTexts(zoneKeys), 'not signed'),
-  ];
+  ].map((difference) => (isOfCluster(difference) ? { ...difference, cause: 'cluster' } : difference));
+}
+
+/**
+ * Returns a test for a name of a cluster that some nodes lack, or answer otherwise while they do not hear its agent. Nodes that serve a
+ * name with other settings differ in its domain, which no agent reports.
+ */
+function ofClusterNames(nodes: readonly NodeValues[]): (difference: Difference) => boolean {
+  const clusters = nodes.flatMap(({ agents }) => agents.filter((agent) => agent.of_cluster));
+  return ({ kind, subject, versions }) => {
+    if (kind === 'answer') return clusters.some(({ status, services }) => status !== 'healthy' && matchesAny(subject, services));
+    const isMissing = kind === 'settings' && versions.length === 2 && versions.some(({ value }) => value === 'not served');
+    return isMissing && clusters.some(({ services }) => services.some((wildcard) => isBelow(subject, wildcard)));
+  };
 }
 
 /** A node with an older configuration may give the same answers until a server fails. */

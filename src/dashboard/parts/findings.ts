@@ -132,7 +132,20 @@ export function unlistedCauses({ problems, counts }: ProblemList): number {
   return all - causes.length;
 }
 
+type Counted = Pick<Overview, 'totals' | 'only_settings'>;
+
+/** Without the wildcards that only supply settings. */
+export const servingCount = ({ totals, only_settings: templates = 0 }: Counted): number => totals.services - templates;
+
 /** The headline without a warning. */
+export function calmHeadline(overview: Counted): Pick<Finding, 'title' | 'detail'> {
+  const services = servingCount(overview);
+  if (services > 0) return { title: calmText(services) };
+  if (overview.only_settings === undefined)
+    return { title: calmText(0), detail: 'Add one under `domains` in the configuration, and reload it.' };
+  return { title: 'No cluster has a name yet', detail: 'Give an Ingress, HTTPRoute or Service the label `opengslb/enabled: "true"`.' };
+}
+
 export function calmText(services: number): string {
   if (services === 0) return 'No services are configured';
   return services === 1

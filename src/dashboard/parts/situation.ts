@@ -13,7 +13,7 @@ import type { Overview } from '../../history/overview.ts';
 import { type LiveNode, RequestError } from '../sources/history-source.ts';
 import type { Call } from '../sources/routes.ts';
 import { useDashboard } from './dashboard-context.ts';
-import { calmText, type Finding, findingsOf, type PeerView, type ShownCause, unlistedCauses } from './findings.ts';
+import { calmHeadline, type Finding, findingsOf, type PeerView, type ShownCause, servingCount, unlistedCauses } from './findings.ts';
 import { useLoaded } from './loaded.ts';
 import { readerOf } from './overwatch-comparison.ts';
 import { useTick } from './tick.ts';
@@ -82,9 +82,7 @@ export function useSituation(isConnected: boolean, isWanted: boolean): Situation
   if (overview.not_running !== undefined) return { ...shown, headline: { key: 'not-running', title: 'The overwatch was not running' } };
   const [first, ...others] = findings;
   if (first !== undefined && first.severity !== 'notice') return { ...shown, tone: first.severity, headline: first, findings: others };
-  const { services } = overview.totals;
-  const detail = services === 0 ? 'Add one under `domains` in the configuration, and reload it.' : undefined;
-  return { ...shown, tone: services === 0 ? 'unknown' : 'fine', headline: { key: 'calm', title: calmText(services), detail } };
+  return { ...shown, tone: servingCount(overview) === 0 ? 'unknown' : 'fine', headline: { key: 'calm', ...calmHeadline(overview) } };
 }
 
 function inTime<T>(response: Promise<T>): Promise<T> {

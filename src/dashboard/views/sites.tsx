@@ -4,6 +4,7 @@ import type { Overview } from '../../history/overview.ts';
 import type { RegionSummary } from '../../history/region-summaries.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { PageLink } from '../parts/elements.tsx';
+import { servingCount } from '../parts/findings.ts';
 import { useLoaded } from '../parts/loaded.ts';
 import { type RecentTraffic, recentTrafficOf, useTrafficHistory } from '../parts/recent-traffic.ts';
 import { regionColor } from '../parts/region-color.ts';
@@ -14,7 +15,9 @@ const cardsMax = 8;
 
 const rateText = (rate: number) => rate.toLocaleString('en', { maximumFractionDigits: rate < 10 ? 1 : 0 });
 
-export function Sites({ overview: { totals, causes, regions: names } }: { readonly overview: Overview }) {
+export function Sites({ overview }: { readonly overview: Overview }) {
+  const { totals, causes, regions: names } = overview;
+  const services = servingCount(overview);
   const { source, address, revision } = useDashboard();
   const { peers = [], isOutdated } = useContext(SituationContext);
   const regions = useLoaded(() => source.regions(address.at, false), 'regions', [address.at, revision]).value?.regions ?? [];
@@ -29,8 +32,8 @@ export function Sites({ overview: { totals, causes, regions: names } }: { readon
       <dl class="stats">
         <Stat
           name="Services with a healthy server"
-          value={(totals.services - totals.critical).toLocaleString('en')}
-          note={`of ${totals.services.toLocaleString('en')}`}
+          value={(services - totals.critical).toLocaleString('en')}
+          note={`of ${services.toLocaleString('en')}`}
           tone={totals.critical > 0 && 'critical'}
         />
         {source.live !== undefined && (

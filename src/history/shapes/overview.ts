@@ -58,6 +58,12 @@ export const overviewSchema = z.strictObject({
   regions: z.array(z.string()),
   has_capacity: z.literal(true).optional().describe('Set if a region has a `capacity`.'),
   totals: z.strictObject({ services: count, critical: count, warning: count, notice: count }).describe('Services by their worst problem.'),
+  only_settings: z
+    .int()
+    .optional()
+    .describe(
+      'Number of the services that are wildcards without servers, and only supply the settings of names of Kubernetes clusters. Omitted: none.',
+    ),
   only_drained: count.optional().describe('Services without a cause whose problems are all `of_drain`. Omitted: none.'),
   causes: later(
     z.array(detailedCauseSchema).describe('Failed servers by what they have in common: the worst first, then those of the most names.'),

@@ -2,6 +2,7 @@
  * The latest connection counts of each agent, in memory, and what they mean for a server.
  *
  *     server                                                      state
+ *     it is a load balancer of a Kubernetes cluster               unsupported
  *     no agent claims it                                          no_agent
  *     its agent is one of the original OpenGSLB                   unsupported
  *     its agent is stale, has left or is revoked                  stale
@@ -17,6 +18,7 @@ import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
 import { identityLimits } from '../../cluster/identity/limits.ts';
 import { agentStatusOf } from '../../projections/agents/agent-status.ts';
 import { claimOn } from '../../projections/agents/claims.ts';
+import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import { checkSettingsOf, isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';
@@ -52,6 +54,8 @@ export function createReports(state: State, isOutdated: (agent: string) => boole
 
   function measurementOf(server: Server, now: number): Omit<ServerConnections, 'service' | 'address' | 'port' | 'region' | 'agent'> {
     const { agent } = server;
+    if (isOfCluster(server))
+      return without('unsupported', `the agent of cluster ${agent} counts no connections; see the metrics of its load balancer`);
     const pin = agent === undefined ? undefined : state.trust.get(agent);
     if (agent === undefined || pin === undefined || claimOn(state.claims, server) === undefined)
       return without('no_agent', 'no agent reports this server; run one on its host');

@@ -4,6 +4,7 @@
  */
 
 import type { Steps } from '../../base/steps.ts';
+import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import { type Causes, causesOf } from '../causes/causes.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import { emptiedNames } from '../drift/emptied-names.ts';
@@ -68,7 +69,7 @@ export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, 
   for (const name of servicesOf(state.configuration)) {
     const ranking = rankings.of(name);
     if (ranking === undefined) continue;
-    services += 1;
+    if (!isOnlyTemplate(state, name)) services += 1;
     if (ranking.rank < severities.length) impaired.push(ranking);
   }
   if (limit > 0) impaired.sort(worstFirst);

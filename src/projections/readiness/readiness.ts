@@ -10,6 +10,7 @@
  */
 
 import type { Steps } from '../../base/steps.ts';
+import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { membersOf } from '../intent/peers.ts';
 import { getOrCreate } from '../servers/endpoint.ts';
@@ -78,7 +79,7 @@ export function* readinessOf(
   const active = state.configuration as ActiveConfiguration;
   const all = new Map<string, ServiceLosses>();
   for (const service of active.domains.keys()) {
-    const losses = lossesOf(service);
+    const losses = isOnlyTemplate(state, service) ? undefined : lossesOf(service);
     yield void (losses && all.set(service, losses));
   }
   const weighed = yield* weighDemand(all, active, demand);

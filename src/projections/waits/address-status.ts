@@ -18,6 +18,7 @@
  */
 import { durationMs } from '../../base/values/duration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
+import { isOfCluster } from '../agents/cluster-names.ts';
 import { isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate, EvaluatedServer } from '../answers/candidate-tiers.ts';
 import { variantsOf } from '../answers/client-answers.ts';
@@ -55,7 +56,11 @@ export function contentsOfAnswer({ families }: ServiceAnswer): ReadonlySet<strin
   return new Set(Object.values(families).flatMap((family) => (family === undefined ? [] : variantsOf(family).flatMap(contentsOf))));
 }
 
-const described = ({ server, effectiveStatus }: EvaluatedServer): found.ServerStatus => ({ ...server, ...effectiveStatus });
+const described = ({ server, effectiveStatus }: EvaluatedServer): found.ServerStatus => ({
+  ...server,
+  ...effectiveStatus,
+  isOfCluster: isOfCluster(server),
+});
 
 function answeredCname({ state, contents, domain }: AnsweredName, { address, cname }: Candidate): string | undefined {
   const { fallback_cname: fallback } = domain;

@@ -9,6 +9,7 @@ export interface ServerStatus {
   readonly port: number;
   readonly region: string;
   readonly agent?: string | undefined;
+  readonly isOfCluster?: boolean;
   readonly status: string;
   readonly decidedBy: string;
   readonly reason: string;
@@ -60,10 +61,12 @@ export function stillTakenOut(server: ServerStatus, target: string = targetText(
   return about(server, 'drained', decidedBy === 'agent-drain' ? 'waits' : 'fails', text, `end that with ${endCommand(server, target)}`);
 }
 
-function endCommand({ decidedBy, service, address, region, agent = 'AGENT' }: ServerStatus, target: string): string {
+function endCommand({ decidedBy, service, address, region, agent = 'AGENT', isOfCluster }: ServerStatus, target: string): string {
   if (decidedBy.endsWith('override')) return `"opengslb overrides clear ${service} ${target}"`;
   if (decidedBy === 'region-drain') return `"opengslb undrain ${region}"`;
   if (decidedBy === 'cordon') return `"opengslb undrain ${agent}"`;
+  if (decidedBy === 'agent-drain' && isOfCluster)
+    return `a change in cluster ${agent}: make the Service of the name ready, or raise an opengslb/weight of 0`;
   if (decidedBy === 'agent-drain')
     return 'a start of its agent, or "opengslb drain off" on its host; "opengslb agent status" there names other drains';
   return `"opengslb undrain ${address}"`;

@@ -41,6 +41,10 @@ export const agentSchema = z.strictObject({
   ),
   host: later(hostSchema.nullable().describe('Description of its host; null: none.')),
   services: z.array(z.string()).describe('Services that it may report about.'),
+  of_cluster: z
+    .literal(true)
+    .optional()
+    .describe('It is the agent of a Kubernetes cluster, and `services` are the names of its invitation.'),
   backend_count: z.int().describe('Number of backends that it reports.'),
   rejected_backends: later(
     z

@@ -76,6 +76,7 @@ function encodeAgent({ engine: { state }, agents, clock }: AgentContext, pin: Pi
     cordon: encodeCordon(state, agent),
     host: encodeHost(state, agent),
     services: [...(clusterTermsOf(state.intent, agent)?.names ?? services)],
+    ...(clusterTermsOf(state.intent, agent) && { of_cluster: true as const }),
     backend_count: backendCount(state, agent),
     rejected_backends: rejectedBackends(state, agent),
     address,
