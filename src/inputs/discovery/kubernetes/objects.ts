@@ -33,6 +33,8 @@ export interface Ingress extends Labelled {
   readonly rules: readonly { readonly host: string; readonly services: readonly string[] }[];
   /** `*`: a certificate for all hosts. */
   readonly tlsHosts: readonly string[];
+  /** Of ingress-nginx: it only diverts requests from another Ingress, and none while it has no endpoints. */
+  readonly isCanary: boolean;
   /** Addresses and host names of the load balancer, as the status has them. */
   readonly addresses: readonly string[];
 }
@@ -63,6 +65,8 @@ export interface LabelledService extends Labelled {
 }
 
 export type LabelledObject = Ingress | Route | LabelledService;
+
+export const isCanary = (object: LabelledObject): boolean => object.kind === 'Ingress' && object.isCanary;
 
 export interface Service {
   readonly isExternalName: boolean;
@@ -157,7 +161,9 @@ export const ingressSchema: z.ZodType<Ingress | null> = z
       return host ? { host, services: unique(names).map((name) => objectKey({ namespace: meta.namespace, name })) } : [];
     });
     const tlsHosts = spec.tls.flatMap(({ hosts }) => (hosts.length === 0 ? '*' : hosts));
-    return object && { ...object, rules, tlsHosts, addresses: status };
+    // The spellings that ingress-nginx takes for true.
+    const canary = /^(1|t|T|true|True|TRUE)$/.test(meta.annotations?.['nginx.ingress.kubernetes.io/canary'] ?? '');
+    return object && { ...object, rules, tlsHosts, isCanary: canary, addresses: status };
   });
 
 const parentReference = z.object({

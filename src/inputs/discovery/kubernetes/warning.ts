@@ -14,6 +14,7 @@ export type WarningReason =
   | 'NoTCPPort'
   | 'NotAccepted'
   | 'NoListener'
+  | 'OnlyCanary'
   | 'NoAddress'
   | 'IgnoredAddress'
   | 'HostNotAssigned'

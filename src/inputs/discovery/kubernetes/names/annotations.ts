@@ -9,7 +9,8 @@
 import { closestMatch } from '../../../../base/closest-match.ts';
 import { canonicalAddress } from '../../../../base/values/addresses.ts';
 import { serviceName } from '../../../../base/values/scalars.ts';
-import { clusterLimits } from '../../../../events/agents/clusters.ts';
+import { clusterCheckTypes } from '../../../../base/values/vocabulary.ts';
+import { type ClusterName, clusterLimits } from '../../../../events/agents/clusters.ts';
 import { enabledLabel, type LabelledObject } from '../objects.ts';
 import { type AddWarning, quotedValue } from '../warning.ts';
 
@@ -18,7 +19,9 @@ interface Values {
   readonly address: readonly string[];
   readonly port: number;
   readonly weight: number;
+  readonly check: ClusterName['check'];
   readonly 'health-path': string;
+  readonly readiness: boolean;
 }
 type Key = keyof Values;
 
@@ -52,6 +55,8 @@ function parseInteger(text: string, min: number, max: number): number | undefine
   return /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max ? Number(text) : undefined;
 }
 
+const parseBoolean = (text: string) => (text === 'true' || text === 'false' ? text === 'true' : undefined);
+
 const { weightMax, pathBytesMax } = clusterLimits;
 
 const forms: { readonly [K in Key]: { readonly expected: string; parse(text: string): Values[K] | undefined } } = {
@@ -59,10 +64,12 @@ const forms: { readonly [K in Key]: { readonly expected: string; parse(text: str
   address: { expected: 'IP addresses or host names with commas between them', parse: (text) => parseList(text, canonicalTarget) },
   port: { expected: 'a port from 1 to 65535', parse: (text) => parseInteger(text, 1, 65_535) },
   weight: { expected: `a whole number from 0 to ${weightMax}`, parse: (text) => parseInteger(text, 0, weightMax) },
+  check: { expected: 'http, https or tcp', parse: (text) => clusterCheckTypes.find((type) => type === text) },
   'health-path': {
     expected: `a path such as /healthz, of at most ${pathBytesMax} ASCII characters without spaces`,
     parse: (text) => (/^\/[!-~]*$/.test(text) && text.length <= pathBytesMax ? text : undefined),
   },
+  readiness: { expected: '"true" or "false"', parse: parseBoolean },
 };
 const keys = Object.keys(forms) as readonly Key[];
 
@@ -70,7 +77,8 @@ const nearestKey = (written: string) => closestMatch(written.slice(written.index
 const consequence = (hasLastGood: boolean) => (hasLastGood ? 'The last valid value applies' : 'DNS stays as it is for this object');
 
 function readLabel({ enabled }: LabelledObject, before: ObjectSettings | undefined, warn: AddWarning): boolean | undefined {
-  if (enabled === 'true' || enabled === 'false') return enabled === 'true';
+  const isEnabled = parseBoolean(enabled);
+  if (isEnabled !== undefined) return isEnabled;
   const text = `The label ${enabledLabel} is ${quotedValue(enabled)}. ${consequence(before?.isEnabled !== undefined)}`;
   warn('InvalidLabel', enabledLabel, text, 'Set it to "true" or "false"');
   return before?.isEnabled;
@@ -117,6 +125,10 @@ export function readObjectSettings(object: LabelledObject, before: ObjectSetting
     } else if (text !== undefined) {
       warn('IgnoredAnnotation', key, 'The annotation opengslb/hosts applies only to a Service', 'Write the hosts in the spec');
     }
+  }
+  if (values.check === 'tcp' && values['health-path'] !== undefined) {
+    const remedy = 'Remove it, or set opengslb/check to http or https';
+    warn('IgnoredAnnotation', 'health-path', 'The annotation opengslb/health-path does not apply to a tcp check', remedy);
   }
   return { isEnabled, values, unknown };
 }

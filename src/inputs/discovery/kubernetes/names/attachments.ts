@@ -20,6 +20,8 @@ export interface Attachment {
   readonly lacksGrant: boolean;
 }
 
+export const usualPorts = { http: 80, https: 443 } as const;
+
 const direct = { gateway: null, isAccepted: true, lacksGrant: false } as const;
 
 export function ingressAttachments({ rules, tlsHosts, addresses }: Ingress, warn: AddWarning): readonly Attachment[] {
@@ -34,6 +36,13 @@ export function ingressAttachments({ rules, tlsHosts, addresses }: Ingress, warn
   });
 }
 
+/** The load balancer of a Service has only the Service's ports, so the usual port of a protocol applies only if it is among them. */
+function checkedPort({ tcpPorts }: LabelledService, check: Attachment['check'] = 'tcp'): number | undefined {
+  if (check === 'tcp') return tcpPorts[0]?.port;
+  const usual = tcpPorts.find(({ port }) => port === usualPorts[check]);
+  return (usual ?? tcpPorts.find(({ isHttps }) => isHttps === (check === 'https')) ?? tcpPorts[0])?.port;
+}
+
 export function serviceAttachments(service: LabelledService, { values }: ObjectSettings, warn: AddWarning): readonly Attachment[] {
   const { type, tcpPorts, addresses } = service;
   if (type !== 'LoadBalancer') {
@@ -41,7 +50,7 @@ export function serviceAttachments(service: LabelledService, { values }: ObjectS
     return [];
   }
   if (values.hosts === undefined) warn('NoHost', '', 'The Service has no names', 'List them in the annotation opengslb/hosts');
-  const port = values.port ?? tcpPorts[0]?.port;
+  const port = values.port ?? checkedPort(service, values.check);
   if (port === undefined) {
     const remedy = 'Add a TCP port, or name one of the load balancer in the annotation opengslb/port';
     warn('NoTCPPort', '', 'The Service has no TCP port for the health check', remedy);
@@ -54,7 +63,7 @@ export function serviceAttachments(service: LabelledService, { values }: ObjectS
     isAccepted: port !== undefined,
     addresses,
     port: port ?? 80,
-    check: values['health-path'] === undefined ? 'tcp' : httpCheck,
+    check: values.check ?? (values['health-path'] === undefined ? 'tcp' : httpCheck),
     services: [objectKey(service)],
   }));
 }

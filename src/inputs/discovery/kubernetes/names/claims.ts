@@ -1,15 +1,17 @@
 /** What one object claims: its hosts with their annotations applied. A load balancer whose status is empty stays as it was last seen. */
 import { assertNever } from '../../../../base/assert-never.ts';
-import type { Gateway, LabelledObject } from '../objects.ts';
+import { type Gateway, isCanary, type LabelledObject } from '../objects.ts';
 import { type AddWarning, type ObjectWarning, quotedValue } from '../warning.ts';
 import { canonicalHost, canonicalTarget, type ObjectSettings, readObjectSettings } from './annotations.ts';
-import { type Attachment, ingressAttachments, serviceAttachments } from './attachments.ts';
+import { type Attachment, ingressAttachments, serviceAttachments, usualPorts } from './attachments.ts';
 import { routeAttachments } from './route-attachments.ts';
 
 /** The host and the addresses are in canonical form. No addresses: unknown. */
 export interface HostClaim extends Attachment {
   readonly object: LabelledObject;
   readonly settings: ObjectSettings;
+  /** Whatever `opengslb/check` selects. */
+  readonly hasHttps: boolean;
 }
 
 export interface ObjectClaims {
@@ -48,6 +50,26 @@ function addressesInStatus({ addresses, gateway }: Attachment, warn: AddWarning)
   });
 }
 
+/**
+ * Applies the annotations to the check of an attachment. `opengslb/port` replaces the port in each case.
+ *
+ *     opengslb/check               check                                     port
+ *     absent                       its own; https for http with port "443"   its own
+ *     tcp, or that of its own      the annotation                            its own
+ *     another one                  the annotation                            80 or 443
+ */
+function annotatedCheck(own: Attachment, { values }: ObjectSettings): Pick<HostClaim, 'port' | 'check' | 'hasHttps'> {
+  const implied = own.check === 'http' && values.port === usualPorts.https ? 'https' : own.check;
+  const check = values.check ?? implied;
+  const port = values.port ?? (check === 'tcp' || check === own.check ? own.port : usualPorts[check]);
+  return { check, port, hasHttps: implied === 'https' };
+}
+
+/** An unknown `opengslb/readiness` may have been "false", so it drains nothing. */
+function countsForReadiness(object: LabelledObject, { values, unknown }: ObjectSettings): boolean {
+  return !isCanary(object) && values.readiness !== false && !unknown.includes('readiness');
+}
+
 /** `before`: the claims of the same object at its last change. */
 export function claimsOfObject(
   object: LabelledObject,
@@ -60,15 +82,16 @@ export function claimsOfObject(
   };
   const settings = readObjectSettings(object, before?.settings, warn);
   const earlier = new Map(before?.claims.map((claim) => [`${claim.gateway} ${claim.host}`, claim]));
+  const backends = countsForReadiness(object, settings) ? {} : { services: [], lacksGrant: false };
 
   function claimOf(attachment: Attachment, host: string): HostClaim {
     const last = earlier.get(`${attachment.gateway} ${host}`);
     const isAccepted = attachment.isAccepted && settings.isEnabled === true;
-    const { port, check } = isAccepted ? attachment : (last ?? attachment);
+    const check = annotatedCheck(isAccepted ? attachment : (last ?? attachment), settings);
     const current = isAccepted ? (settings.values.address ?? addressesInStatus(attachment, warn)) : [];
     const known = current.length > 0 ? current : (last?.addresses ?? []);
     const addresses = settings.unknown.length > 0 ? [] : known;
-    return { ...attachment, host, isAccepted, addresses, port: settings.values.port ?? port, check, object, settings };
+    return { ...attachment, ...check, ...backends, host, isAccepted, addresses, object, settings };
   }
 
   const claims = attachmentsOf({ object, settings, claims: before?.claims ?? [] }, gatewayOf, warn).flatMap((attachment) => {

@@ -6,8 +6,9 @@
  *     is stored, and some kind is not listed yet   none: its object may be of that kind
  *     else                                         the namespace of the oldest object; one that is not accepted comes last, and holds nothing
  *
- * Holders of contested names are stored, for the next process.
+ * A canary Ingress wins nothing either: its main Ingress may be in another namespace. Holders of contested names are stored, for the next process.
  */
+import { isCanary } from '../objects.ts';
 import type { HostClaim } from './claims.ts';
 
 export interface HolderStorage {
@@ -74,14 +75,15 @@ export function createOwnership(assignments: Assignments, storage: HolderStorage
       const isPresent = allowed.some(({ object }) => object.namespace === before);
       const mayBeUnlisted = !areAllKindsListed && unseen.has(name) && before !== undefined && isAllowed(before);
       if (mayBeUnlisted && !isPresent) return { owner: undefined, assigned };
-      const holder = isPresent ? before : allowed.find(({ isAccepted }) => isAccepted)?.object.namespace;
+      const accepted = allowed.filter(({ isAccepted }) => isAccepted);
+      const holder = isPresent ? before : accepted.find(({ object }) => !isCanary(object))?.object.namespace;
       const isContested = allowed.some(({ object }) => object.namespace !== holder);
       // Its rival may be of the kind that is not listed.
       if (!mayBeUnlisted || isContested) {
         unseen.delete(name);
         hold(name, holder, isContested);
       }
-      return { owner: holder ?? allowed[0]?.object.namespace, assigned };
+      return { owner: holder ?? (accepted[0] ?? allowed[0])?.object.namespace, assigned };
     },
     reset() {
       holders = new Map(stored);

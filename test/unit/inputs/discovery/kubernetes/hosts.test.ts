@@ -128,11 +128,13 @@ describe('a Service', () => {
 });
 
 describe('labels and annotations', () => {
-  const good = { address: '203.0.113.1', port: '81', weight: '5', 'health-path': '/up' };
+  const good = { address: '203.0.113.1', port: '81', weight: '5', check: 'https', 'health-path': '/up', readiness: 'false' };
   const mistakes = {
     address: ['203.0.113.256', '', '*.test'],
     port: ['0', '65536'],
     weight: ['-1', '1.5', '1000001'],
+    check: ['HTTPS', 'udp', ''],
+    readiness: ['no', 'False'],
     'health-path': ['up', '/ä', `/${'a'.repeat(512)}`],
   };
   for (const [key, values] of Object.entries(mistakes)) {
@@ -145,7 +147,7 @@ describe('labels and annotations', () => {
         restarted.put({ ...mistyped, status: balancer('192.0.2.8') });
         restarted.expect('a.test', { addresses: [], dnsNames: [] });
         restarted.put(annotated(good));
-        restarted.expect('a.test', { addresses: ['203.0.113.1'], port: 81, weight: 5, healthPath: '/up' });
+        restarted.expect('a.test', { addresses: ['203.0.113.1'], port: 81, weight: 5, check: 'https', healthPath: '/up' });
       }
     });
   }
