@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { KubernetesClient } from '../../../../../src/inputs/discovery/kubernetes/api-client.ts';
-import { rejectionError } from '../../../../../src/inputs/discovery/kubernetes/kubernetes-error.ts';
+import { apiServerRejection } from '../../../../../src/inputs/discovery/kubernetes/kubernetes-error.ts';
 import { startObjectEvents } from '../../../../../src/inputs/discovery/kubernetes/object-events.ts';
 import { trackUnservedNames } from '../../../../../src/inputs/discovery/kubernetes/unserved-names.ts';
 import type { ObjectWarning } from '../../../../../src/inputs/discovery/kubernetes/warning.ts';
@@ -21,7 +21,7 @@ function start(rejections: Readonly<Record<string, string>> = {}) {
   const created: string[] = [];
   const request = async ({ path, body }: { path: string; body: { type: string; message: string } }) => {
     const rejection = rejections[path.split('/')[4]!];
-    if (rejection !== undefined) throw rejectionError(path, 403, Buffer.from(rejection), undefined);
+    if (rejection !== undefined) throw apiServerRejection(path, 403, Buffer.from(rejection), undefined);
     created.push(`${body.type} ${body.message}`);
   };
   const events = startObjectEvents({
