@@ -1,8 +1,11 @@
 /** The rejection of a request for a service that the configuration does not contain. */
+import { isOnlyTemplate } from '../../projections/agents/cluster-terms.ts';
 import { suspendedChanges } from '../../projections/configuration/runtime-changes.ts';
 import { wildcardsAbove } from '../../projections/configuration/wildcards.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
+
+const ofClusters = 'no cluster serves it: label its object with opengslb/enabled=true, and read the events of "kubectl describe"';
 
 /**
  *     the name is               rejection
@@ -11,10 +14,8 @@ import type { Rejection } from '../command.ts';
  *     below a wildcard domain   unknown-service, with the wildcard
  *     any other                 unknown-service
  */
-export function unknownService(
-  { configuration: active, runtimeChanges }: Pick<State, 'configuration' | 'runtimeChanges'>,
-  service: string,
-): Rejection {
+export function unknownService(state: Pick<State, 'configuration' | 'runtimeChanges' | 'intent' | 'registry'>, service: string): Rejection {
+  const { configuration: active, runtimeChanges } = state;
   const domain = active?.aliases.get(service);
   if (domain !== undefined) {
     return { rejected: 'service-alias', error: `${service} is an alias of ${domain}`, remedy: `use ${domain}` };
@@ -26,6 +27,6 @@ export function unknownService(
   return {
     rejected: 'unknown-service',
     error: `there is no service ${service}${other}`,
-    remedy: 'GET /api/v1/services lists the services',
+    remedy: wildcard !== undefined && isOnlyTemplate(state, wildcard) ? ofClusters : 'GET /api/v1/services lists the services',
   };
 }

@@ -1,9 +1,11 @@
 /** The reports of Kubernetes clusters on an overwatch: the truth tables of `cluster-reports.ts`, `cluster-placements.ts` and `derived-domains.ts`. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { loadBalancerNames } from '../../../../src/commands/agents/cluster-placements.ts';
 import { unservedNamesOf } from '../../../../src/commands/agents/unserved-names.ts';
+import { unknownService } from '../../../../src/commands/configuration/unknown-service.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { digest } from '../../../../src/projections/digest.ts';
 import { checkSettingsOf } from '../../../../src/projections/health/check-settings.ts';
@@ -116,6 +118,9 @@ describe('a name of clusters', () => {
       assert.equal(isDenied(), true);
     }
   });
+
+  it('is explained by its label if it is missing', () =>
+    assert.match(unknownService(inBoth().state, `x.${shop}`).remedy, /opengslb\/enabled/));
 
   it('survives a snapshot and a checkpoint', () => {
     const node = inBoth();
