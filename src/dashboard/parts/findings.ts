@@ -146,7 +146,7 @@ export function calmHeadline(overview: Counted): Pick<Finding, 'title' | 'detail
   return { title: 'No cluster has a name yet', detail: 'Give an Ingress, HTTPRoute or Service the label `opengslb/enabled: "true"`.' };
 }
 
-export function calmText(services: number): string {
+function calmText(services: number): string {
   if (services === 0) return 'No services are configured';
   return services === 1
     ? 'The service answers with healthy servers'
