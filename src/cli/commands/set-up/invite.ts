@@ -35,7 +35,7 @@ export function inviteCommand(): Command {
     .requiredOption('--service <name[:port]>', 'domain, and port of its backend (repeatable; default port: 80)', addBackend)
     .option('--region <name>', 'only region (default: selected at the join)')
     .option('--health-path <path>', 'path of the health checks (default: /health)');
-  return commandWith('invite', 'Create join tokens for nodes and clusters', 'opengslb invite overwatch')
+  return commandWith('invite', 'Invite nodes and Kubernetes clusters', 'opengslb invite overwatch')
     .addCommand(inviting('overwatch', overwatch))
     .addCommand(inviting('agent', agent))
     .addCommand(clusterCommand())
