@@ -16,10 +16,10 @@
 import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
 import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import { type ClusterTerms, clusterTermsOf } from '../../projections/agents/cluster-terms.ts';
-import { familyOf } from '../../projections/answers/address-family.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { isDerived } from '../../projections/configuration/discovered-domains.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
+import { sharedWeight } from '../../projections/servers/dns-names.ts';
 import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import { templateOf } from '../configuration/derived-domains.ts';
@@ -151,7 +151,7 @@ function loadBalancersOf(
   const addresses = reported.filter((address) => problemOf(address) === undefined);
   const problem = [...resolved.flatMap((each) => ('reason' in each ? each : [])), ...reported.map(problemOf)].find(Boolean);
   if (addresses.length > 0)
-    return { problem, servers: addresses.map((address) => ({ address, port, weight: share(weight, addresses, address) })) };
+    return { problem, servers: addresses.map((address) => ({ address, port, weight: sharedWeight(weight, addresses, address) })) };
   return { problem, servers: isHolder ? own.filter(({ address }) => isPermitted(state.configuration, terms, address)) : [] };
 }
 
@@ -177,12 +177,6 @@ export function* loadBalancerNames({ clusterNames, intent }: Pick<Configured, 'c
 
 function hasSuffix({ dns_suffixes: suffixes }: ClusterTerms, dnsName: string): boolean {
   return suffixes.some((suffix) => dnsName === suffix || dnsName.endsWith(`.${suffix}`));
-}
-
-/** The weight is that of the cluster, however many addresses of a family it has. Only 0 gives 0, which drains. */
-function share(weight: number, addresses: readonly string[], address: string): number {
-  const count = addresses.filter((other) => familyOf(other) === familyOf(address)).length;
-  return weight === 0 ? 0 : Math.max(1, Math.round(weight / count));
 }
 
 const ordinaryNetworks = ['0.0.0.0/0', '::/0'];

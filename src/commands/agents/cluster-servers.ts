@@ -35,20 +35,26 @@ export function* reconcileNames(state: Configured, names: Iterable<string>, pend
   const emptied: string[] = [];
   const hasRoom = roomIn(state);
   for (const name of names) {
-    const wanted = placementsOf(state, name, pending).flatMap((placement) =>
+    const placements = placementsOf(state, name, pending);
+    const wanted = placements.flatMap((placement) =>
       placement.servers
         .filter(({ address, port }) => serverOf(state.registry, name, address, port) !== undefined || hasRoom())
         .map((server) => ({ server, placement })),
     );
     for (const { server, placement } of wanted) events.push(...registration(state, placement, server), ...drain(state, placement, server));
     const servers = [...serversOf(state.registry, name)];
-    for (const { address, port } of servers.filter(isOfCluster)) {
-      const isWanted = wanted.some(({ server }) => server.address === address && server.port === port);
-      if (!isWanted) events.push({ type: 'server.deregistered', data: { service: name, address, port } });
-    }
+    // At the limit of servers, a cluster keeps those that it has until a new one fits.
+    const waiting = placements.filter((each) => each.servers.length > 0 && !wanted.some(({ placement }) => placement === each));
+    const unwanted = servers.filter(
+      (known) =>
+        isOfCluster(known) &&
+        !waiting.some(({ cluster }) => cluster === known.agent) &&
+        !wanted.some(({ server }) => server.address === known.address && server.port === known.port),
+    );
+    for (const { address, port } of unwanted) events.push({ type: 'server.deregistered', data: { service: name, address, port } });
     const template = wanted.length === 0 || state.configuration.domains.has(name) ? undefined : templateOf(state.configuration, name);
     if (typeof template === 'string') getOrCreate(derived, template, () => []).push(name);
-    if (wanted.length === 0 && state.discovered.get(name)?.isDerived && servers.every(isOfCluster)) emptied.push(name);
+    if (wanted.length === 0 && state.discovered.get(name)?.isDerived && unwanted.length === servers.length) emptied.push(name);
     yield;
   }
   return [...[...derived].flatMap(([wildcard, services]) => domainsDerived(wildcard, services)), ...events, ...domainsRemoved(emptied)];

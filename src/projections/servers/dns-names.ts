@@ -84,7 +84,7 @@ export function resolvedServersOf(
 }
 
 /** An equal part for each address of a family, because a client gets one family. Only a weight of 0 gives 0, which drains. */
-function sharedWeight(weight: number, addresses: readonly string[], address: string): number {
+export function sharedWeight(weight: number, addresses: readonly string[], address: string): number {
   const count = addresses.filter((other) => familyOf(other) === familyOf(address)).length;
   return weight === 0 ? 0 : Math.max(1, Math.round(weight / count));
 }

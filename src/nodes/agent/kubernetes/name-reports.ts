@@ -126,21 +126,16 @@ export function startNameReports(options: NameReportsOptions): NameReports {
 }
 
 const holdersFile = 'holders.json';
-/** A Secret has at most 1 MiB, and a full one would store no certificate either. */
-const holdersMax = 2_000;
 
-/** Throws `StateFolderError`. */
+/** The source limits their number. Throws `StateFolderError`. */
 function openHolders(folder: StateFolder, logger: Logger): Parameters<typeof startKubernetesSource>[0]['holders'] {
   let holders: Readonly<Record<string, string>> = folder.read(holdersFile, z.record(z.string(), z.string())) ?? {};
   return {
     read: () => holders,
     write(next) {
-      const entries = Object.entries(next);
-      if (entries.length > holdersMax && Object.keys(holders).length <= holdersMax)
-        logger.warn({ holdersMax, remedy: 'assign the names to namespaces with --assign' }, 'too many contested names to store');
       holders = next;
       try {
-        folder.write(holdersFile, Object.fromEntries(entries.slice(0, holdersMax)));
+        folder.write(holdersFile, next);
       } catch (error) {
         logger.warn({ reason: describeError(error).message }, 'cannot store holders of names');
       }

@@ -4,13 +4,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { loadBalancerNames } from '../../../../src/commands/agents/cluster-placements.ts';
+import { mayWithdraw } from '../../../../src/commands/agents/server-owner.ts';
 import { unservedNamesOf } from '../../../../src/commands/agents/unserved-names.ts';
 import { unknownService } from '../../../../src/commands/configuration/unknown-service.ts';
+import { serversMax } from '../../../../src/commands/servers/servers.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { digest } from '../../../../src/projections/digest.ts';
 import { checkSettingsOf } from '../../../../src/projections/health/check-settings.ts';
 import { allProblemsOf } from '../../../../src/projections/problems/rankings.ts';
-import { serversOf } from '../../../../src/projections/servers/registry.ts';
+import { serversIn, serversOf } from '../../../../src/projections/servers/registry.ts';
 import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
 import { apps, hostOfCluster, inviting, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import * as given from '../../../support/given.ts';
@@ -175,6 +177,19 @@ describe('only a deletion removes a name', () => {
     assert.deepEqual([node.execute({ kind: 'forgetAgent', agent: 'eu' }), node.reconcile(), node.answered()], [[], [], [a, b]]);
   });
 
+  it('keeps the servers of a name whose new address exceeds the limit of servers', () => {
+    const node = inBoth();
+    const addresses = Array.from({ length: 64 }, (_, index) => `10.0.0.${index + 1}`);
+    node.report(
+      'us',
+      ...Array.from({ length: Math.ceil(serversMax / 64) }, (_, index) => ({ name: `n${index}.apps.example.com`, addresses })),
+    );
+    assert.equal(serversIn(node.state.registry), serversMax);
+    node.report('eu', { addresses: [c] });
+    assert.deepEqual(node.answered(), [a, b]);
+    assert.match(reasons(node), /limit of 20000 servers/);
+  });
+
   it('records nothing for a repeated report', () => assert.deepEqual(inBoth().report('eu', {}), []));
 });
 
@@ -247,6 +262,8 @@ describe('a cluster cannot take', () => {
     const node = inBoth();
     node.record(given.pinned('web-1', { services: [shop, apps] }));
     assert.equal(node.report('web-1', { addresses: [c] }), 'unknown-agent');
+    const [server] = serversOf(node.state.registry, shop);
+    assert.equal(mayWithdraw(node.state, { ...node.state.trust.get('web-1'), address: `${a}:7946` }, server, server), false);
   });
 });
 
