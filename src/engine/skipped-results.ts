@@ -7,12 +7,13 @@
  *     another result                            those of its service
  *     another event, a deadline, or the end     all
  */
+
+import { getOrCreate } from '../base/maps.ts';
 import type { Event } from '../events/event.ts';
 import { families } from '../projections/answers/address-family.ts';
 import { earliestDeadline } from '../projections/deadlines.ts';
 import type { BackendHealth } from '../projections/health/health.ts';
 import { evolveRoutine, healthIfRoutine, passRoutine, reachedBy } from '../projections/health/routine-results.ts';
-import { getOrCreate } from '../projections/servers/endpoint.ts';
 import type { State } from '../projections/state.ts';
 import type { ResultColumns, ResultKind, ResultRun } from './log/log.ts';
 

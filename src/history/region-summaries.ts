@@ -14,12 +14,12 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
+import { getOrCreate } from '../base/maps.ts';
 import type { Steps } from '../base/steps.ts';
 import { isoTime } from '../base/values/scalars.ts';
 import { healthStatuses } from '../base/values/vocabulary.ts';
 import type { Causes } from '../projections/causes/causes.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../projections/servers/effective-status.ts';
-import { getOrCreate } from '../projections/servers/endpoint.ts';
 import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 import { allServices, drainOn, keptShare, type RegionDrain } from '../projections/traffic-moves/traffic-moves.ts';

@@ -4,6 +4,7 @@
  * so data that projections change in place is copied in both directions.
  */
 
+import { getOrCreate, groupBy } from '../base/maps.ts';
 import type { DataOf, EventOf } from '../events/event.ts';
 import type { Liveness } from './agents/agent-status.ts';
 import { type AgentClaimState, backendKey } from './agents/claims.ts';
@@ -17,8 +18,7 @@ import type { ZoneKey } from './keys/key-rotation.ts';
 import type { Tally } from './monitors/monitors.ts';
 import { type Override, overrideKey } from './overrides/overrides.ts';
 import { setPendingDeadlines } from './pending-deadlines.ts';
-import { groupBy } from './routing/group-by.ts';
-import { endpointText, getOrCreate } from './servers/endpoint.ts';
+import { endpointText } from './servers/endpoint.ts';
 import { allServers, registryOf, type Server } from './servers/registry.ts';
 import type { State } from './state.ts';
 import { addressDrainName } from './traffic-moves/address-drains.ts';

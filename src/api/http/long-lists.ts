@@ -10,9 +10,9 @@ import { isGeneratorObject } from 'node:util/types';
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { type Translation, translate } from '../../base/compatibility/translation.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { clientDisconnected } from './errors.ts';
 import type { Api } from './server.ts';
 

@@ -7,10 +7,10 @@ import { randomBytes, scryptSync } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { applyConfiguration } from '../../api/operations/configuration/apply.ts';
+import { isSame, sorted } from '../../base/plain-data.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { redactSections } from '../../inputs/configuration/secrets.ts';
 import { parseJson } from '../../platform/parse-json.ts';
-import { isSame, sorted } from '../../projections/configuration/configuration.ts';
 import { type Settings, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
 
 type Body = z.output<typeof applyConfiguration.body>;

@@ -1,10 +1,10 @@
 /** Compares the intent of nodes, also of those that are no peers. Of two values for one subject the newer wins. */
 
 import { getIntent, mergeIntent } from '../../api/operations/peers/sync.ts';
+import { isSame } from '../../base/plain-data.ts';
 import { eventsOfEntry, requestOfChange } from '../../commands/intent/changes-as-commands.ts';
 import { isExpired } from '../../commands/intent/intent-values.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import {
   allEntries,
   changesOf,

@@ -8,7 +8,9 @@
  *     quiet without a gap for less than its quiet time    not idle
  *     otherwise                                           idle
  */
-import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
+
+import { getOrCreate } from '../../base/maps.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type ServerConnections, serverText } from './drained-connections.ts';
 
 const quietSecondsMin = 10;

@@ -1,10 +1,12 @@
 /** What a simulation knows about a service on one overwatch: the truth about its servers beside the node's answer. Guarantees compare both. */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { SetOverride } from '../../commands/command.ts';
 import type { Family } from '../../projections/answers/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
 import { checkSettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
 import type { EffectiveStatus } from '../../projections/servers/effective-status.ts';
-import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { SimulatedAgent } from './agent.ts';

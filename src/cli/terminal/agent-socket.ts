@@ -3,6 +3,7 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { getOrCreate } from '../../base/maps.ts';
 import {
   type AgentStatus,
   acceptingOverwatches,
@@ -20,7 +21,7 @@ import {
   requestAgentStatus,
 } from '../../nodes/agent/control/control-socket.ts';
 import { agentFolder, hostPath, inAgentFolder } from '../../platform/host-path.ts';
-import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import { findingExitCode, laterLines } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printStep } from './follow-move.ts';

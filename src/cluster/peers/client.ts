@@ -11,10 +11,10 @@ import { Agent, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSecureContext, type TLSSocket } from 'node:tls';
+import { getOrCreate } from '../../base/maps.ts';
 import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../../platform/http-request.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { type OwnIdentity, rotationAfter } from '../identity/own-certificate.ts';
 import {
   channelLimits,

@@ -2,10 +2,11 @@
  * Anti-entropy: a round compares digests with one peer, and then fetches and sends what differs. That repairs lost pushes, carries entries
  * through third nodes, and needs a connection in one direction only.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { changesOf, entriesOf, mergeInto, rivalOf, wins } from '../../projections/intent/intent.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { DataStatus } from '../recovery/data-status.ts';
 import { bucketCount, type IntentDigests } from './intent-digests.ts';
 import { compare, exchangeLimits, push, toWire } from './intent-protocol.ts';

@@ -7,6 +7,7 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { groupBy } from '../../base/maps.ts';
 import { primariesRecorded } from '../../events/node/node.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { awaitsCheck } from '../../projections/answers/failover-state.ts';
@@ -15,7 +16,6 @@ import { viewKey } from '../../projections/clients/client-views.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { checkSettingsOf } from '../../projections/health/check-settings.ts';
 import type { NodePrimaries, PrimaryDifference } from '../../projections/problems/facts.ts';
-import { groupBy } from '../../projections/routing/group-by.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from './exchange.ts';

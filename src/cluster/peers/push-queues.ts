@@ -1,7 +1,8 @@
 /** Pushes changes to each peer, one request at a time. Changes that arrive meanwhile share the next request. */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { type ChangeStatus, exchangeLimits, push, toWire } from './intent-protocol.ts';
 import type { Peer } from './operation.ts';
 import type { PeerLinks } from './peer-links.ts';

@@ -13,6 +13,8 @@
  * A namespace is the same owner in all clusters. A name belongs to the namespaces that agents assign it to, else to the one that has
  * servers for it, else to that of the first cluster in the alphabet that reports a load balancer.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
 import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import { type ClusterTerms, clusterTermsOf } from '../../projections/agents/cluster-terms.ts';
@@ -20,7 +22,7 @@ import type { ActiveConfiguration } from '../../projections/configuration/config
 import { isDerived } from '../../projections/configuration/discovered-domains.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import { sharedWeight } from '../../projections/servers/dns-names.ts';
-import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import { templateOf } from '../configuration/derived-domains.ts';
 import type { Configured } from '../intent/intent-values.ts';

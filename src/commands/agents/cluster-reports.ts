@@ -9,12 +9,12 @@
  *     any other                              has it                                         replaced
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { objectKinds } from '../../base/values/vocabulary.ts';
 import { type ClusterName, clusterLimits } from '../../events/agents/clusters.ts';
 import { isClusterAgent } from '../../projections/agents/cluster-terms.ts';
 import { trusted } from '../../projections/agents/trust.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import type { Decision, ReceiveNames } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
 import { unknownAgent } from './agents.ts';

@@ -2,14 +2,15 @@
  * The events that make domains, servers and drains follow the reports of clusters. Like a controller, this compares what the placements
  * (`cluster-placements.ts`) require with what exists, so it runs after any change of their inputs, and a second pass changes nothing.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { ClusterName } from '../../events/agents/clusters.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { agentDrainOn } from '../../projections/agents/agent-drains.ts';
 import { isOfCluster } from '../../projections/agents/cluster-names.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { serverOf, serversIn, serversOf } from '../../projections/servers/registry.ts';
 import { templateOf } from '../configuration/derived-domains.ts';
 import { domainsDerived, domainsRemoved } from '../configuration/discovered-domains.ts';

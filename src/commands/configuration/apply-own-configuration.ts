@@ -4,6 +4,7 @@
  * were registered by API stay as they are, and servers of agents stay if the new configuration allows them.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import type { NewEvent, NewEventOf } from '../../events/event.ts';
@@ -12,7 +13,6 @@ import {
   type ActiveConfiguration,
   activeConfigurationInSteps,
   configurationDigest,
-  isSame,
   servicesChangedInSteps,
 } from '../../projections/configuration/configuration.ts';
 import { withDiscovered } from '../../projections/configuration/discovered-domains.ts';

@@ -12,16 +12,16 @@
  * `pruneNames` limits it further. An entry of a command that agrees with the file is replaced too, if it is a conflict or is protected.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import type { Region } from '../../events/settings/regions.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { closestZoneName, ownerOfSet, recordSetNamesIn, recordSetsIn } from '../../projections/configuration/record-sets.ts';
 import { belongsTo, conflictsIn, digestOfValue, type Statement } from '../../projections/intent/assertions.ts';
 import { entriesOf, type Subject, subjectKey } from '../../projections/intent/intent.ts';
 import { type Settings, serverName, targetOfName, toJson, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { allServers, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
 import type { Rejection } from '../command.ts';

@@ -1,6 +1,7 @@
 /** Makes the webhooks of an applied file the intent. A file without the section changes none, also with `prune`; `pruneNames` removes none. */
+
+import { isSame } from '../../base/plain-data.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import type { Intent } from '../../projections/intent/intent.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import { sharedWebhooksOf } from '../../projections/intent/shared-webhooks.ts';

@@ -3,11 +3,11 @@
  * configuration file only. They remain, and so does everything that decides where they are sent.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
 import { fileOnlySettings } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { partLists } from '../../events/settings/secret-paths.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { secretSettings } from '../../projections/health/check-settings.ts';
 import { hasSecretPath, type Settings } from '../../projections/intent/intent-subjects.ts';
 import { type ChangeAtRunTime, isRejection, type Rejection } from '../command.ts';

@@ -22,6 +22,7 @@
  * same applies to the domains of clusters, with the rules of `derived-domains.ts`. They do not count towards the limits.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import { discoveredDomainsMax } from '../../events/configuration/domains.ts';
 import type { NewEvent, NewEventOf } from '../../events/event.ts';
@@ -30,7 +31,6 @@ import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import type { DiscoveredDomains } from '../../projections/configuration/discovered-domains.ts';
 import { discovererOf } from '../../projections/configuration/wildcards.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Decision } from '../command.ts';

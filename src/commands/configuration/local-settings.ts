@@ -3,10 +3,11 @@
  * name, and secrets and key files of health checks. Each must be as in that file.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { fileOnlySettings } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
-import { isSame, type NamedServer } from '../../projections/configuration/configuration.ts';
+import type { NamedServer } from '../../projections/configuration/configuration.ts';
 import { closestZoneName, ownerName, recordSetName } from '../../projections/configuration/record-sets.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import { secretPathsOf } from '../../projections/health/check-parts.ts';

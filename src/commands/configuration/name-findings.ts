@@ -1,7 +1,8 @@
 /** The names that a change removes, hides or delegates. */
 
-import { differInRecordsOnly, isSame, namesOf } from '../../projections/configuration/configuration.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
+import { differInRecordsOnly, namesOf } from '../../projections/configuration/configuration.ts';
 import { answeringWildcard, hiddenNames } from '../settings/hidden-names.ts';
 import { ancestorsOf } from '../settings/zones.ts';
 import {

@@ -1,6 +1,7 @@
 /** Sets or removes the static records of one name and type. `intent-settings.ts` validates them with the whole configuration. */
+
+import { isSame } from '../../base/plain-data.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { recordSetOf } from '../../projections/configuration/record-sets.ts';
 import { entriesOf } from '../../projections/intent/intent.ts';
 import { settingsIn, toJson } from '../../projections/intent/intent-subjects.ts';

@@ -11,9 +11,10 @@
  * Changes that apply take precedence over suspended ones.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { NewEvent } from '../../events/event.ts';
-import { type ActiveConfiguration, isSame, type LookupTables } from '../../projections/configuration/configuration.ts';
+import type { ActiveConfiguration, LookupTables } from '../../projections/configuration/configuration.ts';
 import {
   changesAfter,
   type Edit,

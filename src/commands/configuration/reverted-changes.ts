@@ -8,13 +8,14 @@
  *     any of these, and is a server                  takes its domain or its region from it  yes
  *     a shift that is not aborted                    leaves it no target                     yes
  */
+
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { authorText } from '../../projections/intent/assertions.ts';
 import { isByApply, kindOf } from '../../projections/intent/change-kinds.ts';
 import { type Entry, entriesOf, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
 import { type Settings, serverName, targetOfName } from '../../projections/intent/intent-subjects.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import { isTarget, serversInUse, type TrafficShift } from '../../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from '../command.ts';

@@ -14,10 +14,11 @@
  * Settings that are those of the file again are a reset. A domain that agents added does not exist for `add`, and cannot be removed.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
 import { affects, type NewEvent, type NewEventOf } from '../../events/event.ts';
-import { type ActiveConfiguration, differInRecordsOnly, isSame } from '../../projections/configuration/configuration.ts';
+import { type ActiveConfiguration, differInRecordsOnly } from '../../projections/configuration/configuration.ts';
 import { changedSections, configurationAfter, type RuntimeChange } from '../../projections/configuration/runtime-changes.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
 import { serversIn } from '../../projections/servers/registry.ts';

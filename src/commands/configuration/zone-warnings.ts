@@ -2,16 +2,18 @@
  * Compares the zones before and after a change, and names what its author may not intend, with the queries that it concerns. The same
  * list is shown by a dry run, returned with the change, and judged by `guards.protect_zones`.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
 import { affects, type NewEvent } from '../../events/event.ts';
 import type { QueryMix } from '../../projections/clients/query-mix.ts';
-import { type ActiveConfiguration, isSame } from '../../projections/configuration/configuration.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { closestZoneName } from '../../projections/configuration/record-sets.ts';
 import { type ConfigurationChange, configurationAfter } from '../../projections/configuration/runtime-changes.ts';
 import type { AnyCheck } from '../../projections/health/check-parts.ts';
 import { serverName } from '../../projections/intent/intent-subjects.ts';
 import { nameserverLabels } from '../../projections/intent/nameserver-names.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { State } from '../../projections/state.ts';
 import type { Command, Rejection } from '../command.ts';
 import type { ConfigurationProblem } from '../settings/problem.ts';

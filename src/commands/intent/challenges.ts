@@ -2,11 +2,12 @@
  * Adds and removes values of ACME challenges. A removal is recorded also for a value that this node lacks: a peer may have it, and the
  * record of the command prevents a replay.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { closestZoneName, hasRecordSet, ownerOfSet } from '../../projections/configuration/record-sets.ts';
 import { challengePrefix, challengesIn, challengesOf, isChallengeName, isChallengeValue } from '../../projections/intent/challenges.ts';
 import { entriesOf, type Subject } from '../../projections/intent/intent.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { Rejection } from '../command.ts';
 import type { ChallengeChange, ChangeChallenges } from './challenge-commands.ts';
 import type { Configured } from './intent-values.ts';

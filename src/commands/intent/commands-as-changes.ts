@@ -1,9 +1,9 @@
 /** Commands of releases without intent, as changes. They come from the log of this node, from a peer, or from a command line. */
 import { createHash } from 'node:crypto';
+import { isSame } from '../../base/plain-data.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import type { OperatorCommand } from '../../events/intent/operator-events.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { entriesOf, type Subject, timeOfVersion, versionOf } from '../../projections/intent/intent.ts';
 import {
   overrideName,

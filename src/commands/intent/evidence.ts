@@ -10,6 +10,7 @@
  *     any other                                            of its time in the log
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
@@ -25,7 +26,6 @@ import {
   subjectKey,
   wholeEntry,
 } from '../../projections/intent/intent.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { entriesOfEvent, reasonOfEvents, timeInKey, type Unversioned, withVersion } from './commands-as-changes.ts';
 import { withChanges } from './intent.ts';
 import { effectsOf } from './intent-effects.ts';

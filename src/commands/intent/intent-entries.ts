@@ -6,11 +6,11 @@
  * A changed setting has an entry of its own, so that concurrent changes of different settings all hold.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { EventType, NewEvent, NewEventOf } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { mappingOf } from '../../projections/clients/geo-mappings.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { entriesOf, nextTime, rivalOf, type Subject } from '../../projections/intent/intent.ts';
 import {
   overrideName,

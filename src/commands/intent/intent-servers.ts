@@ -9,9 +9,9 @@
  *     null or none                no                  otherwise           updated with the changed settings
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { NewEvent } from '../../events/event.ts';
 import { serverDeregistered, serverUpdated } from '../../events/servers/servers.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { secretPathsOf } from '../../projections/health/check-parts.ts';
 import { type Entry, entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
 import { type Settings, settingsIn, targetOfName, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';

@@ -3,11 +3,11 @@
  * must be as valid as a configuration file. Those that validation names are suspended, until the others are valid.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { domainName, serviceName } from '../../base/values/scalars.ts';
 import { domainChanged, recordSettings, recordType, regionChanged } from '../../events/configuration/runtime-changes.ts';
 import type { Event, NewEvent } from '../../events/event.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { withDiscovered } from '../../projections/configuration/discovered-domains.ts';
 import { recordSetOf } from '../../projections/configuration/record-sets.ts';
 import {

@@ -32,9 +32,10 @@
  */
 
 import { z } from 'zod';
+import { isSame } from '../../base/plain-data.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
-import { type ActiveConfiguration, isSame } from '../../projections/configuration/configuration.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { type Entry, entriesOf, isVoid, type Subject, wholeEntry } from '../../projections/intent/intent.ts';
 import {
   fileDigestOf,

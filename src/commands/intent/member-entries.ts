@@ -1,9 +1,9 @@
 /** The entries that change the membership: of a join, of a removal, and those with which a node describes itself. Pure. */
 
+import { isSame } from '../../base/plain-data.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import {
   apiOf,

@@ -5,6 +5,8 @@
  *
  * Several nodes may restore the same entry. Their changes have one id, and the same version only if they have the same entries.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import {
   type Assertion,
@@ -17,7 +19,6 @@ import {
 } from '../../projections/intent/assertions.ts';
 import { isApplicable, kindOf, markedOrigin } from '../../projections/intent/change-kinds.ts';
 import { type Entry, entriesOf, subjectKey, timeOfVersion, versionOf, wholeEntry } from '../../projections/intent/intent.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { type Configured, liveEntries } from './intent-values.ts';
 
 interface Merge {

@@ -9,11 +9,12 @@
  *     database         by the configuration           -
  *     not any more     by that source                 monitor.removed
  */
+
+import { isSame } from '../../base/plain-data.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { isPush } from '../../events/settings/push-monitor.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import type { MonitorState } from '../../projections/monitors/monitors.ts';
 import type { State } from '../../projections/state.ts';
 import type { DefineMonitors } from '../command.ts';

@@ -15,6 +15,9 @@
  * A wildcard stands for itself and the names of clusters that are derived from it. Those that the table rejects stay as they are, and the
  * command is rejected only if all are.
  */
+
+import { groupBy } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { NewEvent, NewEventOf } from '../../events/event.ts';
@@ -28,14 +31,12 @@ import { delaysFailback } from '../../projections/answers/failover-state.ts';
 import { areFamiliesIndependent } from '../../projections/answers/family-groups.ts';
 import { arePrimariesApart, primariesOfService } from '../../projections/answers/primaries.ts';
 import { isLeaving, isUsable } from '../../projections/answers/primary-choice.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { namesDerivedFrom } from '../../projections/configuration/discovered-domains.ts';
 import { statusText } from '../../projections/explain/statuses.ts';
 import { type Entry, entriesOf, type Subject, wholeEntry } from '../../projections/intent/intent.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import { latestPrimaryEntry, serviceOfPrimary, valueOfPrimary } from '../../projections/intent/primary-entries.ts';
 import { stateAfter } from '../../projections/preview.ts';
-import { groupBy } from '../../projections/routing/group-by.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
 import { unknownService } from '../configuration/unknown-service.ts';

@@ -12,6 +12,7 @@
  * of each other. The last row keeps the drain of a standby from moving the primary of any peer.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import { affects, type NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
@@ -22,7 +23,6 @@ import { delaysFailback } from '../../projections/answers/failover-state.ts';
 import { arePrimariesApart, leadingAddress, primariesOfService } from '../../projections/answers/primaries.ts';
 import { isLeaving, isTakenOut } from '../../projections/answers/primary-choice.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import {
   chosenPrimaryEntry,

@@ -7,13 +7,13 @@
  *     changes anything else              none: an urgent command must not put an earlier typo into effect
  */
 
+import { groupBy } from '../../base/maps.ts';
 import { affects, type NewEvent } from '../../events/event.ts';
 import { checkForced, type PendingCheck } from '../../events/health/health.ts';
 import { allPendingChecks, provesChecks } from '../../projections/health/pending-checks.ts';
 import { allEntries, entriesOf, isRequested, wholeEntry } from '../../projections/intent/intent.ts';
 import { serverName } from '../../projections/intent/intent-subjects.ts';
 import { stateAfter } from '../../projections/preview.ts';
-import { groupBy } from '../../projections/routing/group-by.ts';
 import type { State } from '../../projections/state.ts';
 import type { Command, CommandEnvelope } from '../command.ts';
 import { fieldsOf, type IntentDecision } from '../intent/intent-values.ts';

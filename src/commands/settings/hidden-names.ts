@@ -3,6 +3,8 @@
  * name with records at or below `app.example.com` hides `*.example.com` from `app.example.com`, and from everything below it.
  * An ACME challenge is the exception, because a program sets it: the names that it would hide become aliases of the wildcard's domain.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
 import { namesOf, zoneOfDomain } from '../../projections/configuration/configuration.ts';
@@ -15,7 +17,6 @@ import {
   zonesByName,
 } from '../../projections/configuration/record-sets.ts';
 import { wildcardsAbove } from '../../projections/configuration/wildcards.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { ancestorsOf, ownerOf } from './zones.ts';
 
 type Names = Pick<Configuration, 'domains' | 'dns'>;

@@ -1,13 +1,13 @@
 /** Problems of monitors: of their settings with each other, and of the node that runs them. */
 
 import { hasOldWords } from '../../base/compatibility/mode.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import { checkProtocols, checkTypes, monitorSchemes } from '../../base/values/check-types.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { isPush } from '../../events/settings/push-monitor.ts';
 import { cronProblem, extraCheckMsMax, intervalMsOf } from '../../projections/monitors/schedule.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { tlsSettings } from './connections.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
 import { pushProblems } from './push-monitors.ts';

@@ -1,7 +1,8 @@
 /** Problems of push monitors, and of their settings on other monitors. */
+
+import { isSame } from '../../base/plain-data.ts';
 import { type MonitorSettings, monitorSettings } from '../../events/settings/monitor.ts';
 import { isPush, pushSettings, pushUrl } from '../../events/settings/push-monitor.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error } from './problem.ts';
 
 /** Every other setting is about a check. */

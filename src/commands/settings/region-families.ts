@@ -6,10 +6,11 @@
  *     round-robin, weighted, without region weights   the regions count as one: clients with that family all use the other regions
  *     any other                                       NODATA for that family
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { type Family, families, familyOf } from '../../projections/answers/address-family.ts';
 import { areFamiliesIndependent } from '../../projections/answers/family-groups.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { type ConfigurationProblem, warning } from './problem.ts';
 
 const versions = { A: 'IPv4', AAAA: 'IPv6' } as const;

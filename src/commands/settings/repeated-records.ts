@@ -2,9 +2,10 @@
  * Limits the records that CNAMEs repeat. The compiled answers of a CNAME contain all records of its target, once more for the names below a
  * wildcard, and all that again with signatures. So a small change at run time could need more memory than the answer table can have.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import { closestZoneName, ownerName, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { recordBytes } from './changed-records.ts';
 
 /** The answer table is one buffer of at most 4 GiB, which grows by half when it is full. */

@@ -4,13 +4,13 @@
  * rejects any remaining problem.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
 import { genericTypeNumber } from '../../base/values/record-data.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
 import { isInZone, namesOf, zoneOfDomain } from '../../projections/configuration/configuration.ts';
 import { closestZoneName, ownerName } from '../../projections/configuration/record-sets.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { recordBytes, setBytesMax } from './changed-records.ts';
 import { wrongDigestLength } from './ds-digest.ts';
 import { genericTypeProblem } from './generic-types.ts';

@@ -9,13 +9,13 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { isSame } from '../../base/plain-data.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import { domainName } from '../../base/values/scalars.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { abortFields, shiftFields, shiftStarted } from '../../events/traffic-moves/traffic-moves.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { shiftTargetText } from '../../projections/explain/traffic-moves.ts';
 import { type Entry, entriesOf, nextTime, wholeEntry } from '../../projections/intent/intent.ts';
 import { isSet } from '../../projections/overrides/override-origin.ts';

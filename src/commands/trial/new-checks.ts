@@ -1,12 +1,13 @@
 /** Finds the servers that a change adds, or whose health check it alters. Intervals and thresholds decide no result, and alter no check. */
 
 import { createHash } from 'node:crypto';
+import { getOrCreate } from '../../base/maps.ts';
+import { sorted } from '../../base/plain-data.ts';
 import { affects, type NewEvent } from '../../events/event.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
-import { type ActiveConfiguration, sorted } from '../../projections/configuration/configuration.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { checkSettingsOf, isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { healthOf } from '../../projections/health/health.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { type Server, serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 

@@ -1,6 +1,7 @@
 /** What a trial found, by region: for the dry run, the response to a change, and a rejection. */
 
-import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
+import { getOrCreate } from '../../base/maps.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { NewCheck } from './new-checks.ts';
 
 export interface RegionTrial {

@@ -10,10 +10,10 @@
  *     is not in the plan, because another change came during the trial                fails
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { EvaluatedServer } from '../../projections/answers/candidate-tiers.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { CommandEnvelope } from '../command.ts';
 import type { NewCheck } from './new-checks.ts';
 import { type RegionTrial, trialReport } from './trial-report.ts';

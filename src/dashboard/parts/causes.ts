@@ -1,7 +1,8 @@
 /** Changes of a timeline, grouped by what caused them: one failed server can change the answers of many services. */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { type ChangeGroup, groupKeyOf, hasHealthyTier } from '../../history/change-groups.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { differenceOf } from './answer-shares.ts';
 import type { Period } from './dashboard-context.ts';
 import type { Mark } from './marks.tsx';

@@ -1,7 +1,7 @@
 /** The agents, problems first, with the connections of their backends. Operators can cordon them. */
 import { useState } from 'preact/hooks';
 import type { ServerConnections } from '../../api/operations/connections.ts';
-import { groupBy } from '../../projections/routing/group-by.ts';
+import { groupBy } from '../../base/maps.ts';
 import { type AgentRow, agentTones, loadAgents, pastAgents, sumConnections } from '../parts/agent-list.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink } from '../parts/elements.tsx';

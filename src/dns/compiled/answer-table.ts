@@ -4,10 +4,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { getOrCreate } from '../../base/maps.ts';
 import { families } from '../../projections/answers/address-family.ts';
 import { type FamilyAnswer, nodataAnswer, type ServiceAnswer } from '../../projections/answers/answers.ts';
 import { type AnswerSet, type AnswerVariant, isSameAnswerSet } from '../../projections/routing/answer-variants.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import { type ZoneSigningSource, zoneDnssec } from '../authority/records-at.ts';
 import { type ClientMap, noClientRegions } from '../geography/client-map.ts';

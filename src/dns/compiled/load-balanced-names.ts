@@ -17,10 +17,10 @@
  * While denials are withheld, SERVFAIL takes the place of NODATA, of NSEC, and of NXDOMAIN for the names below.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { type Family, families } from '../../projections/answers/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSet, AnswerVariant } from '../../projections/routing/answer-variants.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import { isDenied, signatureRecords, variantRecords } from '../authority/records-at.ts';
 import { classIn, rcodes, types } from '../protocol/codes.ts';

@@ -11,9 +11,10 @@
  *     has an address of a nameserver in the zone that this has not      glue-wrong
  *     lacks an address of a nameserver in the zone                      glue-missing
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { isInZone } from '../../projections/configuration/configuration.ts';
 import { firstOf } from '../../projections/problems/words.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { compareDs } from './compare-ds.ts';
 import { compareNameservers } from './compare-nameservers.ts';
 import { type Finding, findingKinds } from './findings.ts';

@@ -1,6 +1,7 @@
 /** The distinct places of a database as columns of numbers: a city database has hundreds of thousands. */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Place } from '../../projections/clients/client-places.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { placeOfRecord } from './database-record.ts';
 
 type Area = Pick<Place, 'country' | 'continent' | 'subdivisions'>;

@@ -2,6 +2,7 @@
  * Publishes changed answers and SOA serials to the DNS answer table after each change of state, before any other work.
  */
 
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
 import { challengeAliases } from '../../commands/settings/hidden-names.ts';
@@ -11,7 +12,7 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import { type HostName, hostNamesOf, wildcardsWithHosts } from '../../projections/agents/host-names.ts';
 import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
-import { type ActiveConfiguration, isSame } from '../../projections/configuration/configuration.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import type { Challenge } from '../../projections/intent/challenges.ts';
 import { changesSection } from '../../projections/intent/intent.ts';

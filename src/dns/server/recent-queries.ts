@@ -2,9 +2,10 @@
  * Counts the queries of the last five minutes by name and first address of the answer. It reads the counters that DNS workers write anyway,
  * so a query costs nothing more. Counts of current answers stay in a tally until they are requested.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { AnsweredQueries, QueryMix } from '../../projections/clients/query-mix.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { Decision, DecisionTally } from '../protocol/reply.ts';
 import type { DnsStatistics } from '../protocol/statistics.ts';
 

@@ -3,9 +3,10 @@
  * or the names below it (RFC 4592 section 2.2.1). Each ancestor that begins to exist therefore gets a copy of that wildcard, at itself and
  * below itself.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { patched } from '../../base/patched-map.ts';
 import type { Challenge } from '../../projections/intent/challenges.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { types } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { type Name, nameOf, suffixesOf, textOf, wildcardBelow } from '../protocol/names.ts';

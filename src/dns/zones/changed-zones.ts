@@ -3,9 +3,9 @@
  * other records, and all other nodes are shared. The result equals that of `checkedZoneSet`; a property test compares them.
  */
 import { patched } from '../../base/patched-map.ts';
+import { isSame } from '../../base/plain-data.ts';
 import type { Zone as ZoneConfiguration } from '../../events/settings/zones.ts';
 import type { ListenSetting } from '../../platform/listen.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { changedOwners, recordsOfOwners } from '../../projections/configuration/record-sets.ts';
 import { isAtOrBelow, type Name, nameOf, parentOf } from '../protocol/names.ts';
 import type { Zone, ZoneNode, ZoneSet } from './zone.ts';

@@ -7,8 +7,9 @@
  *     a new ancestor          of the wildcard      of the wildcard
  *     below either of them    of the wildcard      of the wildcard; left out below the new name if the wildcard has nothing
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { patched } from '../../base/patched-map.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { types } from '../protocol/codes.ts';
 import { isWildcard, type Name, nameOf, suffixesOf, textOf, wildcardBelow } from '../protocol/names.ts';
 import type { ZonesWithCopies } from './host-records.ts';

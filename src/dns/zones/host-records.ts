@@ -2,10 +2,11 @@
  * Adds the addresses of single hosts to zones. A record at `*.host1` makes `host1` exist, so the wildcard above no longer matches it (RFC 4592
  * section 2.2.1). It therefore gets a copy of that wildcard, as do other ancestors that begin to exist, also below themselves.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { patched } from '../../base/patched-map.ts';
 import type { HostName } from '../../projections/agents/host-names.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { types } from '../protocol/codes.ts';
 import { type Name, nameOf, suffixesOf, textOf, wildcardBelow } from '../protocol/names.ts';
 import { encodeRdata } from '../protocol/rdata.ts';

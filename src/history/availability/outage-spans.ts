@@ -10,8 +10,9 @@
  *     has ended      has no cause, and no healthy server: its servers were taken out   its outage continues
  *     has ended      otherwise                                                         its outage ends
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Cause, Causes } from '../../projections/causes/causes.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 
 /** Servers of one incident fail or recover within this time. */
 const transitionMs = 60_000;

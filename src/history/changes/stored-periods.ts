@@ -1,8 +1,8 @@
 /** Reads the timeline and the availability of a period from consecutive blocks. They give the same results as a replay of its events. */
 import { formatTime } from '../../base/format-time.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import { type AnswerView, beginService, recordView } from '../../projections/explain/timeline.ts';
 import type { RecomputedPeriod } from '../../projections/node/recorded-answers.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { AvailabilityRecord } from '../availability/availability-record.ts';
 import type { OutageSpan } from '../availability/outage-spans.ts';
 import type { Moment } from '../moments/moment.ts';

@@ -13,6 +13,7 @@
  * It is interrupted if a server returns to DNS, stops listening, or is not measured any more.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { ConnectionsListener } from '../../inputs/connections/server-connections.ts';
@@ -21,7 +22,7 @@ import { candidatesWithin } from '../../projections/answers/answers.ts';
 import { clientViewsOf } from '../../projections/clients/client-views.ts';
 import { ttlSecondsOf } from '../../projections/configuration/configuration.ts';
 import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
-import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { addConnections, confirmedAfterMs, confirmMsMin, type DecayCurve, fallenAfterMs } from './decay-curve.ts';

@@ -1,9 +1,9 @@
 /** Collects the new connections that agents report, by service and region. Services that share a backend get equal parts of its count. */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Connections } from '../../inputs/connections/server-connections.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { AddCount } from './recorder.ts';
 import { ofRegion } from './series.ts';
 

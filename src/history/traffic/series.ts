@@ -1,5 +1,5 @@
 /** Counts over time. A period has steps of equal length, and a series has one count for each step in each of its columns. */
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import { getOrCreate } from '../../base/maps.ts';
 
 export type Period = readonly [from: number, to: number];
 

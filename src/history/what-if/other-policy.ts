@@ -10,11 +10,12 @@
  *
  * A server that only the other configuration lists has no recorded checks, so it is left out; `what-if-limits.ts` reports it.
  */
+
+import { isSame } from '../../base/plain-data.ts';
 import type { DataOf, Event, EventOf } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import type { Region } from '../../events/settings/regions.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';

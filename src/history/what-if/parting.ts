@@ -1,7 +1,8 @@
 /** Finds where the answers of two timelines part. */
-import { isSame } from '../../projections/configuration/configuration.ts';
+
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
 import type { ShownAnswer, TimelineEntry } from '../../projections/explain/timeline.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 
 export interface Parting {
   readonly at: number;

@@ -1,7 +1,9 @@
 /** What recorded observations cannot tell about another policy, as sentences. The result is then an estimate in this respect. */
+
+import { isSame } from '../../base/plain-data.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
-import { isSame, type LookupTables } from '../../projections/configuration/configuration.ts';
+import type { LookupTables } from '../../projections/configuration/configuration.ts';
 import { activeChanges, listOfChanges } from '../../projections/configuration/runtime-changes.ts';
 import { type CheckSettings, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
 import { type Subject, subjectKey } from '../../projections/intent/intent.ts';

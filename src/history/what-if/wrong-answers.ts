@@ -24,13 +24,14 @@
  *
  * A withdrawn address stays in the caches of resolvers for the TTL: until then, or until it works again, the answer is `stale` there.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { families } from '../../projections/answers/address-family.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
 import { unavailableRegionsOf, variantsOf } from '../../projections/answers/client-answers.ts';
 import { type Health, healthOf } from '../../projections/health/health.ts';
 import { isPassing } from '../../projections/health/votes.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 
 /** A server address that failed while clients could receive it. Times in milliseconds since 1970; null: it did not happen. */
 export interface Failure {

@@ -3,16 +3,17 @@
  * were added by API are included, those of agents are not. Defaults and secrets are left out.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { withoutServers } from '../../projections/configuration/compact-configuration.ts';
-import { type ActiveConfiguration, isSame } from '../../projections/configuration/configuration.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { recordSetName } from '../../projections/configuration/record-sets.ts';
 import { activeChanges } from '../../projections/configuration/runtime-changes.ts';
 import { secretPathsOf, withoutSecretPaths } from '../../projections/health/check-parts.ts';
 import { sharedWebhooksOf } from '../../projections/intent/shared-webhooks.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
 import type { State } from '../../projections/state.ts';

@@ -4,6 +4,7 @@
  */
 
 import { createHmac } from 'node:crypto';
+import { getOrCreate } from '../../base/maps.ts';
 import { keywordsToUrl } from '../../base/values/postgres-keywords.ts';
 import { proxyWords } from '../../base/values/proxy-url.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -11,7 +12,6 @@ import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { pushUrl } from '../../events/settings/push-monitor.ts';
 import { checkSections, pathsInCheck, secretPaths, urlPaths } from '../../events/settings/secret-paths.ts';
 import { configurationDigest } from '../../projections/configuration/configuration.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { Path } from './problem.ts';
 
 export interface RedactedConfiguration {

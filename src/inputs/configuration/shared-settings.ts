@@ -3,12 +3,13 @@
  * file. Settings of the inviter's host or site stay behind, and each that was written is named in a note.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame } from '../../base/plain-data.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import { isLoopback } from '../../commands/settings/listen-host.ts';
 import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
-import { isSame, withoutLocalKeys } from '../../projections/configuration/configuration.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import { withoutLocalKeys } from '../../projections/configuration/configuration.ts';
 
 type Settings = Record<string, unknown>;
 

@@ -1,6 +1,6 @@
 /** The source ports that checkers announce for one address and port: which connection is a check, and whether the checks appear. */
 
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import type { Connection } from './connection-table.ts';
 import { counterLimits } from './counter-limits.ts';
 

@@ -3,12 +3,12 @@
  * sent twice, because a lost one makes a check count as a client.
  */
 
+import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { sourcePortsMax } from '../../cluster/identity/connection-fields.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { claimedServers } from '../../projections/agents/claims.ts';
-import { groupBy } from '../../projections/routing/group-by.ts';
 import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
-import { type Endpoint, endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
+import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { ConnectionMessages } from '../agents/connection-messages.ts';

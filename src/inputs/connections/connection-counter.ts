@@ -13,11 +13,12 @@
  *
  * Every state but `measured` is a gap, which ends the quiet time.
  */
+
+import { groupBy } from '../../base/maps.ts';
 import type { Measurement } from '../../events/agents/connections.ts';
 import type { OpenSocketWatch } from '../../native/select-tcp-info.ts';
 import type { AddressWords, SocketProblem, SocketWatch, WatchedSocket } from '../../native/socket-watch.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { groupBy } from '../../projections/routing/group-by.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import { addressWordsOf, isSameAddress, isUnspecified, networkMatcher, receivesAt } from './client-networks.ts';
 import { counterLimits } from './counter-limits.ts';

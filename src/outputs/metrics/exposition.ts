@@ -4,9 +4,9 @@
  * would block for seconds. The library provides the metrics of the process, and only this file uses it.
  */
 import { createRequire } from 'node:module';
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
 
 export interface MetricOptions {
   /** Without the prefix; ends with its unit, and a counter with `_total`. */

@@ -1,9 +1,9 @@
 /** The secrets of shared webhooks: stores those of an applied file, and joins them with the intent for the notifier. */
 import { createHash, randomBytes } from 'node:crypto';
+import { isSame } from '../../base/plain-data.ts';
 import type { SharedSecrets } from '../../cluster/peers/shared-secrets.ts';
 import type { ApplyFile } from '../../commands/configuration/applied-file.ts';
 import { parseJson } from '../../platform/parse-json.ts';
-import { isSame } from '../../projections/configuration/configuration.ts';
 import type { Intent } from '../../projections/intent/intent.ts';
 import { openSettings, sharedWebhooksOf, webhookSecrets } from '../../projections/intent/shared-webhooks.ts';
 import type { WebhookSettings } from './webhook.ts';

@@ -2,9 +2,11 @@
  * Backends that their agents are draining. A drain lasts until the agent ends it, even if the agent is stale. It also
  * ends when the server is removed or another agent takes the server over.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { andCommandCheckFails, commandCheckFails } from '../../events/agents/heartbeats.ts';
 import type { EventOf } from '../../events/event.ts';
-import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { endpointText } from '../servers/endpoint.ts';
 
 export interface AgentDrain {
   readonly agent: string;

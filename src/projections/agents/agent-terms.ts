@@ -3,13 +3,13 @@
  * answers. A token that is configured as a plain string uses the defaults of the other settings.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { hostOf, splitHostPort } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { AgentToken } from '../../events/settings/overwatch.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { tokenNameOf } from '../configuration/wildcards.ts';
 import type { Intent } from '../intent/intent.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { hasSharedToken } from './shared-tokens.ts';
 import type { Pin } from './trust.ts';
 

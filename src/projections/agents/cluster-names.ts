@@ -2,9 +2,10 @@
  * The names that the agents of Kubernetes clusters have reported, accepted or not. They are no claims: they last while the agent is
  * silent, until it reports their deletion. `commands/agents/cluster-servers.ts` decides which servers follow from them.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
 import type { EventOf } from '../../events/event.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { type Registry, type Server, serversOf } from '../servers/registry.ts';
 
 /** cluster -> name -> its latest report. */

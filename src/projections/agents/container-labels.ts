@@ -1,8 +1,8 @@
 /** The labels for Traefik of the backends of each agent, as they were written, and where derived names come from. */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { LabelledBackend } from '../../events/agents/heartbeats.ts';
 import type { DataOf } from '../../events/event.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import type { Server } from '../servers/registry.ts';
 import { backendKey } from './claims.ts';
 

@@ -2,11 +2,12 @@
  * The names of single hosts, with `publishers.traefik.host_names`: `*.HOST.example.com` for each agent that has a reverse proxy of
  * `*.example.com`. Their addresses are those of its proxies, whatever their health: a client that names a host wants no other.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { ttlSecondsOf } from '../configuration/configuration.ts';
 import { proxyDomains } from '../configuration/wildcards.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 

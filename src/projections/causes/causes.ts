@@ -10,8 +10,8 @@
  *     otherwise                                none                0
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { percentAt, type TrafficShift } from '../traffic-moves/traffic-moves.ts';

@@ -16,12 +16,13 @@
  *     always                                                                    name     name:NAME
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { type Family, families, familyOf } from '../answers/address-family.ts';
 import { healthOf } from '../health/health.ts';
 import { entriesOf } from '../intent/intent.ts';
 import { serverName } from '../intent/intent-subjects.ts';
-import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { endpointText } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { type FailedServer, type Failures, familyNames, groupsOf } from './failed-servers.ts';
 import type { CauseKind } from './kinds.ts';

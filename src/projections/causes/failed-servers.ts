@@ -16,6 +16,7 @@
  * was taken out works: a drain does not repair such a name.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
 import type { Domain } from '../../events/settings/domains.ts';
@@ -29,7 +30,7 @@ import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { decidingOverride } from '../overrides/overrides.ts';
 import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
-import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { endpointText } from '../servers/endpoint.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { addressDrainsOn } from '../traffic-moves/address-drains.ts';

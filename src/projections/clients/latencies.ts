@@ -24,6 +24,7 @@
  * While a region has too few measurements, a latency that an operator entered counts in their place.
  */
 import type { z } from 'zod';
+import { getOrCreate } from '../../base/maps.ts';
 import { type AddressBits, addressBits, clientPrefixes, networkText } from '../../base/network-bits.ts';
 import type { EventOf } from '../../events/event.ts';
 import { latencyLearning } from '../../events/settings/overwatch.ts';
@@ -32,7 +33,6 @@ import { type Pin, type Trust, trusted } from '../agents/trust.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { hasProven } from '../configuration/wildcards.ts';
 import type { Intent } from '../intent/intent.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 
 export interface AgentLatency {
   readonly agent: string;

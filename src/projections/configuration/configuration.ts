@@ -1,12 +1,14 @@
 /** The active configuration, with lookup tables by name. */
 import { createHash } from 'node:crypto';
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame, sorted } from '../../base/plain-data.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import { type Neighbours, neighboursOf } from '../routing/nearest.ts';
-import { type Endpoint, endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { type Endpoint, endpointText } from '../servers/endpoint.ts';
 import { compactConfiguration, withoutServers } from './compact-configuration.ts';
 
 export interface ActiveConfiguration {
@@ -181,15 +183,6 @@ function* compare(before: ActiveConfiguration | undefined, after: ActiveConfigur
   return changed;
 }
 
-/** Compares plain data regardless of key order. A key with an undefined value equals a missing key. */
-export function isSame(one: unknown, other: unknown): boolean {
-  if (one === other) return true;
-  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
-  for (const key in one) if (!isSame(Reflect.get(one, key), Reflect.get(other, key))) return false;
-  for (const key in other) if (Reflect.get(one, key) === undefined && Reflect.get(other, key) !== undefined) return false;
-  return true;
-}
-
 /** Everything but domains and regions, except the settings of regions that concern clients of any service. */
 function haveSameSettings(one: ActiveConfiguration, other: ActiveConfiguration): boolean {
   // Records that change at run time affect no service.
@@ -362,19 +355,6 @@ function writeSorted(write: (piece: string) => void, value: unknown, depth: numb
 function sortedEntries(value: object): [string, unknown][] {
   const entries = Object.entries(value).filter(([, inner]) => inner !== undefined);
   return entries.sort(([a], [b]) => (a < b ? -1 : 1));
-}
-
-/** Plain data with the keys of each object in order. */
-export function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
-  if (typeof value !== 'object' || value === null) return value;
-  // An assignment to this key would set the prototype.
-  const copy: Record<string, unknown> = Object.hasOwn(value, '__proto__') ? Object.create(null) : {};
-  for (const key of Object.keys(value).sort()) {
-    const inner: unknown = Reflect.get(value, key);
-    if (inner !== undefined) copy[key] = sorted(inner);
-  }
-  return copy;
 }
 
 /** Without the ACME keys that only this overwatch has. */

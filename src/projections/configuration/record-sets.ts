@@ -2,11 +2,12 @@
  * Static records as subjects that can change at run time: all records of one name and type (an RRset), named `www.example.com TXT`. A set
  * belongs to the closest zone above its name, so glue of a nested zone in its parent is in none.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { keysToCompare, patched } from '../../base/patched-map.ts';
 import { characterStrings } from '../../base/values/record-data.ts';
 import type { RecordSettings } from '../../events/configuration/runtime-changes.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 
 /** `@` is the zone itself, `www` is relative to it, `www.example.com.` is absolute. Not validated. */
 export function ownerName(text: string, zone: string): string {

@@ -14,12 +14,12 @@
  */
 
 import { assertNever } from '../../base/assert-never.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import type { DomainSettings, RecordSettings, RegionSettings } from '../../events/configuration/runtime-changes.ts';
 import { type Affecting, affects, type Event, type EventOf, type NewEventOf } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { withoutServers, withSettings } from './compact-configuration.ts';
 import { type ActiveConfiguration, evolveConfiguration, type LookupTables, namesIn } from './configuration.ts';
 import { type DiscoveredDomains, withDiscovered } from './discovered-domains.ts';

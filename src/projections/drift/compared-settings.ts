@@ -3,11 +3,12 @@
  * decision about each new setting beside those in the table; one inside a compared setting, a zone, a region or a domain is compared.
  */
 
+import { sorted } from '../../base/plain-data.ts';
 import { durationMs, durationPattern, durationText } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { AgentToken } from '../../events/settings/overwatch.ts';
 import { agentTermsOf, defaultTerms } from '../agents/agent-terms.ts';
-import { sorted, withoutLocalKeys } from '../configuration/configuration.ts';
+import { withoutLocalKeys } from '../configuration/configuration.ts';
 
 /**
  * `elsewhere`: compared in another form. `of-node`: the addresses, files, secrets, capacity and network paths of one node. `no-answers`:

@@ -3,12 +3,12 @@
  * on both sides of a partition can each be safe, and together not.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { answerOf, hasHealthyServer } from '../answers/answers.ts';
 import { type Entry, isVoid } from '../intent/intent.ts';
 import { targetOfName } from '../intent/intent-subjects.ts';
 import { isSet } from '../overrides/override-origin.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { addressDrainSubjectIn, servicesOfAddressDrain } from '../traffic-moves/address-drains.ts';

@@ -4,6 +4,7 @@
  * reasons and comments.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { sectionNames } from '../../base/values/vocabulary.ts';
 import type { Region } from '../../events/settings/regions.ts';
@@ -21,7 +22,7 @@ import { entriesOf, wholeEntry } from '../intent/intent.ts';
 import { overrideName, serverName } from '../intent/intent-subjects.ts';
 import { zonesWithNameservers } from '../intent/peers.ts';
 import { isOnlyHere, isSet } from '../overrides/override-origin.ts';
-import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { endpointText } from '../servers/endpoint.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import { inAnswerOrder } from '../servers/server-order.ts';
 import type { State } from '../state.ts';

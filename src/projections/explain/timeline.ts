@@ -2,6 +2,8 @@
  * The timeline of answers: when the answer of each service changed, from what to what, by which event or deadline, and
  * how long the service had no healthy server. The caller reports every change before it applies the next one.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Event } from '../../events/event.ts';
 import type { Family } from '../answers/address-family.ts';
 import { answerText } from '../answers/answer-text.ts';
@@ -14,7 +16,7 @@ import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { isPassing, votesText } from '../health/votes.ts';
 import { type AnswerSet, contentsOf } from '../routing/answer-variants.ts';
-import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { endpointText } from '../servers/endpoint.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { describeDeadline, describeEvent } from './events.ts';

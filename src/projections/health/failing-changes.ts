@@ -1,10 +1,9 @@
 /** The changed checks that have failed on all their servers while the old ones keep servers in DNS, for problems and the list of changes. */
 
+import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { PendingCheck } from '../../events/health/health.ts';
 import { entriesOf, type ListedChange } from '../intent/intent.ts';
 import { serverName } from '../intent/intent-subjects.ts';
-import { groupBy } from '../routing/group-by.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { healthOf } from './health.ts';
 

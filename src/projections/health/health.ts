@@ -2,9 +2,11 @@
  * Derives the health status of a server from check results, with the thresholds of `hysteresis.ts`. The first failures leave a server
  * unknown, so the first result alone never removes the last possible answer.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { DataOf, EventOf, Vote } from '../../events/event.ts';
 import type { Family } from '../answers/address-family.ts';
-import { cachedEndpointText, endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { cachedEndpointText, endpointText } from '../servers/endpoint.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from './hysteresis.ts';
 
 export interface BackendHealth extends SteadyStatus {

@@ -11,10 +11,12 @@
  */
 
 import { createHash } from 'node:crypto';
+import { getOrCreate } from '../../base/maps.ts';
+import { isSame, sorted } from '../../base/plain-data.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { PendingCheck } from '../../events/health/health.ts';
-import { type ActiveConfiguration, isSame, sorted } from '../configuration/configuration.ts';
-import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { endpointText } from '../servers/endpoint.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { PendingChecks, State } from '../state.ts';
 import { type CheckSources, checkSourcesOf, isValidationEnabled, requestSettingsOf } from './check-settings.ts';

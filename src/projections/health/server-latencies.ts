@@ -6,11 +6,13 @@
  * length of the response do not count. Only `tcp` checks send no request; there, the time to connect counts, which is one round trip as
  * well.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { latencyConfig } from '../../events/settings/domains.ts';
 import { type ClientView, viewKey } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { type Endpoint, endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { type Endpoint, endpointText } from '../servers/endpoint.ts';
 import { isValidationEnabled } from './check-settings.ts';
 
 interface Measured {

@@ -10,9 +10,10 @@
  * In a tie success wins, because a fault of the network can fail a check, but not make one succeed. The thresholds of
  * `hysteresis.ts` then apply to the decisions, as they apply to results without vantage points.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf, Vote } from '../../events/event.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { type BackendHealth, type Health, healthOf, type VotedCheck } from './health.ts';
 import { applyThresholds, type Thresholds } from './hysteresis.ts';
 

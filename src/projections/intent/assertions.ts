@@ -14,8 +14,8 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
+import { sorted } from '../../base/plain-data.ts';
 import type { Json } from '../../events/intent/intent.ts';
-import { sorted } from '../configuration/configuration.ts';
 import { closestZoneName, ownerOfSet } from '../configuration/record-sets.ts';
 import { matchesAny } from '../configuration/wildcards.ts';
 import type { State } from '../state.ts';

@@ -10,12 +10,13 @@
  */
 
 import { createHash } from 'node:crypto';
+import { isSame, sorted } from '../../base/plain-data.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { Json } from '../../events/intent/intent.ts';
 import { withoutFileOnlySettings } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
-import { isSame, type LookupTables, sorted } from '../configuration/configuration.ts';
+import type { LookupTables } from '../configuration/configuration.ts';
 import { recordSetIn } from '../configuration/record-sets.ts';
 import { secretPathsOf, withoutSecretPaths } from '../health/check-parts.ts';
 import { endpointText, targetText } from '../servers/endpoint.ts';

@@ -10,9 +10,10 @@
  * Tombstones are kept for ever, so an absence of any length revives nothing. The earlier value in an entry decides no merge and is in no digest
  * of peers, so each node may drop it by itself. `commands/intent/intent-effects.ts` applies the entries.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Event } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 
 /** The sections that this release knows. */
 export type Section =

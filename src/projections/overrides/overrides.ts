@@ -2,9 +2,11 @@
  * Overrides by people and tools. Both are stored for each server, so that clearing one makes the other visible again.
  * `effective-status.ts` defines which one decides.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
 import { type Deadlines, setDeadline } from '../deadlines.ts';
-import { getOrCreate, targetText } from '../servers/endpoint.ts';
+import { targetText } from '../servers/endpoint.ts';
 
 export type Authority = DataOf<'override.set'>['authority'];
 

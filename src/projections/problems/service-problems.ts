@@ -13,6 +13,7 @@
  *     notice     a person, a tool or an agent took a server out, or an override keeps it in
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate, Tier } from '../answers/candidate-tiers.ts';
 import {
@@ -26,7 +27,7 @@ import { isManual } from '../causes/failed-servers.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { shiftTargetText } from '../explain/traffic-moves.ts';
 import type { EffectiveStatus } from '../servers/effective-status.ts';
-import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { endpointText } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { pauseReason } from '../traffic-moves/shift-targets.ts';
 import { drainOn, keptSharesOf, percentAt } from '../traffic-moves/traffic-moves.ts';

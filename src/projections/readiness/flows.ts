@@ -8,12 +8,13 @@
  *     is the `fallback_cname`                      served, by no region
  *     any other                                    served by its region; by equal parts if it is in several
  */
+
+import { groupBy } from '../../base/maps.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { answerForRegion, regionAnswersOf } from '../answers/client-answers.ts';
 import type { AnswerSet, AnswerVariant } from '../routing/answer-variants.ts';
 import { totalWeight } from '../routing/available-regions.ts';
-import { groupBy } from '../routing/group-by.ts';
 
 export const totalFailures = ['dead', 'drained', 'none'] as const;
 type TotalFailure = (typeof totalFailures)[number];

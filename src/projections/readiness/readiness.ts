@@ -9,11 +9,11 @@
  * The state may change between steps: each service is judged as it is at its step.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { membersOf } from '../intent/peers.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { decayOf } from '../traffic-moves/drain-decay.ts';
 import { queriesIn, queriesMin, sumOf, type WeighedDemand, weighDemand } from './client-demand.ts';

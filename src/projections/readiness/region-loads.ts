@@ -3,10 +3,10 @@
  * one load together: the sum of their weights, without regions that are only standbys. The demand decides how it is divided.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { fullCapacityOf } from '../routing/region-health.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { sumOf, type WeighedDemand } from './client-demand.ts';
 import { type Flow, type Flows, flowFor, unservedShare } from './flows.ts';
 import type { ServiceLosses } from './service-losses.ts';

@@ -2,6 +2,8 @@
  * Routes one service without each of its regions in turn. The servers of a lost region fail their health checks and their agents become
  * stale; everything else is the real routing. The result contains no name or address, so that similar services share one.
  */
+
+import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import { updateFailoverState } from '../answers/failover-state.ts';
@@ -11,9 +13,8 @@ import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { noDeadlines } from '../deadlines.ts';
 import { checkSettingsOf, isValidationEnabled, retrySettingsOf, thresholdsOf } from '../health/check-settings.ts';
 import { type BackendHealth, evolveHealth } from '../health/health.ts';
-import { groupBy } from '../routing/group-by.ts';
 import { regionHealthOf } from '../routing/region-health.ts';
-import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { endpointText } from '../servers/endpoint.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { type Failure, type Flows, failureOf, flowFor, flowsOf, lostFamily, totalFailures, unservedShare } from './flows.ts';

@@ -1,10 +1,10 @@
 /** Describes what a change would make worse about the loss of a region. Only the services that it affects are routed again. */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { stateAfter } from '../preview.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { completed } from '../traffic-moves/traffic-moves.ts';
 import { weighDemand } from './client-demand.ts';

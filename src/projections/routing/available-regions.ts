@@ -10,7 +10,8 @@
  *
  * Of these, only the regions with the best tier count (I5).
  */
-import { groupBy } from './group-by.ts';
+
+import { groupBy } from '../../base/maps.ts';
 import type { RoutedService, RoutingCandidate } from './routed-service.ts';
 
 /** Region -> its answering candidates, IPv4 first. In the order of the domain. */

@@ -13,7 +13,8 @@
  * Clients move only to the `receivers` of their view, and shifted ones never. If only others may use the room that is left, these make way,
  * along the shortest augmenting path as in a maximum flow (Edmonds and Karp).
  */
-import { getOrCreate } from '../servers/endpoint.ts';
+
+import { getOrCreate } from '../../base/maps.ts';
 import { clientLoadsOf } from './client-loads.ts';
 import type { Plan, Pool, ViewPlan } from './routed-service.ts';
 import { isByLocation, orderOf } from './select-regions.ts';

@@ -8,8 +8,8 @@
  *     a:3 b:1         any               a for three quarters of all client networks
  */
 
+import { groupBy } from '../../base/maps.ts';
 import { type AnswerSet, type AnswerVariant, rotatedAddresses, selectable, type WeightedAddress } from './answer-variants.ts';
-import { groupBy } from './group-by.ts';
 import { mixBits } from './mix-bits.ts';
 
 /** Further places of an answer go to addresses of the same weight, so that shares hold behind resolvers that shuffle. */

@@ -7,9 +7,10 @@
  *
  * Overflow changes no weight of a leader, because a region with more weight would take clients from all others. It adds detours instead.
  */
+
+import { groupBy } from '../../base/maps.ts';
 import { type AnswerSet, type AnswerVariant, type Detour, type Leader, mixedVariants, mixedWeight, selectable } from './answer-variants.ts';
 import { byRegion, leadersOf, totalWeight } from './available-regions.ts';
-import { groupBy } from './group-by.ts';
 import type { Pool, RoutedService, RoutingCandidate } from './routed-service.ts';
 
 export interface StickyGroup {

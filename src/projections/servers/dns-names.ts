@@ -3,11 +3,12 @@
  * addresses stay until a lookup returns others, so a failing resolver removes no server.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { ClusterNames } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { type ActiveConfiguration, listedEndpoints, type NamedServer } from '../configuration/configuration.ts';
-import { endpointText, getOrCreate } from './endpoint.ts';
+import { endpointText } from './endpoint.ts';
 import { type Registry, serverOf } from './registry.ts';
 
 export interface ResolvedName {

@@ -27,6 +27,7 @@
  */
 
 import { formatTime } from '../../base/format-time.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import { durationText } from '../../base/values/duration.ts';
 import type { healthStatuses, statusSources } from '../../base/values/vocabulary.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
@@ -52,7 +53,6 @@ import { decidingOverride } from '../overrides/overrides.ts';
 import type { State } from '../state.ts';
 import { type AddressDrain, addressDrainName, addressDrainsOn, addressDrainText } from '../traffic-moves/address-drains.ts';
 import { completesAt, drainName, drainOn, drainText, keptShare, type RegionDrain } from '../traffic-moves/traffic-moves.ts';
-import { getOrCreate } from './endpoint.ts';
 import type { Server } from './registry.ts';
 import { isReplacedServer } from './replaced-servers.ts';
 

@@ -1,4 +1,6 @@
 /** Identifies a server of a service: `192.0.2.7:80`, `[2001:db8::7]:80`. */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 
 export interface Endpoint {
@@ -38,14 +40,4 @@ function interned(text: string): string {
 /** An address with or without a port, as overrides name their targets. */
 export function targetText(address: string, port: number | null): string {
   return port === null ? address : endpointText(address, port);
-}
-
-/** Returns the entry for `key`; creates it if it is missing. */
-export function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
-  let value = map.get(key);
-  if (value === undefined) {
-    value = create();
-    map.set(key, value);
-  }
-  return value;
 }

@@ -2,10 +2,12 @@
  * Drains of addresses. One covers a port or all ports, of a service or of all services, also those that appear on the address later. The
  * drains of an address are independent: a server drains while any of them covers it.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
 import { type Deadlines, setDeadline } from '../deadlines.ts';
 import { targetOfName } from '../intent/intent-subjects.ts';
-import { getOrCreate, targetText } from '../servers/endpoint.ts';
+import { targetText } from '../servers/endpoint.ts';
 import { type Registry, type Server, servicesAt } from '../servers/registry.ts';
 import { allServices } from './traffic-moves.ts';
 

@@ -2,11 +2,12 @@
  * Which clients cannot leave a region, or return to it. It reads the statuses of servers and computes no answer, because a region may have
  * thousands of names. Servers in other regions that are being drained do not count, so the result describes the end of all moves.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { areFamiliesIndependent } from '../answers/family-groups.ts';
 import { type EffectiveStatus, effectiveStatusOf, statusOfServer } from '../servers/effective-status.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { serversInUse, servicesOfDrain } from './traffic-moves.ts';
 

@@ -9,11 +9,12 @@
  * A gradual drain or return has up to 20 equal steps, at least a second apart: the first at its start, and the last at its end.
  * The steps of a shift follow a clock that can stand still: `commands/traffic-moves/shift-clock.ts`.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import type { Actor, DataOf, EventOf, EventType, NewEvent } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { type Deadlines, setDeadline } from '../deadlines.ts';
-import { getOrCreate } from '../servers/endpoint.ts';
 import { type Registry, type Server, serversOf } from '../servers/registry.ts';
 
 interface Recorded {

@@ -2,8 +2,10 @@
  * What one overwatch reports about servers that leave the answers or return to them. `read-drain-status.ts` computes it, and
  * `wait-result.ts` judges the reports of all overwatches. Its size does not grow with the number of names. Clients load this file.
  */
+
+import { getOrCreate } from '../../base/maps.ts';
 import { counted } from '../problems/words.ts';
-import { getOrCreate, targetText } from '../servers/endpoint.ts';
+import { targetText } from '../servers/endpoint.ts';
 
 export type Direction = 'drain' | 'return';
 

@@ -1,7 +1,7 @@
 /** The differences of an applied file, and their effects, for a terminal. */
 import type { applyConfiguration } from '../../../api/operations/configuration/apply.ts';
+import { sorted } from '../../../base/plain-data.ts';
 import { recordsText } from '../../../history/record-text.ts';
-import { sorted } from '../../../projections/configuration/configuration.ts';
 import { subjectKey } from '../../../projections/intent/intent.ts';
 import { answerLine } from '../../client/answer-text.ts';
 import type { Answer } from '../../client/client.ts';

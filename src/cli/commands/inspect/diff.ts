@@ -1,8 +1,8 @@
 /** `opengslb diff`: shows what differs between two moments: answers, servers, overrides, agents and settings. */
 import { type Command, Option } from 'commander';
+import { getOrCreate } from '../../../base/maps.ts';
 import { differencesSchema } from '../../../history/shapes/differences.ts';
 import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import { differencesOf, entriesMax, type ShownDifferences } from '../../client/history.ts';
 import { readResponse } from '../../client/read-response.ts';
 import { shownAnswerText } from '../../terminal/answer-text.ts';

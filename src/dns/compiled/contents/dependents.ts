@@ -9,7 +9,8 @@
  * | signature | the renewal of one of its signatures                                | a response with it                          |
  * | answer    | the answer of its service                                           | the name above a load-balanced wildcard     |
  */
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
+
+import { getOrCreate } from '../../../base/maps.ts';
 import type { Name } from '../../protocol/names.ts';
 
 export type Aspect = 'route' | 'records' | 'proof' | 'signature' | 'answer';

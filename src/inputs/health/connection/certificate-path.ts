@@ -4,7 +4,7 @@
  * it sent, such as an old cross-certificate, do not count. This decides nothing about trust.
  */
 import { X509Certificate } from 'node:crypto';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
+import { getOrCreate } from '../../../base/maps.ts';
 
 /** Trusted certificates by subject. */
 export type Authorities = ReadonlyMap<string, readonly X509Certificate[]>;

@@ -7,8 +7,8 @@ import { Resolver } from 'node:dns/promises';
 import { readFileSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
+import { getOrCreate } from '../../../base/maps.ts';
 import { errorCode } from '../../../platform/error-code.ts';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 
 type Family = 'ipv4' | 'ipv6';
 

@@ -24,9 +24,10 @@
  *
  * It includes the servers whose last check succeeded, each at most once in 10 intervals.
  */
+
+import { getOrCreate } from '../../../base/maps.ts';
 import type { RetrySettings } from '../../../projections/health/check-settings.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from '../../../projections/health/hysteresis.ts';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 
 /**
  * The results of one check. Its status follows these results alone, so retries end even while vantage points or a failed log keep the

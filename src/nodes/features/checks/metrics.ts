@@ -1,8 +1,10 @@
 /** Metrics of health check results, counted as they are applied. The metrics of a server are deleted with the server. */
+
+import { getOrCreate } from '../../../base/maps.ts';
 import type { DataOf } from '../../../events/event.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
-import { endpointText, getOrCreate } from '../../../projections/servers/endpoint.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { allServers, serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 

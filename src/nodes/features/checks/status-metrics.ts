@@ -3,6 +3,7 @@
  * answer may have changed. A scrape evaluates only changed services, in time slices.
  */
 
+import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { statusSources, tiers } from '../../../base/values/vocabulary.ts';
 import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
@@ -15,7 +16,6 @@ import { servicesOf } from '../../../projections/configuration/configuration.ts'
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import type { StoredLatency } from '../../../projections/health/server-latencies.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import { serversIn, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 

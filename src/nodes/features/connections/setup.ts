@@ -1,6 +1,7 @@
 /** Keeps the connection counts of agents in memory, and serves them. No DNS answer depends on them. */
 
 import type { ConnectionsFilter } from '../../../api/operations/connections.ts';
+import { groupBy } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { Event } from '../../../events/event.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
@@ -8,7 +9,6 @@ import { createCheckAnnouncer } from '../../../inputs/connections/check-announce
 import { createReports, type Reports } from '../../../inputs/connections/reports.ts';
 import type { Connections, ConnectionsListener, ServerConnections } from '../../../inputs/connections/server-connections.ts';
 import { runInSlices, startInSlices } from '../../../platform/run-in-slices.ts';
-import { groupBy } from '../../../projections/routing/group-by.ts';
 import { type Endpoint, endpointText } from '../../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';

@@ -8,6 +8,7 @@ import { checkDelegation, findOrigins, listZones, namesShown } from '../../../ap
 import type { OverwatchContext, RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import type { DelegationChecker } from '../../../dns/delegation/checker.ts';
@@ -17,7 +18,6 @@ import { namesAbove } from '../../../dns/dnssec/keys/parent-check.ts';
 import { currentAnswersOf, originsOf } from '../../../history/answer-origins.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import type { State } from '../../../projections/state.ts';
 import { zoneRoutes } from '../configuration/zone-routes.ts';
 

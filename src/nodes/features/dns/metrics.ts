@@ -2,12 +2,13 @@
  * Metrics of DNS queries, responses, latency and selected servers. DNS workers count in shared memory, which is read at
  * each scrape. Clients choose the query names, so only configured names become labels.
  */
+
+import { getOrCreate } from '../../../base/maps.ts';
 import type { DnsStatistics } from '../../../dns/protocol/statistics.ts';
 import { durationBuckets } from '../../../dns/server/reader-counts.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import { cnameTargetsOf } from '../../../projections/configuration/configuration.ts';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import { serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 

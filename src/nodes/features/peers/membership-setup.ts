@@ -1,6 +1,7 @@
 /** Lets nodes join through this one, and keeps its own entry among the members current. */
 
 import { join } from 'node:path';
+import { isSame } from '../../../base/plain-data.ts';
 import { type Joining, openJoining } from '../../../cluster/joining/joining.ts';
 import { openInvitations } from '../../../cluster/peers/invitations.ts';
 import { ownApi } from '../../../cluster/peers/own-api.ts';
@@ -8,7 +9,6 @@ import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { isSelf, ownEntries, type Self } from '../../../commands/intent/member-entries.ts';
 import type { IntentEntry } from '../../../events/intent/intent.ts';
-import { isSame } from '../../../projections/configuration/configuration.ts';
 import { membersOf } from '../../../projections/intent/peers.ts';
 import type { Node } from '../../node.ts';
 import { type AdmissionParts, serveAdmission } from './admission-routes.ts';

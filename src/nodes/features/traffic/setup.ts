@@ -1,5 +1,6 @@
 /** Records the DNS queries of this node and the connections that agents report, and sums them with those of its peers. */
 
+import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
@@ -8,7 +9,6 @@ import { followConnections } from '../../../history/traffic/new-connections.ts';
 import { type AddCount, createRecorder } from '../../../history/traffic/recorder.ts';
 import { columns, ofRegion } from '../../../history/traffic/series.ts';
 import type { Connections } from '../../../inputs/connections/server-connections.ts';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import { serversOf } from '../../../projections/servers/registry.ts';
 import type { Node } from '../../node.ts';
 import type { NodePeers } from '../peers/setup.ts';

@@ -14,11 +14,12 @@
  *     any other, and defaults    the label applies
  */
 import { createHash } from 'node:crypto';
+import { getOrCreate } from '../../../base/maps.ts';
 import type { TraefikSettings } from '../../../events/settings/traefik.ts';
 import type { Options } from '../../../inputs/labels/label-table.ts';
 import { labelledRoutesOf, type Route } from '../../../inputs/labels/server-routes.ts';
 import type { ServiceAnswer } from '../../../projections/answers/answers.ts';
-import { endpointText, getOrCreate } from '../../../projections/servers/endpoint.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { Server } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import type { PublisherProblem } from '../publisher-status.ts';

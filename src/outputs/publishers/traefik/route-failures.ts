@@ -12,8 +12,8 @@
  * The names of other hosts are left out: DNS does not lead them here.
  */
 import type { X509Certificate } from 'node:crypto';
+import { getOrCreate } from '../../../base/maps.ts';
 import type { RouteFailure } from '../../../projections/problems/facts.ts';
-import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import type { LoadedRouter, LoadedRouters } from './traefik-api.ts';
 
 export interface RouteEvidence extends LoadedRouters {

@@ -11,6 +11,7 @@
  * A router of labels (`labelled-routes.ts`) has the rule of the name and its own condition, and a service with the same name as itself.
  */
 
+import { getOrCreate } from '../../../base/maps.ts';
 import { isDomainName } from '../../../base/values/dns-name.ts';
 import type { Domain } from '../../../events/settings/domains.ts';
 import type { TraefikService, TraefikSettings } from '../../../events/settings/traefik.ts';
@@ -18,7 +19,7 @@ import type { Options } from '../../../inputs/labels/label-table.ts';
 import { type Route, serviceSettingsOf } from '../../../inputs/labels/server-routes.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
 import type { Candidate } from '../../../projections/answers/candidate-tiers.ts';
-import { endpointText, getOrCreate } from '../../../projections/servers/endpoint.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { Server } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import type { PublisherProblem } from '../publisher-status.ts';

@@ -1,7 +1,8 @@
 /** Text forms of servers. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { getOrCreate, targetText } from '../../../../src/projections/servers/endpoint.ts';
+import { getOrCreate } from '../../../../src/base/maps.ts';
+import { targetText } from '../../../../src/projections/servers/endpoint.ts';
 
 it('targetText returns only the address without a port', () => {
   assert.equal(targetText('2001:db8::7', null), '2001:db8::7');

@@ -1,3 +1,15 @@
+/** These functions do for maps what newer versions of JavaScript have built in. */
+
+/** Returns the entry for `key`; creates it if it is missing. */
+export function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
+  let value = map.get(key);
+  if (value === undefined) {
+    value = create();
+    map.set(key, value);
+  }
+  return value;
+}
+
 /** `Map.groupBy`, which Node 20 lacks, for items with several keys. */
 export function groupBy<T, K>(items: Iterable<T>, keysOf: (item: T) => readonly K[]): ReadonlyMap<K, readonly T[]> {
   const groups = new Map<K, T[]>();

@@ -1,0 +1,23 @@
+/** Plain data is what JSON can hold. These functions compare and order it regardless of the order of its keys. */
+
+/** Compares plain data regardless of key order. A key with an undefined value equals a missing key. */
+export function isSame(one: unknown, other: unknown): boolean {
+  if (one === other) return true;
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
+  for (const key in one) if (!isSame(Reflect.get(one, key), Reflect.get(other, key))) return false;
+  for (const key in other) if (Reflect.get(one, key) === undefined && Reflect.get(other, key) !== undefined) return false;
+  return true;
+}
+
+/** Plain data with the keys of each object in order. */
+export function sorted(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sorted);
+  if (typeof value !== 'object' || value === null) return value;
+  // An assignment to this key would set the prototype.
+  const copy: Record<string, unknown> = Object.hasOwn(value, '__proto__') ? Object.create(null) : {};
+  for (const key of Object.keys(value).sort()) {
+    const inner: unknown = Reflect.get(value, key);
+    if (inner !== undefined) copy[key] = sorted(inner);
+  }
+  return copy;
+}
