@@ -28,6 +28,8 @@ export interface ApplyConfiguration {
   readonly configuration: Configuration;
   /** The digest, if the caller has validated the configuration already, such as in a worker thread: for many names both take seconds. */
   readonly checkedDigest?: string;
+  /** The configuration as the log writes it, if the caller has encoded it already: `encodeValue`. */
+  readonly encoded?: Uint8Array;
   /** Applies the configuration even if a guard would reject it. A start does so; with `isStart`, it may claim a nameserver too. */
   readonly force: boolean;
   readonly isStart?: true;

@@ -282,9 +282,9 @@ function isForced(command: Command): boolean {
   return ['node', 'observer', 'peer'].includes(kinds[command.kind].from) || ('force' in command && command.force);
 }
 
-/** Excludes what may differ in a repetition with the same key: randomly generated values, and the node's compatibility mode and peers. */
+/** Excludes what may differ in a repetition with the same key: random values, encodings, and the node's compatibility mode and peers. */
 function commandDigest(command: Command): string {
-  const fields = Object.entries(command).filter(([name]) => !['made', 'mayHideWildcard', 'assertion'].includes(name));
+  const fields = Object.entries(command).filter(([name]) => !['made', 'mayHideWildcard', 'assertion', 'encoded'].includes(name));
   const entries = fields.sort(([a], [b]) => (a < b ? -1 : 1));
   return createHash('sha256').update(JSON.stringify(entries)).digest('hex');
 }

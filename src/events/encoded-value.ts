@@ -43,17 +43,3 @@ export function encodeValue<T>(schema: z.ZodType<T>, value: unknown): EncodedVal
     throw listTooLong(error) ?? error;
   }
 }
-
-const encodings = new WeakMap<object, Uint8Array>();
-
-/**
- * Registers these bytes as the encoding of the value, which must not be modified. Both are from one `EncodedValue`,
- * or a copy of it.
- */
-export function keepEncoding({ bytes, value }: EncodedValue<object>): void {
-  encodings.set(value, bytes);
-}
-
-export function encodingOf(value: unknown): Uint8Array | undefined {
-  return typeof value === 'object' && value !== null ? encodings.get(value) : undefined;
-}

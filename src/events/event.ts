@@ -230,6 +230,8 @@ export type NewEventOf<T extends EventType> = {
     readonly actor?: Actor;
     readonly request?: IdempotencyKey;
     readonly cause?: number;
+    /** Large fields of `data` as the log writes them, from `encodeValue`. The event is then not validated again. */
+    readonly encoded?: Readonly<Record<string, Uint8Array>>;
   };
 }[T];
 export type NewEvent = NewEventOf<EventType>;

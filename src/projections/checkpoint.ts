@@ -26,7 +26,7 @@ import { allServices } from './traffic-moves/traffic-moves.ts';
 
 type Data = DataOf<'log.checkpoint'>;
 /** The position and time of the event, references to earlier events, and derived fields have no section. */
-type Restated = Omit<State, 'position' | 'at' | 'checkpoint' | 'attested' | 'deadlines'>;
+type Restated = Omit<State, 'position' | 'at' | 'checkpoint' | 'attested' | 'deadlines' | 'removedNetworks'>;
 
 interface Section<Fold, Restatement> {
   restate(fold: Fold): Restatement;

@@ -26,7 +26,7 @@ extensionCodec.register({
 });
 
 /** The fields of a state without derived data. */
-type Folds = Omit<State, 'deadlines' | 'configuration' | 'registry'>;
+type Folds = Omit<State, 'deadlines' | 'removedNetworks' | 'configuration' | 'registry'>;
 type Active = NonNullable<State['configuration']>;
 /** The configuration file as JSON: it is large and encoded in one piece, and the engine writes JSON several times faster. */
 type StoredConfiguration = Pick<Active, 'digest' | 'position' | 'at'> & { readonly json: string };
@@ -35,7 +35,8 @@ type StoredConfiguration = Pick<Active, 'digest' | 'position' | 'at'> & { readon
  * Encodes the state at the time of the call, in pieces. Later events do not affect the pieces, because data that
  * projections change in place is copied first.
  */
-export function encodeInPieces({ deadlines: _derived, configuration, registry, ...folds }: State): Iterable<Uint8Array> {
+export function encodeInPieces(state: State): Iterable<Uint8Array> {
+  const { deadlines: _derived, removedNetworks: _counted, configuration, registry, ...folds } = state;
   return pieces(copied(folds) as Folds, configuration, copied(registry) as Registry);
 }
 

@@ -16,7 +16,7 @@ import type { WeightReductions } from './agents/weight-reduction.ts';
 import type { Family } from './answers/address-family.ts';
 import { type CachedUntil, noCachedRecords } from './answers/record-ttls.ts';
 import type { GeoDatabase, GeoMappings } from './clients/geo-mappings.ts';
-import type { Latencies } from './clients/latencies.ts';
+import type { Latencies, RemovedNetworks } from './clients/latencies.ts';
 import type { ActiveConfiguration } from './configuration/configuration.ts';
 import type { DiscoveredDomains } from './configuration/discovered-domains.ts';
 import { noChanges, type RuntimeChanges } from './configuration/runtime-changes.ts';
@@ -132,6 +132,8 @@ export interface State {
   /** The country database that was loaded last. */
   geoDatabase: GeoDatabase | undefined;
   readonly latencies: Latencies;
+  /** For metrics only. It counts since this object was made: digests, snapshots and checkpoints omit it. */
+  readonly removedNetworks: RemovedNetworks;
   readonly monitors: Monitors;
   readonly leases: OwnTerms;
   readonly serverLatencies: ServerLatencies;
@@ -184,6 +186,7 @@ export function initialState(): State {
     geoMappings: [],
     geoDatabase: undefined,
     latencies: new Map(),
+    removedNetworks: { expired: 0, evicted: 0 },
     monitors: new Map(),
     leases: new Map(),
     serverLatencies: new Map(),

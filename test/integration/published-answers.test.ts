@@ -6,7 +6,7 @@ import { isRejection } from '../../src/commands/command.ts';
 import { createTableWriter } from '../../src/dns/compiled/table-writer.ts';
 import type { ZoneSigning } from '../../src/dns/dnssec/zone-signing.ts';
 import { createPresigner, type Presigner } from '../../src/dns/publication/presigner.ts';
-import { answerPublisher, answersOf } from '../../src/dns/publication/published-answers.ts';
+import { answerPublisher } from '../../src/dns/publication/published-answers.ts';
 import { createEngine, type Listener } from '../../src/engine/engine.ts';
 import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
@@ -41,7 +41,7 @@ async function serving(names: number, zones = signedZones([]), presigner?: Presi
   await apply(30);
   const publisher = answerPublisher(engine.state, undefined, presigner);
   listeners.push(publisher.listener);
-  const writer = createTableWriter(answersOf(engine.state, zones), { workers: 1 });
+  const writer = createTableWriter(publisher.firstTable(zones), { workers: 1 });
   publisher.begin(writer);
   /** The number of names that have an answer with this TTL. */
   const answered = (ttl: number) =>

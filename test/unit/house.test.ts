@@ -6,6 +6,7 @@ import { defineEvent, type EventDefinition } from '../../src/events/define-event
 import { catalogue } from '../../src/events/event.ts';
 import { catalogueIsSound, definitionsAreListed } from '../house/catalogue.ts';
 import { bundledRooms, importsPointDown, noCircles, packagesKeepToTheirRooms, rooms } from '../house/imports.ts';
+import { modulesKeepNoState } from '../house/module-state.ts';
 import { pureFilesArePure } from '../house/purity.ts';
 import {
   errorsHaveOneForm,
@@ -137,6 +138,28 @@ const house: Readonly<Record<string, House>> = {
         '/** Date.now() and Math.random() are only spoken of. */',
         "export const text = 'setTimeout';",
       ].join('\n'),
+    },
+  },
+  'modules keep no state': {
+    rule: modulesKeepNoState,
+    violations: [
+      impure('\nconst known = new WeakMap();', /a\.ts:2: known is module state/),
+      impure('export const all = { seen: new WeakSet() };', /all is module state/, 'src/events/a.ts'),
+      impure('let count = 0;', /count is module state/, 'src/commands/a.ts'),
+      impure('const known = new Map();\nexport const add = (a) => known.set(a, 1);', /known is module state/),
+      impure('const known = new Map();\nexport const of = (a) => getOrCreate(known, a, () => []);', /known is module state/),
+      impure('const counts = { all: 0 };\nexport const add = () => counts.all++;', /counts is module state/, 'src/api/a.ts'),
+      impure('const last = [0];\nexport function note(a) { last[0] = a; }', /last is module state/, 'src/dns/a.ts'),
+    ],
+    valid: {
+      'src/projections/a.ts': [
+        'const sizeOf = memoize((list) => list.length);',
+        'const names = new Set([1]);',
+        'export const has = (a) => names.has(a);',
+        'export const add = (names) => names.add(2);',
+        'export const create = () => { let count = 0; const sizeOf = new WeakMap(); sizeOf.set(names, count++); };',
+      ].join('\n'),
+      'src/history/a-thread.ts': 'let count = 0;',
     },
   },
   'file names are specific': {

@@ -45,6 +45,10 @@ declare module 'fastify' {
     /** The handler needs the client's complete role, not only the required one. */
     readonly tellsRole?: boolean | undefined;
   }
+  interface FastifyInstance {
+    /** Running reads of peers, by a random value that never leaves this process. */
+    readonly peerReads: Map<string, Identity>;
+  }
   interface FastifyRequest {
     /** The authenticated client; undefined on open routes. */
     identity: Identity | undefined;
@@ -86,10 +90,11 @@ export function authenticateRequests(api: Api, access: () => AccessSettings, clo
     }
   }
 
+  api.decorate('peerReads', new Map());
   api.decorateRequest<Identity | undefined>('identity', undefined);
   api.addHook('onRequest', async (request) => {
     if (request.routeOptions.config.access === 'open') return;
-    const asPeer = peerReads.get(request.headers[peerReadHeader] as string);
+    const asPeer = api.peerReads.get(request.headers[peerReadHeader] as string);
     if (asPeer !== undefined) return authorize(request, asPeer, neededRole(request));
     if (rules.settings !== access()) rules = accessRules(access());
     const { isAllowed, identify, settings } = rules;
@@ -126,18 +131,16 @@ function authorize(request: FastifyRequest, identity: Identity, needed: Role): v
   request.identity = identity;
 }
 
-/** Running reads of peers, by a random value that never leaves this process. */
-const peerReads = new Map<string, Identity>();
 const peerReadHeader = 'opengslb-peer-read';
 
 /** Serves a read of a peer, which the channel has authenticated, with the role `viewer`. */
 export async function readAsPeer(api: Api, url: string, peer: string): Promise<{ readonly statusCode: number; readonly body: string }> {
   const id = randomUUID();
-  peerReads.set(id, { actor: { kind: 'tool', name: `peer ${peer}` }, authority: 'tool', role: 'viewer', byToken: true, limits: {} });
+  api.peerReads.set(id, { actor: { kind: 'tool', name: `peer ${peer}` }, authority: 'tool', role: 'viewer', byToken: true, limits: {} });
   try {
     return await api.inject({ url, headers: { [peerReadHeader]: id, [compatibilityHeader]: noCompatibility } });
   } finally {
-    peerReads.delete(id);
+    api.peerReads.delete(id);
   }
 }
 

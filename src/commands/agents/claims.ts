@@ -18,6 +18,8 @@
  *
  * The rows with a star also apply when a configuration is applied, because a stale agent sends no further message.
  */
+
+import { memoize } from '../../base/memoize.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import type { AgentClaims, ClaimedBackend, Heartbeat } from '../../events/agents/heartbeats.ts';
 import type { DataOf, NewEvent, NewEventOf } from '../../events/event.ts';
@@ -145,11 +147,11 @@ export function hasToken(state: State, service: string): boolean {
  * Caches the results for one configuration: each heartbeat needs them, and comparing networks takes longer than
  * everything else.
  */
-const allowed = new WeakMap<ActiveConfiguration, Map<string, boolean>>();
+const allowedIn = memoize((_active: ActiveConfiguration) => new Map<string, boolean>());
 const allowedMax = 4 * serversMax;
 
 function isAllowed(active: ActiveConfiguration, service: string, address: string): boolean {
-  const known = allowed.get(active) ?? new Map<string, boolean>();
+  const known = allowedIn(active);
   const key = `${service} ${address}`;
   const before = known.get(key);
   if (before !== undefined) return before;
@@ -158,7 +160,7 @@ function isAllowed(active: ActiveConfiguration, service: string, address: string
   const may = isOwn || serverNetworkProblem(active, address, terms?.networks) === undefined;
   // Agents choose what they claim, so the cache has a limit.
   if (known.size >= allowedMax) known.clear();
-  allowed.set(active, known.set(key, may));
+  known.set(key, may);
   return may;
 }
 

@@ -15,11 +15,11 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import { createMemo } from '../../base/memoize.ts';
 import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
 import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import { type ClusterTerms, clusterTermsOf } from '../../projections/agents/cluster-terms.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { isDerived } from '../../projections/configuration/discovered-domains.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import { sharedWeight } from '../../projections/servers/dns-names.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
@@ -104,8 +104,7 @@ function nameProblem(active: ActiveConfiguration, applicant: Applicant, servers:
       reason: 'the name is outside the invitation of the cluster',
       remedy: `correct the host, or ${inviteAgain(cluster, '--names')}`,
     };
-  const known = active.domains.get(name);
-  const template = known === undefined || isDerived(known) ? templateOf(active, name) : name;
+  const template = !active.domains.has(name) || active.derived.has(name) ? templateOf(active, name) : name;
   if (typeof template !== 'string') return template;
   const domain = active.domains.get(template);
   if (domain?.behind !== undefined) return { reason: `the name is served by the proxies of ${domain.behind}`, remedy: 'use another host' };
@@ -184,12 +183,12 @@ function hasSuffix({ dns_suffixes: suffixes }: ClusterTerms, dnsName: string): b
 const ordinaryNetworks = ['0.0.0.0/0', '::/0'];
 
 /** Thousands of names have the same few addresses, and comparing networks takes longer than everything else. */
-const permitted = new WeakMap<ClusterTerms, { readonly file: object; readonly addresses: Map<string, boolean> }>();
+const permitted = createMemo<ClusterTerms, { readonly file: object; readonly addresses: Map<string, boolean> }>();
 const permittedMax = 50_000;
 
 function isPermitted({ configuration, file }: ActiveConfiguration, terms: ClusterTerms, address: string): boolean {
   let known = permitted.get(terms);
-  if (known?.file !== file || known.addresses.size >= permittedMax) permitted.set(terms, (known = { file, addresses: new Map() }));
+  if (known?.file !== file || known.addresses.size >= permittedMax) known = permitted.keep(terms, { file, addresses: new Map() });
   return getOrCreate(known.addresses, address, () =>
     isInNetworks(address, terms.networks ?? [...ordinaryNetworks, ...serverNetworks(configuration)]),
   );

@@ -38,7 +38,8 @@ import { nameserverProblems } from './nameserver-guard.ts';
 import { replacedChanges } from './replaced-changes.ts';
 
 /** In small steps: there may be hundreds of thousands of servers. */
-export function* applyConfiguration({ configuration, checkedDigest, force, isStart }: ApplyConfiguration, state: State): Steps<Decision> {
+export function* applyConfiguration(command: ApplyConfiguration, state: State): Steps<Decision> {
+  const { configuration, checkedDigest, encoded, force, isStart } = command;
   const problems = checkedDigest === undefined ? configurationProblems(configuration) : [];
   const problem = problems.find(({ severity }) => severity === 'error');
   if (problem !== undefined) {
@@ -66,7 +67,11 @@ export function* applyConfiguration({ configuration, checkedDigest, force, isSta
   // The servers of the file itself are not compressed.
   const isFile = configured.configuration === file.configuration;
   const differences = yield* serverDifferences(state, next, isFile ? configuration.regions : next.configuration.regions);
-  const applied: NewEvent = { type: 'configuration.applied', data: { digest, configuration } };
+  const applied: NewEvent = {
+    type: 'configuration.applied',
+    data: { digest, configuration },
+    ...(encoded && { encoded: { configuration: encoded } }),
+  };
   const events = eventsWith([...ended, applied, ...resumed], discovered, differences, agentLosses(next, differences, state), state);
   return [...events, ...monitorDifferences(state, 'configuration', monitorsOf(configuration))];
 }

@@ -9,10 +9,11 @@
  *     is no ordinary host name, nor a wildcard of one       no
  *     any other                                             from the closest wildcard of the configuration, if there is one
  */
+
+import { memoize } from '../../base/memoize.ts';
 import type { SourceProblem } from '../../events/agents/clusters.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { isDerived } from '../../projections/configuration/discovered-domains.ts';
 import { closestZoneName, hasRecordSet, zonesByName } from '../../projections/configuration/record-sets.ts';
 import { wildcardsAbove } from '../../projections/configuration/wildcards.ts';
 
@@ -20,8 +21,8 @@ const hostName = /^(?:\*\.)?(?:[a-z0-9](?:[a-z0-9-]*[a-z0-9])?\.)+[a-z0-9-]+$/;
 
 /** The domain whose settings the name takes, or why there is none. */
 export function templateOf(active: ActiveConfiguration, name: string): string | SourceProblem {
-  const { domains, aliases, zones } = active;
-  const isConfigured = (wildcard: string) => aliases.has(wildcard) || (domains.has(wildcard) && !isDerived(domains.get(wildcard)));
+  const { domains, derived, aliases, zones } = active;
+  const isConfigured = (wildcard: string) => aliases.has(wildcard) || (domains.has(wildcard) && !derived.has(wildcard));
   const wildcard = wildcardsAbove(name).find((each) => each !== name && isConfigured(each));
   if (wildcard === undefined)
     return { reason: 'there is no domain with this name, and no wildcard above it', remedy: 'add one with "opengslb apply"' };
@@ -44,12 +45,12 @@ function otherUseOf({ aliases, configuration }: ActiveConfiguration, name: strin
   return undefined;
 }
 
-const listedNameservers = new WeakMap<readonly Zone[], ReadonlySet<string>>();
+const listedNameservers = memoize(
+  (zones: readonly Zone[]): ReadonlySet<string> => new Set(zones.flatMap(({ nameservers }) => nameservers.map((each) => each.name))),
+);
 
 /** A zone without a list names each overwatch that joins `nsN`. */
 function isNameserver(zones: readonly Zone[], name: string, zone: string): boolean {
-  const listed = listedNameservers.get(zones) ?? new Set(zones.flatMap(({ nameservers }) => nameservers.map((each) => each.name)));
-  listedNameservers.set(zones, listed);
-  if (listed.has(name)) return true;
+  if (listedNameservers(zones).has(name)) return true;
   return (zonesByName(zones).get(zone)?.nameservers.length ?? 0) === 0 && name.replace(/^ns\d+\./, '') === zone;
 }

@@ -9,6 +9,8 @@
  *
  * Changes of peers are never rejected for these limits: the nodes would differ for ever.
  */
+
+import { memoize } from '../../base/memoize.ts';
 import type { Steps } from '../../base/steps.ts';
 import { jsonBytes } from '../../base/values/json-bytes.ts';
 import type { NewEvent } from '../../events/event.ts';
@@ -64,13 +66,7 @@ function tooManyBytes(entries: readonly IntentEntry[], intent: Intent, { valueBy
 const valueBytes = (entry: IntentEntry | undefined): number => (entry !== undefined && isOfFile(entry) ? bytesOf(entry) : 0);
 
 /** Entries and their earlier values are immutable. */
-const knownBytes = new WeakMap<Valued, number>();
-
-function bytesOf(valued: Valued): number {
-  const bytes = knownBytes.get(valued) ?? jsonBytes(valued.value);
-  knownBytes.set(valued, bytes);
-  return bytes;
-}
+const bytesOf = memoize(({ value }: Valued): number => jsonBytes(value));
 
 /** The newest change that has large earlier values can always be undone. */
 export function* compactIntent({ intent }: Pick<State, 'intent'>, { earlierBytesMax } = intentLimits): Steps<readonly NewEvent[]> {

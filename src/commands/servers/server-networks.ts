@@ -15,6 +15,7 @@
  * loopback only. Otherwise a loopback address is useless to clients, and the API of the node listens there.
  */
 
+import { memoize } from '../../base/memoize.ts';
 import { addressBits, isWithin, networkBits, unmappedAddress, unmappedNetwork } from '../../base/network-bits.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -86,14 +87,12 @@ function rangeOf(address: string, networks: readonly string[]) {
   const bits = unmappedAddress(addressBits(address));
   const special = specialRanges.find(({ network }) => isWithin(network, bits));
   // Of two networks that contain the same address, the one with the longer prefix is inside the other.
-  const parsed = parsedNetworks.get(networks) ?? networks.map((cidr) => unmappedNetwork(networkBits(cidr)));
-  parsedNetworks.set(networks, parsed);
-  const isOpen = parsed.some((network) => isWithin(network, bits) && network.prefix >= (special?.network.prefix ?? 0));
+  const isOpen = parsedNetworks(networks).some((network) => isWithin(network, bits) && network.prefix >= (special?.network.prefix ?? 0));
   return { special, isOpen };
 }
 
 /** An applied file has thousands of addresses. */
-const parsedNetworks = new WeakMap<readonly string[], readonly ReturnType<typeof networkBits>[]>();
+const parsedNetworks = memoize((networks: readonly string[]) => networks.map((cidr) => unmappedNetwork(networkBits(cidr))));
 
 /**
  * Why an address of a DNS name in the configuration may not become a server; undefined if it may. The owner of the name may be someone

@@ -5,6 +5,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import { createMemo, memoize } from '../../base/memoize.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
 import { namesOf, zoneOfDomain } from '../../projections/configuration/configuration.ts';
@@ -33,12 +34,11 @@ function childAbove(name: string, parent: string): string {
   return `${labels.slice(labels.lastIndexOf('.') + 1)}.${parent}`;
 }
 
-const known = new WeakMap<Names, Map<string, ReadonlyMap<string, string>>>();
+const knownChildren = memoize((_configuration: Names) => new Map<string, ReadonlyMap<string, string>>());
 
 /** The existing names directly below the parent of the wildcard, each with a name that has records there or below. */
 function childrenOf(configuration: Names, wildcard: string): ReadonlyMap<string, string> {
-  const ofConfiguration = known.get(configuration) ?? new Map<string, ReadonlyMap<string, string>>();
-  known.set(configuration, ofConfiguration);
+  const ofConfiguration = knownChildren(configuration);
   const before = ofConfiguration.get(wildcard);
   if (before !== undefined) return before;
   const parent = wildcard.slice(2);
@@ -71,12 +71,10 @@ function challengesOf(configuration: Names): ReadonlySet<string> {
 }
 
 const isAtWildcard = ({ name }: StaticRecord): boolean => name.startsWith('*');
-const knownWildcards = new WeakMap<readonly unknown[], boolean>();
+const knownWildcards = createMemo<readonly unknown[], boolean>();
 
 function hasAny<T>(list: readonly T[], isWildcard: (item: T) => boolean): boolean {
-  const known = knownWildcards.get(list) ?? list.some(isWildcard);
-  knownWildcards.set(list, known);
-  return known;
+  return knownWildcards.get(list) ?? knownWildcards.keep(list, list.some(isWildcard));
 }
 
 /** Without any, it does not matter to a name which others exist, and that takes long to find. */
@@ -107,29 +105,17 @@ interface BalancedNames {
 }
 
 /** A change of records keeps the list of domains. */
-const knownBalanced = new WeakMap<Names['domains'], BalancedNames>();
-
-function balancedIn(domains: Names['domains']): BalancedNames {
-  const before = knownBalanced.get(domains);
-  if (before !== undefined) return before;
+const balancedIn = memoize((domains: Names['domains']): BalancedNames => {
   const domainOf = new Map<string, string>();
   for (const domain of domains) for (const name of namesOf(domain)) domainOf.set(name, domain.name);
-  const balanced = { domainOf, above: withAncestors(Array.from(domainOf.keys(), parentOf)) };
-  knownBalanced.set(domains, balanced);
-  return balanced;
-}
-
-const knownExisting = new WeakMap<Names, Existing>();
+  return { domainOf, above: withAncestors(Array.from(domainOf.keys(), parentOf)) };
+});
 
 /** `existingNames` with the empty non-terminals. */
-function existingIn(configuration: Names): Existing {
-  const before = knownExisting.get(configuration);
-  if (before !== undefined) return before;
+const existingIn = memoize((configuration: Names): Existing => {
   const isIndexed = configuration.dns.zones.length > 0 && challengesOf(configuration).size === 0;
-  const existing = isIndexed ? indexedNames(configuration) : withAncestors(existingNames(configuration));
-  knownExisting.set(configuration, existing);
-  return existing;
-}
+  return isIndexed ? indexedNames(configuration) : withAncestors(existingNames(configuration));
+});
 
 /** Collects only the names above others. The rest is found in the indexes that earlier versions of the configuration have. */
 function indexedNames({ domains, dns }: Names): Existing {
@@ -150,14 +136,9 @@ export function answeringWildcard(configuration: Names, name: string): string | 
   return existing.has(name) ? undefined : missingNames(name, existing).wildcard;
 }
 
-const knownAliases = new WeakMap<Names, ReadonlyMap<string, readonly string[]>>();
-
 /** By domain, the further names with its answer: those that ACME challenges would take from its wildcard. */
-export function challengeAliases(configuration: Names): ReadonlyMap<string, readonly string[]> {
-  const before = knownAliases.get(configuration);
-  if (before !== undefined) return before;
+export const challengeAliases = memoize((configuration: Names): ReadonlyMap<string, readonly string[]> => {
   const aliases = new Map<string, readonly string[]>();
-  knownAliases.set(configuration, aliases);
   const challenges = challengesOf(configuration);
   if (challenges.size === 0) return aliases;
   const existing = existingIn(configuration);
@@ -169,7 +150,7 @@ export function challengeAliases(configuration: Names): ReadonlyMap<string, read
     if (domain !== undefined && names.length > 0) aliases.set(domain, [...new Set([...(aliases.get(domain) ?? []), ...names])]);
   }
   return aliases;
-}
+});
 
 const isHostName = (name: string): boolean => !/^\*|(?:^|\.)_/.test(name);
 

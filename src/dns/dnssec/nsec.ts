@@ -8,6 +8,8 @@
  *       ^                     (NS only)                    │         ns.cut.demo. is glue
  *       └──────────────────────────────────────────────────┘
  */
+
+import { createMemo } from '../../base/memoize.ts';
 import { types } from '../protocol/codes.ts';
 import { isAtOrBelow, type Name, wildcardBelow, writeName } from '../protocol/names.ts';
 import type { RRset } from '../protocol/reply.ts';
@@ -57,13 +59,11 @@ export interface EarlierRing {
 }
 
 /** The ring depends on the zone alone, so it is cached per zone. */
-const rings = new WeakMap<Zone, NsecRing>();
+const rings = createMemo<Zone, NsecRing>();
 
 /** `earlier` saves sorting all names. */
 export function cachedNsecRing(zone: Zone, earlier?: EarlierRing): NsecRing {
-  const ring = rings.get(zone) ?? (earlier === undefined ? nsecRing(zone) : ringAfter(zone, earlier));
-  rings.set(zone, ring);
-  return ring;
+  return rings.get(zone) ?? rings.keep(zone, earlier === undefined ? nsecRing(zone) : ringAfter(zone, earlier));
 }
 
 function ringAfter(zone: Zone, { ring, changed }: EarlierRing): NsecRing {

@@ -3,6 +3,7 @@
  * API explains answers with them. Everything that a query needs to know about an address is in the number of its range.
  */
 
+import { createMemo, memoize } from '../../base/memoize.ts';
 import { type AddressBits, type AddressLength, isWithin, type NetworkBits, networkBits } from '../../base/network-bits.ts';
 import { placeAssigner } from '../../projections/clients/client-places.ts';
 import type { ClientRegions, Mapping } from '../../projections/clients/geo-mappings.ts';
@@ -63,15 +64,7 @@ export function clientMapOf(clientRegions: ClientRegions, databases: Databases |
 }
 
 /** Parsing takes longer than everything else that a change does with the other networks. */
-const parsedNetworks = new WeakMap<Mapping, NetworkBits>();
-
-function parsedNetwork(mapping: Mapping): NetworkBits {
-  const known = parsedNetworks.get(mapping);
-  if (known !== undefined) return known;
-  const parsed = networkBits(mapping.cidr);
-  parsedNetworks.set(mapping, parsed);
-  return parsed;
-}
+const parsedNetwork = memoize(({ cidr }: Mapping): NetworkBits => networkBits(cidr));
 
 interface PlaceLayer {
   readonly settingsText: string;
@@ -80,7 +73,7 @@ interface PlaceLayer {
 }
 
 /** The last layer of the databases, because networks change more often than the places of regions. */
-const placeLayers = new WeakMap<Databases, PlaceLayer>();
+const placeLayers = createMemo<Databases, PlaceLayer>();
 
 function placeLayerOf(databases: Databases, clientRegions: ClientRegions): PlaceLayer {
   const { files, places, located, restricted, defaultRegion } = clientRegions;
@@ -110,9 +103,7 @@ function placeLayerOf(databases: Databases, clientRegions: ClientRegions): Place
     if (!hasAsnFile) return byPlace;
     return combined(length, rangesOf(length, databases.asn_database_path, assignAsn, 0), byPlace, (asn, place) => asn || place);
   };
-  const layer = { settingsText, regions, ranges: { 32: ofLength(32), 128: ofLength(128) } };
-  placeLayers.set(databases, layer);
-  return layer;
+  return placeLayers.keep(databases, { settingsText, regions, ranges: { 32: ofLength(32), 128: ofLength(128) } });
 }
 
 /** Whether restricted clients could be taken for others. Those of the default region keep their restriction without a database. */
@@ -150,15 +141,12 @@ const onlyRestricted = (number: number) =>
   (number & rangeBits.placeless) === 0 && (number & (rangeBits.restricted | rangeBits.undetermined)) !== 0 ? number : 0;
 
 /** By a layer, which is large and seldom changes, and by all layers. */
-const restrictedRanges = new WeakMap<object, RangesByLength>();
+const restrictedRanges = createMemo<object, RangesByLength>();
 
 /** The result of all layers for addresses that are restricted or undetermined, and 0 for others: one search finds the first in a subnet. */
 export function restrictedRangesOf({ layers }: ClientMap): RangesByLength {
-  const cached = (key: object, ofLength: (length: AddressLength) => AddressRanges) => {
-    const ranges = restrictedRanges.get(key) ?? { 32: ofLength(32), 128: ofLength(128) };
-    restrictedRanges.set(key, ranges);
-    return ranges;
-  };
+  const cached = (key: object, ofLength: (length: AddressLength) => AddressRanges) =>
+    restrictedRanges.get(key) ?? restrictedRanges.keep(key, { 32: ofLength(32), 128: ofLength(128) });
   const reduced = (layer: RangesByLength) =>
     cached(layer, (length) => combined(length, layer[length], uniformRanges(length, 0), onlyRestricted));
   const [networks, places] = layers;

@@ -2,40 +2,31 @@
  * Publishes changed answers and SOA serials to the DNS answer table after each change of state, before any other work.
  */
 
-import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
-import { challengeAliases } from '../../commands/settings/hidden-names.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
-import type { Domain } from '../../events/settings/domains.ts';
-import { reachableListenAddresses } from '../../platform/listen.ts';
-import { type HostName, hostNamesOf, wildcardsWithHosts } from '../../projections/agents/host-names.ts';
-import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
-import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import type { ServiceAnswer } from '../../projections/answers/answers.ts';
+import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import type { Challenge } from '../../projections/intent/challenges.ts';
 import { changesSection } from '../../projections/intent/intent.ts';
-import { nameserverLabels, withoutClaims } from '../../projections/intent/nameserver-names.ts';
-import { zonesWithNameservers } from '../../projections/intent/peers.ts';
 import { allZones, raisedSerials, serialOf } from '../../projections/intent/serials.ts';
 import type { State } from '../../projections/state.ts';
 import type { ZoneSigningSource } from '../authority/records-at.ts';
 import { type AnswerTable, createAnswerTable } from '../compiled/answer-table.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
-import { createGeography } from '../geography/geography.ts';
+import { createGeography, type Geography } from '../geography/geography.ts';
 import { nameOf } from '../protocol/names.ts';
-import { type BuiltZones, zonesAfter } from '../zones/changed-zones.ts';
-import { withDerivedNames } from '../zones/derived-names.ts';
-import { withHosts, type ZonesWithCopies } from '../zones/host-records.ts';
 import type { ZoneSet } from '../zones/zone.ts';
+import { type AnsweredNames, createAnsweredNames } from './answered-names.ts';
 import type { Presigner } from './presigner.ts';
 import { createSlicedPublisher } from './sliced-publisher.ts';
 import { createZonePublisher } from './zone-publisher.ts';
 
 type Withheld = ZoneSet['withheld'];
 
-/** Builds the answer table from the state. */
+/** Builds an answer table from the state alone. */
 export function answersOf(
   state: State,
   signed: ZoneSigningSource,
@@ -43,16 +34,27 @@ export function answersOf(
   withheld?: Withheld,
   incomplete?: IncompleteServices,
 ): AnswerTable {
-  const active = state.configuration as ActiveConfiguration;
-  const table = createAnswerTable({ ...zonesOf(state), withheld }, signed, (zone) => serialOf(state.intent, zone.name));
+  return tableOf(state, createAnsweredNames(state, incomplete), { signed, geography, withheld });
+}
+
+interface TableSources {
+  readonly signed: ZoneSigningSource;
+  readonly geography: Geography;
+  readonly withheld: Withheld;
+}
+
+function tableOf(state: State, names: AnsweredNames, { signed, geography, withheld }: TableSources): AnswerTable {
+  const table = createAnswerTable({ ...names.buildZones(), withheld }, signed, (zone) => serialOf(state.intent, zone.name));
   table.setClients(geography.clients());
-  table.publish(answersFor(active.domains.keys(), state, incomplete));
+  table.publish(names.answersFor(servicesOf(state.configuration)));
   return table;
 }
 
 export interface AnswerPublisher {
   readonly listener: Listener;
-  /** Publishes all changes so far, and each later one immediately. */
+  /** Builds the table that this publisher keeps current. */
+  firstTable(signed: ZoneSigningSource): AnswerTable;
+  /** Publishes all changes so far, and each later one immediately. `table`: the writer of the first table. */
   begin(table: TableWriter): void;
   /** The country database changed. */
   updateClients(): void;
@@ -99,8 +101,9 @@ export function answerPublisher(
   let table: TableWriter | undefined;
   let isDue = false;
   const changed: Unpublished = { services: new Set(), isLarge: false, zones: false, serials: new Set(), latencies: [] };
+  const names = createAnsweredNames(state, incomplete);
   const zones = createZonePublisher(state);
-  const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(answersFor(services, state, incomplete));
+  const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(names.answersFor(services));
   const slices = createSlicedPublisher(state, { currentTable: () => table, currentAnswers, presigner });
 
   function updateClients(): void {
@@ -132,11 +135,9 @@ export function answerPublisher(
     isDue = false;
     if (table === undefined) return;
     const { services } = changed;
-    changed.zones ||= haveHostsChanged(state, services);
-    const next = changed.zones ? zonesOf(state) : undefined;
-    if (changed.zones)
-      for (const service of [...furtherAliases(state).keys(), ...wildcardCopies(state).keys()])
-        services.add(state.configuration?.aliases.get(service) ?? service);
+    changed.zones ||= names.haveHostsChanged(services);
+    const next = changed.zones ? names.buildZones() : undefined;
+    if (changed.zones) for (const service of names.servicesWithCopies()) services.add(service);
     if (changed.isLarge || (changed.zones && services.size > atOnceMax)) {
       slices.addAnswers(services);
       services.clear();
@@ -172,6 +173,7 @@ export function answerPublisher(
       for (const service of change.services) slices.discardPresigned(service);
       if (!isEmpty(changed)) publishSoon();
     },
+    firstTable: (signed) => tableOf(state, names, { signed, geography, withheld: withheld() }),
     begin(target) {
       table = target;
       zones.begin(target.zones);
@@ -212,83 +214,8 @@ function isEmpty({ services, serials, zones, latencies }: Unpublished): boolean 
   return services.size + serials.size === 0 && !zones && latencies?.length === 0;
 }
 
-const noCandidates: ServiceAnswer['candidates'] = [];
-
-/** As for a service without servers. */
-function servfailAnswer({ service, ttlSeconds, algorithm }: ServiceAnswer): ServiceAnswer {
-  const empty = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } } as const;
-  return { service, ttlSeconds, algorithm, families: { A: empty, AAAA: empty }, candidates: noCandidates };
-}
-
-function* answersFor(services: Iterable<string>, state: State, incomplete: IncompleteServices | undefined): Generator<ServiceAnswer> {
-  for (const service of services) {
-    const answer = answerOf(state, service);
-    // DNS has no records for a name behind a wildcard.
-    if (answer === undefined || answer.behind !== undefined) continue;
-    // Explanations are computed from the state on request; here they would only use memory.
-    const published = incomplete?.has(service) ? servfailAnswer(answer) : { ...answer, candidates: noCandidates };
-    yield published;
-    for (const alias of aliasesOf(state, service)) yield { ...published, service: alias };
-  }
-}
-
-/** The other names with the answer of a service: its aliases, and the copies of wildcards among all of them. */
-function* aliasesOf(state: State, service: string): Generator<string> {
-  const { domains } = state.configuration as ActiveConfiguration;
-  const lists = [domains.get(service)?.aliases, furtherAliases(state).get(service), wildcardCopies(state).get(service)];
-  for (const alias of lists.flatMap((list) => list ?? [])) {
-    // A cluster may have a name that a challenge would take from the wildcard.
-    if (domains.has(alias)) continue;
-    yield alias;
-    if (alias.startsWith('*')) yield* aliasesOf(state, alias);
-  }
-}
-
-const furtherAliases = ({ configuration: active }: State) => challengeAliases((active as ActiveConfiguration).configuration);
-
-/** The zones that were built last from each state. */
-const builtZones = new WeakMap<State, BuiltZones>();
-/** The names of hosts in them, and the copies of wildcards that these and the names of clusters need. */
-const builtHosts = new WeakMap<State, Pick<ZonesWithCopies, 'copies'> & { readonly hosts: readonly HostName[] }>();
-
-const noAliases: ZonesWithCopies['copies'] = new Map();
-const wildcardCopies = (state: State): ZonesWithCopies['copies'] => builtHosts.get(state)?.copies ?? noAliases;
-
-/** `services`: those that changed. */
-function haveHostsChanged(state: State, services: ReadonlySet<string>): boolean {
-  const wildcards = [...(wildcardsWithHosts(state) ?? [])];
-  return wildcards.some((wildcard) => services.has(wildcard)) && !isSame(hostNamesOf(state), builtHosts.get(state)?.hosts);
-}
-
-/** Whether a wildcard may answer with an address or a CNAME. One that is itself a copy is taken to. */
-function hasAnswer({ configuration: active, registry }: State, wildcard: string): boolean {
-  const domain = active?.domains.get(active.aliases.get(wildcard) ?? wildcard);
-  return domain === undefined || registry.has(domain.name) || domain.fallback_cname !== undefined;
-}
-
 /** Whether the names of clusters, or the copies of wildcards that they need, may be others now. */
 function changesDerivedNames({ type, data }: Event, { clusterNames }: State): boolean {
   if (type === 'server.registered' || type === 'server.deregistered') return clusterNames.size > 0 && data.service.startsWith('*');
   return type === 'domain.derived' || type === 'domain.removed';
-}
-
-function zonesOf(state: State): ZoneSet {
-  const active = state.configuration as ActiveConfiguration;
-  const { configuration } = active;
-  const dns = { ...configuration.dns, zones: zonesWithNameservers(state) };
-  const further = furtherAliases(state);
-  const withFurther = (domain: Domain): Domain =>
-    further.has(domain.name) ? { ...domain, aliases: [...(domain.aliases ?? []), ...(further.get(domain.name) ?? [])] } : domain;
-  const domains = further.size === 0 ? configuration.domains : configuration.domains.map(withFurther);
-  const settings = withoutClaims({ dns, domains }, active, nameserverLabels(state));
-  const built = zonesAfter(builtZones.get(state), settings, reachableListenAddresses(configuration.dns.listen_address));
-  builtZones.set(state, built);
-  const hosts = hostNamesOf(state);
-  const ofHosts = withHosts(built.set, hosts);
-  const derived = [...state.discovered].flatMap(([name, { isDerived }]) => (isDerived ? [name] : []));
-  const { zones, copies: ofClusters } = withDerivedNames(ofHosts.zones, derived, (wildcard) => hasAnswer(state, wildcard));
-  const copies = new Map(ofHosts.copies);
-  for (const [wildcard, names] of ofClusters) copies.set(wildcard, [...(copies.get(wildcard) ?? []), ...names]);
-  builtHosts.set(state, { hosts, copies });
-  return zones;
 }

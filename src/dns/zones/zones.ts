@@ -3,6 +3,7 @@
  * problems are returned, and the caller rejects a configuration that has any.
  */
 import ipaddr from 'ipaddr.js';
+import { createMemo, memoize } from '../../base/memoize.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { StaticRecord, Zone as ZoneConfiguration } from '../../events/settings/zones.ts';
@@ -115,7 +116,7 @@ interface EncodedRecord extends ZoneRecord {
 }
 
 /** A change at run time keeps the objects of all other records. So they are not encoded again, and their nodes compare by identity. */
-const encodedRecords = new WeakMap<StaticRecord, EncodedRecord>();
+const encodedRecords = createMemo<StaticRecord, EncodedRecord>();
 
 function encodedRecord(configured: StaticRecord, apex: Name, defaultTtlSeconds: number): EncodedRecord | Problem {
   const known = encodedRecords.get(configured);
@@ -124,9 +125,7 @@ function encodedRecord(configured: StaticRecord, apex: Name, defaultTtlSeconds: 
   if ('problem' in record) return record;
   const { owner, type, ttlSeconds, rdata } = record;
   const alone = new Map([[type, { owner, type, ttlSeconds, rdata: [rdata] }]]);
-  const encoded = { owner, type, ttlSeconds, rdata, apex, defaultTtlSeconds, alone };
-  encodedRecords.set(configured, encoded);
-  return encoded;
+  return encodedRecords.keep(configured, { owner, type, ttlSeconds, rdata, apex, defaultTtlSeconds, alone });
 }
 
 interface Nameserver {
@@ -210,17 +209,10 @@ interface Service {
   readonly ttl: number | undefined;
 }
 
-/** A change of records keeps the list of domains. */
-const knownServices = new WeakMap<Configuration['domains'], readonly Service[]>();
-
-/** The answers of an alias are published under its own name. */
-function servicesOf(domains: Configuration['domains']): readonly Service[] {
-  const services =
-    knownServices.get(domains) ??
-    domains.flatMap((domain, index) => namesOf(domain).map((service) => ({ service, name: nameOf(service), index, ttl: domain.ttl })));
-  knownServices.set(domains, services);
-  return services;
-}
+/** The answers of an alias are published under its own name. A change of records keeps the list of domains. */
+const servicesOf = memoize((domains: Configuration['domains']): readonly Service[] =>
+  domains.flatMap((domain, index) => namesOf(domain).map((service) => ({ service, name: nameOf(service), index, ttl: domain.ttl }))),
+);
 
 function attachService(zone: ZoneDraft, name: Name, service: string, ttlSeconds: number): void {
   nodeAt(zone, name).service = service;

@@ -13,7 +13,7 @@ import assert from 'node:assert/strict';
 import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
 import type { EventDefinition } from '../../events/define-event.ts';
-import { createDecoder, createEncoder, elementsMax, encodingOf, listTooLong, TooLargeError } from '../../events/encoded-value.ts';
+import { createDecoder, createEncoder, elementsMax, listTooLong, TooLargeError } from '../../events/encoded-value.ts';
 import {
   type Actor,
   actor,
@@ -92,8 +92,10 @@ function createBatchCodec(versions: Versions): BatchCodec {
 
   /** Encodes a list as its header and its elements. */
   function partsOf(list: readonly unknown[]): Uint8Array[] {
-    const inner = (value: unknown) =>
-      encodingOf(value) ?? (Array.isArray(value) && hasEncoded(value) ? partsOf(value) : encoder.encode(value));
+    const inner = (value: unknown) => {
+      if (value instanceof EncodedField) return value.bytes;
+      return Array.isArray(value) && hasEncoded(value) ? partsOf(value) : encoder.encode(value);
+    };
     return [listHead(list.length), ...list.flatMap(inner)];
   }
 
@@ -108,10 +110,8 @@ function createBatchCodec(versions: Versions): BatchCodec {
     const version = versions.byType.get(event.type)?.at(-1);
     assert(version !== undefined, `${event.type} is not in the catalogue`);
     const { schema, isCanonical } = validators.get(version) ?? addValidator(version);
+    if (event.encoded !== undefined) return withEncoded(rowOf(event, version), version, event.encoded);
     if (isCanonical?.(event)) return rowOf(event, version);
-    const row = rowOf(event, version);
-    // Encoded values are already validated.
-    if (hasEncoded(row)) return row;
     const checked = schema.safeParse(event);
     assert(checked.success, `event ${event.type} does not match its schema: ${checked.error?.message}`);
     return rowOf(checked.data, version);
@@ -170,12 +170,11 @@ function createBatchCodec(versions: Versions): BatchCodec {
       const bytes = encode(contents, rows);
       if (!rows.some(hasEncoded)) return { bytes, batch: decodeNew(bytes, first, node) };
       // Values that are already encoded are replaced by a placeholder, so that they are not decoded again.
-      const placeholders = rows.map((row) => row.map((value) => (encodingOf(value) === undefined ? value : true)));
+      const placeholders = rows.map((row) => row.map((value) => (value instanceof EncodedField ? true : value)));
       const batch = decodeNew(encode(contents, placeholders), first, node, hashOf(bytes));
       for (const [index, { data }] of batch.events.entries()) {
-        for (const [field, value] of Object.entries(contents.events[index]?.data ?? {})) {
-          if (encodingOf(value) !== undefined) Object.assign(data, { [field]: value });
-        }
+        const { data: given, encoded = {} } = contents.events[index] as NewEvent;
+        for (const field of Object.keys(encoded)) Reflect.set(data, field, Reflect.get(given, field));
       }
       return { bytes, batch };
     },
@@ -201,8 +200,24 @@ function eventSchema(version: EventVersion): z.ZodType<Omit<Envelope, 'position'
   }) as never;
 }
 
+/** Stands in a row for a value whose bytes are known. */
+class EncodedField {
+  readonly bytes: Uint8Array;
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
+  }
+}
+
+function withEncoded(row: unknown[], { fields }: EventVersion, encoded: NonNullable<NewEvent['encoded']>): unknown[] {
+  for (const [field, bytes] of Object.entries(encoded)) {
+    assert(fields.includes(field), `${field} is no field of the event`);
+    row[eventHead + fields.indexOf(field)] = new EncodedField(bytes);
+  }
+  return row;
+}
+
 function hasEncoded(row: readonly unknown[]): boolean {
-  return row.some((value) => encodingOf(value) !== undefined);
+  return row.some((value) => value instanceof EncodedField);
 }
 
 /** The MessagePack header of an array. */

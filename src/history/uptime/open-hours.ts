@@ -10,6 +10,7 @@
  * Thresholds do not apply. A result also ends with the next result, a missed check, a new URL, the removal of its monitor, and a takeover.
  */
 
+import { memoize, memoizePairs } from '../../base/memoize.ts';
 import { durationMs, floorTo, hourMs } from '../../base/values/duration.ts';
 import type { Event, EventOf } from '../../events/event.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
@@ -135,15 +136,14 @@ function checked({ from }: OpenHours, track: Track, settings: MonitorSettings, d
   addResultTimings(timings, data);
 }
 
-const schedules = new WeakMap<MonitorSettings, Schedule>();
+const cronSchedulesMax = 10_000;
 /** Monitors with the same cron expression share its computed times. */
-const cronSchedules = new Map<string, Schedule>();
+const sharedCron = memoizePairs((cron: string, zone: string | undefined) => cronSchedule(cron, zone), cronSchedulesMax);
 
-function sharedCron(cron: string, zone: string | undefined): Schedule {
-  const key = `${cron} ${zone}`;
-  if (!cronSchedules.has(key)) cronSchedules.set(key, cronSchedule(cron, zone));
-  return cronSchedules.get(key)!;
-}
+const sharedSchedule = memoize(
+  (settings: MonitorSettings): Schedule =>
+    settings.cron === undefined ? scheduleOf(settings) : sharedCron(settings.cron, settings.time_zone),
+);
 
 function validUntil(settings: MonitorSettings, scheduledAt: number): number {
   if (isPush(settings)) {
@@ -151,12 +151,7 @@ function validUntil(settings: MonitorSettings, scheduledAt: number): number {
     const dueAt = settings.cron === undefined ? undefined : sharedCron(settings.cron, settings.time_zone).next(scheduledAt + 5_000);
     return (dueAt ?? scheduledAt + intervalMsOf(settings)) + graceMsOf(settings);
   }
-  let schedule = schedules.get(settings);
-  if (schedule === undefined) {
-    schedule = settings.cron === undefined ? scheduleOf(settings) : sharedCron(settings.cron, settings.time_zone);
-    schedules.set(settings, schedule);
-  }
-  return schedule.next(scheduledAt) ?? scheduledAt;
+  return sharedSchedule(settings).next(scheduledAt) ?? scheduledAt;
 }
 
 /** The windows in one period by their settings, which many monitors share. */

@@ -11,7 +11,6 @@ import { type ZoneWarning, zoneWarnings } from '../../commands/configuration/zon
 import { shiftWarnings } from '../../commands/traffic-moves/shift-warnings.ts';
 import type { RegionTrial } from '../../commands/trial/trial-report.ts';
 import type { Engine } from '../../engine/engine.ts';
-import { keepEncoding } from '../../events/encoded-value.ts';
 import type { Event } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
@@ -82,7 +81,7 @@ export function createReload(options: ReloadOptions): Reload {
   const attempt: Reload = async ({ force, ...sender }) => {
     const prepared = await prepareConfiguration({ path, redactionKey, started });
     if ('error' in prepared) return rejected(prepared.error, prepared.remedy);
-    const { configuration, digest, warnings, needRestart, variables } = prepared;
+    const { configuration, encoded, digest, warnings, needRestart, variables } = prepared;
     for (const warning of warnings) logger.warn(warning);
     for (const guard of force ? [] : (options.guards ?? [])) {
       const problem = await guard(configuration);
@@ -92,7 +91,7 @@ export function createReload(options: ReloadOptions): Reload {
     const before = secrets.current;
     // Keep both until the command is decided, because applied events look up secrets immediately.
     secrets.current = new Map([...before, ...prepared.secrets]);
-    const command = { kind: 'applyConfiguration', configuration, checkedDigest: digest, force } as const;
+    const command = { kind: 'applyConfiguration', configuration, checkedDigest: digest, encoded, force } as const;
     const previous = { ...engine.state };
     const outcome = await engine.execute({ ...sender, ...(origin && { origin }), command });
     // A repeated command changes nothing, so another configuration may be active.
@@ -216,6 +215,7 @@ export type ConfigurationPiece =
 /** A valid configuration with digests instead of secrets. */
 export interface PreparedConfiguration extends Findings {
   readonly configuration: Configuration;
+  readonly encoded: PackedConfiguration['bytes'];
 }
 
 /** The result arrives in pieces that each take a few milliseconds to unpack, so that the event loop is not blocked. */
@@ -224,8 +224,7 @@ async function prepareConfiguration(request: PreparationRequest): Promise<Prepar
   if ('error' in packed) return packed;
   const { pieces: _pieces, settings: _settings, bytes, ...findings } = packed;
   const configuration = await unpack(packed);
-  keepEncoding({ bytes, value: configuration });
-  return { ...findings, configuration };
+  return { ...findings, configuration, encoded: bytes };
 }
 
 async function readInThread(workerData: PreparationRequest): Promise<PackedConfiguration | PreparationProblem> {

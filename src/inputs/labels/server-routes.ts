@@ -13,6 +13,7 @@
  *     names any other, or its `forwardauth` has no usable address       problem, and routes without servers: no other router gets the requests
  */
 import { isDeepStrictEqual } from 'node:util';
+import { memoize } from '../../base/memoize.ts';
 import { tiers } from '../../base/values/vocabulary.ts';
 import { defaultTraefikService, type TraefikService, type TraefikSettings } from '../../events/settings/traefik.ts';
 import { labelsOn } from '../../projections/agents/container-labels.ts';
@@ -54,13 +55,7 @@ export const serviceSettingsOf = ({ services }: TraefikSettings, name: string): 
   Object.hasOwn(services, name) ? (services[name] as TraefikService) : defaultTraefikService;
 
 /** Labels are replaced, never changed. */
-const parsed = new WeakMap<readonly string[], LabelRouters>();
-
-function read(labels: readonly string[]): LabelRouters {
-  const result = parsed.get(labels) ?? labelRoutersOf(labels);
-  parsed.set(labels, result);
-  return result;
-}
+const read = memoize((labels: readonly string[]): LabelRouters => labelRoutersOf(labels));
 
 function definitionIn(labels: readonly string[], kind: string, name: string): Options | undefined {
   const result = read(labels);

@@ -12,6 +12,7 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
+import { memoize } from '../../base/memoize.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { graceMsOf } from '../../events/settings/push-monitor.ts';
 import { intervalMsOf, type Schedule, scheduleOf } from '../../projections/monitors/schedule.ts';
@@ -109,10 +110,4 @@ export function afterDeadline(before: Job, settings: MonitorSettings, outages: r
 }
 
 /** Each takes a millisecond to create, and is needed every second. */
-const schedules = new WeakMap<MonitorSettings, Schedule>();
-
-function cronOf(settings: MonitorSettings): Schedule {
-  const schedule = schedules.get(settings) ?? scheduleOf(settings);
-  schedules.set(settings, schedule);
-  return schedule;
-}
+const cronOf = memoize((settings: MonitorSettings): Schedule => scheduleOf(settings));

@@ -4,6 +4,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import { memoize } from '../../base/memoize.ts';
 import { hostOf, splitHostPort } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { AgentToken } from '../../events/settings/overwatch.ts';
@@ -34,18 +35,15 @@ export function termsOfService(
   return agentTermsOf(active.configuration, name) ?? (hasSharedToken(intent, name) ? defaultTerms : undefined);
 }
 
-const ownersByAddress = new WeakMap<AgentToken['addresses'], ReadonlyMap<string, readonly string[]>>();
+const ownersByAddress = memoize((addresses: AgentToken['addresses']): ReadonlyMap<string, readonly string[]> => {
+  const agents = new Map<string, string[]>();
+  for (const [agent, own] of Object.entries(addresses)) for (const one of own) getOrCreate(agents, one, () => []).push(agent);
+  return agents;
+});
 
 /** The agents that the configuration lists for this address; undefined: none are listed. */
 export function listedAgents({ addresses }: AgentTerms, address: string): readonly string[] | undefined {
-  let owners = ownersByAddress.get(addresses);
-  if (owners === undefined) {
-    const agents = new Map<string, string[]>();
-    for (const [agent, own] of Object.entries(addresses)) for (const one of own) getOrCreate(agents, one, () => []).push(agent);
-    owners = agents;
-    ownersByAddress.set(addresses, owners);
-  }
-  return owners.get(address);
+  return ownersByAddress(addresses).get(address);
 }
 
 /**

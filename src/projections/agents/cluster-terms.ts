@@ -1,6 +1,7 @@
 /** What the invitation of a Kubernetes cluster permits. It is shared intent, under the name of the cluster, which is also that of its agent. */
 
 import { z } from 'zod';
+import { memoize } from '../../base/memoize.ts';
 import { network } from '../../base/values/addresses.ts';
 import { domainName, serviceName } from '../../base/values/scalars.ts';
 import { matchesAny } from '../configuration/wildcards.ts';
@@ -22,14 +23,12 @@ const clusterTerms = z.object({
 export type ClusterTerms = z.output<typeof clusterTerms>;
 
 /** Entries are replaced, never changed. */
-const parsed = new WeakMap<Entry, ClusterTerms | undefined>();
+const termsIn = memoize((entry: Entry): ClusterTerms | undefined => clusterTerms.safeParse(entry.value).data);
 
 /** Undefined: no such cluster is invited. */
 export function clusterTermsOf(intent: Intent, cluster: string): ClusterTerms | undefined {
   const entry = wholeEntry(entriesOf(intent, { section: 'cluster', name: cluster }));
-  if (entry === undefined) return undefined;
-  if (!parsed.has(entry)) parsed.set(entry, clusterTerms.safeParse(entry.value).data);
-  return parsed.get(entry);
+  return entry && termsIn(entry);
 }
 
 export function invitedClusters(intent: Intent): readonly string[] {

@@ -11,6 +11,8 @@
  *
  * The last row keeps an answer from changing with every heartbeat. An unconfirmed address is in no tier, unless an override says `up`.
  */
+
+import { memoize } from '../../base/memoize.ts';
 import { containerCountOf } from '../../events/agents/heartbeats.ts';
 import { healthOf } from '../health/health.ts';
 import type { Server } from '../servers/registry.ts';
@@ -18,17 +20,16 @@ import type { State } from '../state.ts';
 import { type AgentClaimState, backendKey, claimedServers, claimOn } from './claims.ts';
 
 /** Claims are replaced, never changed. */
-const keys = new WeakMap<AgentClaimState, ReadonlySet<string>>();
+const containerKeys = memoize(({ host, backends }: AgentClaimState): ReadonlySet<string> => {
+  const count = host === undefined ? 0 : containerCountOf(host);
+  return new Set(count === 0 ? [] : [...backends.keys()].slice(-count));
+});
 
 /** The keys of the backends in containers; undefined: the agent claims none. */
 function containersOf({ claims }: Pick<State, 'claims'>, agent: string | undefined): ReadonlySet<string> | undefined {
   const claimed = agent === undefined ? undefined : claims.get(agent);
   if (claimed?.host === undefined) return undefined;
-  let found = keys.get(claimed);
-  if (found === undefined) {
-    const count = containerCountOf(claimed.host);
-    keys.set(claimed, (found = new Set(count === 0 ? [] : [...claimed.backends.keys()].slice(-count))));
-  }
+  const found = containerKeys(claimed);
   return found.size === 0 ? undefined : found;
 }
 

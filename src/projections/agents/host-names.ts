@@ -4,6 +4,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import { createMemo } from '../../base/memoize.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { ttlSecondsOf } from '../configuration/configuration.ts';
@@ -20,14 +21,12 @@ export interface HostName {
 }
 
 /** A configuration is replaced, never changed. */
-const knownWildcards = new WeakMap<Configuration, ReadonlySet<string>>();
+const knownWildcards = createMemo<Configuration, ReadonlySet<string>>();
 
 /** The services whose servers decide the names of hosts. */
 export function wildcardsWithHosts({ configuration: active }: Pick<State, 'configuration'>): ReadonlySet<string> | undefined {
   if (active?.configuration.publishers?.traefik?.host_names !== true) return undefined;
-  const wildcards = knownWildcards.get(active.configuration) ?? proxyDomains(active.domains.values());
-  knownWildcards.set(active.configuration, wildcards);
-  return wildcards;
+  return knownWildcards.get(active.configuration) ?? knownWildcards.keep(active.configuration, proxyDomains(active.domains.values()));
 }
 
 /** Sorted by name. Agents may have names that DNS does not permit; they get none. */

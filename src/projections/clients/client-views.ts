@@ -11,6 +11,8 @@
  *
  * Clients without a region belong to the default region.
  */
+
+import { memoize } from '../../base/memoize.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
@@ -63,13 +65,11 @@ interface ClientRestrictions {
   readonly names: readonly string[];
 }
 
-const restrictions = new WeakMap<readonly Region[], ClientRestrictions>();
-
-function clientRestrictionsOf({ configuration: { regions } }: ActiveConfiguration): ClientRestrictions {
-  const known = restrictions.get(regions);
-  if (known !== undefined) return known;
+const restrictionsIn = memoize((regions: readonly Region[]): ClientRestrictions => {
   const restricted = new Map(regions.flatMap(({ name, allowed_regions: allowed }) => (allowed === undefined ? [] : [[name, allowed]])));
-  const found = { restricted, names: regions.map(({ name }) => name) };
-  restrictions.set(regions, found);
-  return found;
+  return { restricted, names: regions.map(({ name }) => name) };
+});
+
+function clientRestrictionsOf({ configuration }: ActiveConfiguration): ClientRestrictions {
+  return restrictionsIn(configuration.regions);
 }

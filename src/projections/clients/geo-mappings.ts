@@ -10,6 +10,7 @@
  * Clients in none of these networks are assigned by their place in a database (client-places.ts), or else to the default region.
  */
 import { createHash } from 'node:crypto';
+import { createMemo, memoize } from '../../base/memoize.ts';
 import { addressBits, isWithin, networkBits } from '../../base/network-bits.ts';
 import { canonicalNetwork } from '../../base/values/addresses.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
@@ -129,7 +130,7 @@ export const noAssignments: ClientRegions = {
   database: undefined,
 };
 
-const clientRegionsCache = new WeakMap<ActiveConfiguration, Cached>();
+const clientRegionsCache = createMemo<ActiveConfiguration, Cached>();
 
 /** Returns the same object until something changes. */
 export function clientRegionsOf({ configuration, geoMappings, geoDatabase }: MappingSources): ClientRegions {
@@ -152,7 +153,7 @@ export function clientRegionsOf({ configuration, geoMappings, geoDatabase }: Map
     files,
     database: files.length === 0 ? undefined : geoDatabase,
   };
-  clientRegionsCache.set(configuration, { sources: { configuration, geoMappings, geoDatabase }, clientRegions });
+  clientRegionsCache.keep(configuration, { sources: { configuration, geoMappings, geoDatabase }, clientRegions });
   return clientRegions;
 }
 
@@ -162,24 +163,19 @@ export function activeMappings(sources: MappingSources): readonly Mapping[] {
 }
 
 /** A network keeps its object, and with it whatever was derived from that. */
-const knownMappings = new WeakMap<SetMapping, Mapping>();
-const configuredMappings = new WeakMap<object, readonly Mapping[]>();
+const apiMapping = memoize(({ cidr, region, comment }: SetMapping): Mapping => ({ cidr, region, comment, source: 'api' }));
+const configuredMappings = memoize(sortedMappings);
 
 /** Merges both sorted lists. */
 function mappingsIn({ configuration }: ActiveConfiguration, geoMappings: GeoMappings): readonly Mapping[] {
-  const { custom_mappings: listed } = configuration.overwatch.geolocation;
-  const configured = configuredMappings.get(listed) ?? sortedMappings(listed);
-  configuredMappings.set(listed, configured);
+  const configured = configuredMappings(configuration.overwatch.geolocation.custom_mappings);
   const all: Mapping[] = [];
   let at = 0;
   for (const set of geoMappings) {
-    const { cidr, region, comment } = set;
+    const { cidr } = set;
     for (let next = configured[at]; next !== undefined && next.cidr <= cidr; next = configured[++at])
       if (next.cidr !== cidr) all.push(next);
-    const known = knownMappings.get(set);
-    const mapping = known ?? { cidr, region, comment, source: 'api' };
-    if (known === undefined) knownMappings.set(set, mapping);
-    all.push(mapping);
+    all.push(apiMapping(set));
   }
   return all.concat(configured.slice(at));
 }
@@ -205,16 +201,9 @@ export function mappingFor(mappings: readonly Mapping[], address: string): Mappi
   return longest?.mapping;
 }
 
-const texts = new WeakMap<ClientRegions, string>();
-
 /** Equal texts mean that all clients have the same regions. Digests in existing logs contain it, so coordinates are not part of it. */
-export function clientRegionsText(clientRegions: ClientRegions): string {
-  const { usesSubnet, networks, places, database } = clientRegions;
-  const known = texts.get(clientRegions);
-  if (known !== undefined) return known;
+export const clientRegionsText = memoize(({ usesSubnet, networks, places, database }: ClientRegions): string => {
   const digestOf = (value: unknown) => createHash('sha256').update(JSON.stringify(value)).digest('hex');
   const byNetwork = `${usesSubnet} ${digestOf(networks.map(({ cidr, region }) => [cidr, region]))}`;
-  const text = database === undefined ? byNetwork : `${byNetwork} ${digestOf([database.digest, places])}`;
-  texts.set(clientRegions, text);
-  return text;
-}
+  return database === undefined ? byNetwork : `${byNetwork} ${digestOf([database.digest, places])}`;
+});

@@ -25,6 +25,7 @@
  */
 import type { z } from 'zod';
 import { getOrCreate } from '../../base/maps.ts';
+import { memoize } from '../../base/memoize.ts';
 import { type AddressBits, addressBits, clientPrefixes, networkText } from '../../base/network-bits.ts';
 import type { EventOf } from '../../events/event.ts';
 import { latencyLearning } from '../../events/settings/overwatch.ts';
@@ -91,7 +92,11 @@ interface LatencySources {
   readonly latencies: Latencies;
 }
 
-export function evolveLatencies(sources: LatencySources, { data: { agent, networks }, at }: EventOf<'latency.reported'>): void {
+interface LimitedSources extends LatencySources {
+  readonly removedNetworks: RemovedNetworks;
+}
+
+export function evolveLatencies(sources: LimitedSources, { data: { agent, networks }, at }: EventOf<'latency.reported'>): void {
   const regionOf = sourceRegions(sources);
   const orderRegions = regionOrder(sources, regionOf);
   for (const { network, rttUs, samples } of networks) {
@@ -104,7 +109,7 @@ export function evolveLatencies(sources: LatencySources, { data: { agent, networ
     }
     sources.latencies.set(network, orderRegions({ ...before, agents }));
   }
-  limitNetworks(sources.latencies, regionOf, orderRegions, at);
+  limitNetworks(sources, regionOf, orderRegions, at);
 }
 
 export function evolveEnteredLatency(sources: LatencySources, event: EventOf<'latency.entered' | 'latency.cleared'>): void {
@@ -123,24 +128,19 @@ function takeCurrent(latencies: Latencies, network: string, now: number): Networ
   return { ...latency, agents: latency.agents.filter(({ at }) => at > now - latencyLimits.lifeMs) };
 }
 
+/** Numbers of networks that were removed from the table. */
 export interface RemovedNetworks {
   expired: number;
   evicted: number;
 }
 
-/** For metrics only, so it is no part of the state. */
-const removedNetworks = new WeakMap<Latencies, RemovedNetworks>();
-
-/** The networks that were removed from this table in this process. */
-export function removedNetworksOf(latencies: Latencies): RemovedNetworks {
-  const removed = removedNetworks.get(latencies) ?? { expired: 0, evicted: 0 };
-  removedNetworks.set(latencies, removed);
-  return removed;
-}
-
 /** Entered values do not expire. Their networks become the newest ones, so that the next report does not visit them again. */
-function limitNetworks(latencies: Latencies, regionOf: SourceRegions, orderRegions: RegionOrder, now: number): void {
-  const removed = removedNetworksOf(latencies);
+function limitNetworks(
+  { latencies, removedNetworks: removed }: LimitedSources,
+  regionOf: SourceRegions,
+  orderRegions: RegionOrder,
+  now: number,
+): void {
   const kept = new Map<string, NetworkLatency>();
   for (const [network, latency] of latencies) {
     if (latency.agents.some(({ at }) => at > now - latencyLimits.lifeMs)) break;
@@ -236,18 +236,10 @@ function hasSeveralSources(trust: Trust, regionOf: SourceRegions, region: string
   return false;
 }
 
-const learnedServices = new WeakMap<ActiveConfiguration, readonly string[]>();
-
 /** The services that use the latencies. */
-function learnedServicesOf(active: ActiveConfiguration): readonly string[] {
-  let services = learnedServices.get(active);
-  if (services === undefined) {
-    const domains = [...active.domains.values()];
-    services = domains.filter(({ routing_algorithm: algorithm }) => algorithm === 'learned_latency').map(({ name }) => name);
-    learnedServices.set(active, services);
-  }
-  return services;
-}
+const learnedServicesOf = memoize(({ domains }: ActiveConfiguration): readonly string[] =>
+  [...domains.values()].filter(({ routing_algorithm: algorithm }) => algorithm === 'learned_latency').map(({ name }) => name),
+);
 
 /** The region whose latency the agent measures; undefined: its measurements do not count. Implements the first truth table above. */
 function regionOfSource(configuration: ActiveConfiguration | undefined, intent: Intent, pin: Pin | undefined): string | undefined {

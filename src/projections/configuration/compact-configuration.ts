@@ -4,6 +4,7 @@
  * read, because the registry holds the current ones. They are stored as compressed bytes and decoded on access.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { createMemo } from '../../base/memoize.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
@@ -43,7 +44,7 @@ export function* compactConfiguration(configuration: Configuration): Steps<Confi
 }
 
 /** The compressed servers of each region. The encoding is deterministic, so equal bytes mean equal servers. */
-const packedServers = new WeakMap<Region, Uint8Array>();
+const packedServers = createMemo<Region, Uint8Array>();
 
 /** Whether two compacted regions have the same servers, compared without decoding them. */
 export function hasSamePackedServers(share: Region, other: Region): boolean {
@@ -66,7 +67,7 @@ export function withSettings(region: Region, settings: Omit<Region, 'servers'>, 
     },
   };
   const bytes = packedServers.get(region);
-  if (bytes !== undefined && omitted.size === 0) packedServers.set(changed, bytes);
+  if (bytes !== undefined && omitted.size === 0) packedServers.keep(changed, bytes);
   return changed;
 }
 
@@ -94,6 +95,6 @@ function withPackedServers({ servers, ...region }: Region): Region {
       return JSON.parse(inflateRawSync(bytes).toString()) as StaticServers;
     },
   };
-  packedServers.set(packed, bytes);
+  packedServers.keep(packed, bytes);
   return packed;
 }

@@ -1,6 +1,7 @@
 /** The active configuration, with lookup tables by name. */
 import { createHash } from 'node:crypto';
 import { getOrCreate } from '../../base/maps.ts';
+import { createMemo, memoize } from '../../base/memoize.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { EventOf } from '../../events/event.ts';
@@ -18,6 +19,8 @@ export interface ActiveConfiguration {
   readonly position: number;
   readonly at: number;
   readonly domains: ReadonlyMap<string, Domain>;
+  /** The domains that are derived from a wildcard, and not configured: `discovered-domains.ts`. */
+  readonly derived: ReadonlySet<string>;
   /** alias -> the name of its domain. */
   readonly aliases: ReadonlyMap<string, string>;
   readonly regions: ReadonlyMap<string, Region>;
@@ -87,7 +90,7 @@ export function zoneOfDomain(domain: string): string {
 export type LookupTables = Omit<ActiveConfiguration, 'digest' | 'position' | 'at' | 'file'>;
 
 /** A configuration is validated before it is applied. The second step reuses the lookup tables of the first. */
-const lookupTablesCache = new WeakMap<Configuration, LookupTables>();
+const lookupTablesCache = createMemo<Configuration, LookupTables>();
 
 function* lookupTablesOf(configuration: Configuration): Steps<LookupTables> {
   const known = lookupTablesCache.get(configuration);
@@ -99,9 +102,9 @@ function* lookupTablesOf(configuration: Configuration): Steps<LookupTables> {
     listed: yield* listedIn(configuration.regions, compact.domains),
     named: yield* namedIn(configuration.regions),
     changedRecords: [],
+    derived: new Set(),
   };
-  lookupTablesCache.set(configuration, lookupTables);
-  return lookupTables;
+  return lookupTablesCache.keep(configuration, lookupTables);
 }
 
 /** The tables by name. */
@@ -132,7 +135,7 @@ interface Change {
 }
 
 /** The last comparison of each configuration, for the same reason. */
-const knownChanges = new WeakMap<Configuration, Change>();
+const knownChanges = createMemo<Configuration, Change>();
 
 /**
  * The services whose answers may change with another configuration. Changes of servers are excluded, because they have
@@ -148,7 +151,7 @@ export function* servicesChangedInSteps(before: ActiveConfiguration | undefined,
   const known = knownChanges.get(after.configuration);
   if (known !== undefined && known.before === before?.domains) return known.services;
   const services = yield* compare(before, after);
-  knownChanges.set(after.configuration, { before: before?.domains, services });
+  knownChanges.keep(after.configuration, { before: before?.domains, services });
   return services;
 }
 
@@ -271,13 +274,11 @@ export function fileOrderIn(
   };
 }
 
-const listedAddresses = new WeakMap<ActiveConfiguration, ReadonlySet<string>>();
+const listedAddresses = memoize((active: ActiveConfiguration): ReadonlySet<string> => new Set(addressesIn(active)));
 
 /** Whether the configuration lists a server at this address, for any service and port. */
 export function listsAddress(active: ActiveConfiguration, address: string): boolean {
-  const known = listedAddresses.get(active) ?? new Set(addressesIn(active));
-  listedAddresses.set(active, known);
-  return known.has(address);
+  return listedAddresses(active).has(address);
 }
 
 function* addressesIn({ listed }: ActiveConfiguration): Iterable<string> {
@@ -291,13 +292,11 @@ interface ServerLocation {
   readonly region: string;
 }
 
-const knownNeighbours = new WeakMap<readonly Region[], Neighbours>();
+const neighboursAmong = memoize((regions: readonly Region[]) => neighboursOf(regions));
 
 /** The regions that answer for clients of a region without available servers. */
 export function neighboursIn({ configuration: { regions } }: ActiveConfiguration): Neighbours {
-  const neighbours = knownNeighbours.get(regions) ?? neighboursOf(regions);
-  knownNeighbours.set(regions, neighbours);
-  return neighbours;
+  return neighboursAmong(regions);
 }
 
 /** TTL of a domain's answers in seconds. */

@@ -30,29 +30,22 @@ export function removeConfigured(discovered: DiscoveredDomains, { domains }: Act
 /** Adds the discovered domains to a configuration. A domain of the configuration, or one without its wildcard, is ignored. */
 export function withDiscovered(active: ActiveConfiguration, discovered: ReadonlyMap<string, DiscoveredDomain>): ActiveConfiguration {
   if (discovered.size === 0) return active;
-  const domains = new Map(active.domains);
+  const [domains, derived] = [new Map(active.domains), new Set(active.derived)];
   for (const [name, { behind, isDerived }] of discovered) {
     const wildcard = active.domains.get(behind);
-    if (wildcard !== undefined && !domains.has(name)) domains.set(name, (isDerived ? derivedDomain : domainBehind)(name, wildcard));
+    if (wildcard === undefined || domains.has(name)) continue;
+    domains.set(name, (isDerived ? derivedDomain : domainBehind)(name, wildcard));
+    if (isDerived) derived.add(name);
   }
-  return { ...active, domains };
+  return { ...active, domains, derived };
 }
 
 function domainBehind(name: string, { name: behind, regions }: Domain): Domain {
   return domainSchema.parse({ name, behind, regions });
 }
 
-const derivedDomains = new WeakSet<Domain>();
-
 function derivedDomain(name: string, { aliases: _aliases, discover: _discover, ...settings }: Domain): Domain {
-  const domain = { ...settings, name };
-  derivedDomains.add(domain);
-  return domain;
-}
-
-/** Whether a domain of an active configuration is derived from a wildcard, and not configured. */
-export function isDerived(domain: Domain | undefined): boolean {
-  return domain !== undefined && derivedDomains.has(domain);
+  return { ...settings, name };
 }
 
 /** The wildcard that a name of a cluster is derived from. Undefined: it is no such name, or has a domain of its own. */
@@ -95,9 +88,12 @@ export function evolveDiscovered(
   }
   const removed = services.filter((service) => discovered.delete(service));
   if (removed.length > 0) {
-    const domains = new Map(active.domains);
-    for (const service of removed) domains.delete(service);
-    state.configuration = { ...active, domains };
+    const [domains, derived] = [new Map(active.domains), new Set(active.derived)];
+    for (const service of removed) {
+      domains.delete(service);
+      derived.delete(service);
+    }
+    state.configuration = { ...active, domains, derived };
   }
   return removed;
 }

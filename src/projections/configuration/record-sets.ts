@@ -4,6 +4,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import { createMemo, memoize } from '../../base/memoize.ts';
 import { keysToCompare, patched } from '../../base/patched-map.ts';
 import { characterStrings } from '../../base/values/record-data.ts';
 import type { RecordSettings } from '../../events/configuration/runtime-changes.ts';
@@ -39,14 +40,14 @@ type ZoneRecords = Pick<Zone, 'name' | 'records'>;
 type RecordsByOwner = ReadonlyMap<string, readonly StaticRecord[]>;
 
 /** By the list of records. The index of a list from `withRecordSets` is a patch of the file's. */
-const knownOwners = new WeakMap<Zone['records'], { readonly zone: string; readonly index: RecordsByOwner }>();
+const knownOwners = createMemo<Zone['records'], { readonly zone: string; readonly index: RecordsByOwner }>();
 
 export function recordsByOwner({ name, records }: ZoneRecords): RecordsByOwner {
   const known = knownOwners.get(records);
   if (known?.zone === name) return known.index;
   const index = new Map<string, StaticRecord[]>();
   for (const record of records) getOrCreate(index, ownerName(record.name, name), () => []).push(record);
-  knownOwners.set(records, { zone: name, index });
+  knownOwners.keep(records, { zone: name, index });
   return index;
 }
 
@@ -66,13 +67,7 @@ export function* changedOwners(before: ZoneRecords, after: ZoneRecords): Iterabl
   }
 }
 
-const knownZones = new WeakMap<readonly Zone[], ReadonlyMap<string, Zone>>();
-
-export function zonesByName(zones: readonly Zone[]): ReadonlyMap<string, Zone> {
-  const known = knownZones.get(zones) ?? new Map(zones.map((zone) => [zone.name, zone]));
-  knownZones.set(zones, known);
-  return known;
-}
+export const zonesByName = memoize((zones: readonly Zone[]): ReadonlyMap<string, Zone> => new Map(zones.map((zone) => [zone.name, zone])));
 
 function recordsOfSet(zones: readonly Zone[], name: string): readonly StaticRecord[] {
   const [byName, owner] = [zonesByName(zones), ownerOfSet(name)];
@@ -141,6 +136,6 @@ function zoneWithSets(zone: Zone, sets: readonly ChangedSet[]): Zone {
   }
   const records = zone.records.filter((record) => !replaced.has(record));
   for (const { settings } of sets) records.push(...(settings?.records ?? []));
-  knownOwners.set(records, { zone: zone.name, index: patched(index, patch) });
+  knownOwners.keep(records, { zone: zone.name, index: patched(index, patch) });
   return { ...zone, records };
 }

@@ -15,6 +15,7 @@
 
 import { assertNever } from '../../base/assert-never.ts';
 import { getOrCreate } from '../../base/maps.ts';
+import { createMemo } from '../../base/memoize.ts';
 import type { DomainSettings, RecordSettings, RegionSettings } from '../../events/configuration/runtime-changes.ts';
 import { type Affecting, affects, type Event, type EventOf, type NewEventOf } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -228,7 +229,7 @@ export function completeConfiguration(state: {
 }
 
 /** The last result for each file: a change is previewed several times before it is applied. */
-const knownTables = new WeakMap<LookupTables, { readonly changes: RuntimeChanges; readonly tables: LookupTables }>();
+const knownTables = createMemo<LookupTables, { readonly changes: RuntimeChanges; readonly tables: LookupTables }>();
 
 function tablesWith(file: LookupTables, all: RuntimeChanges): LookupTables {
   if (!hasChanges(all)) return file;
@@ -248,7 +249,7 @@ function tablesWith(file: LookupTables, all: RuntimeChanges): LookupTables {
   };
   const changedRecords = records.flatMap(({ name, settings }) => (settings === null ? [] : [name]));
   const tables = { ...names, configuration, changedRecords };
-  knownTables.set(file, { changes: all, tables });
+  knownTables.keep(file, { changes: all, tables });
   return tables;
 }
 

@@ -1,4 +1,6 @@
 /** Explains in one sentence why a candidate of a service answers or not. */
+
+import { memoize } from '../../base/memoize.ts';
 import { otherFamily } from '../answers/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
@@ -14,17 +16,11 @@ interface SelectedAddresses {
 }
 
 /** Computed once for all candidates. */
-const selectedAddresses = new WeakMap<FamilyAnswer, SelectedAddresses>();
-
-function selectedAddressesOf(family: FamilyAnswer): SelectedAddresses {
-  const known = selectedAddresses.get(family);
-  if (known !== undefined) return known;
+const selectedAddressesOf = memoize((family: FamilyAnswer): SelectedAddresses => {
   const addressesIn = (answer: FamilyAnswer) => new Set(variantsOf(answer).flatMap(({ addresses }) => addresses));
   const all = addressesIn(family);
-  const found = { all, byDefault: family.views === undefined ? all : addressesIn({ ...family, views: [] }) };
-  selectedAddresses.set(family, found);
-  return found;
-}
+  return { all, byDefault: family.views === undefined ? all : addressesIn({ ...family, views: [] }) };
+});
 
 /** Whether any clients receive the address. */
 export function isSelected({ address, family }: Candidate, { families }: ServiceAnswer): boolean {

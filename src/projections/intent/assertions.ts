@@ -14,8 +14,8 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
+import { memoize } from '../../base/memoize.ts';
 import { sorted } from '../../base/plain-data.ts';
-import type { Json } from '../../events/intent/intent.ts';
 import { closestZoneName, ownerOfSet } from '../configuration/record-sets.ts';
 import { matchesAny } from '../configuration/wildcards.ts';
 import type { State } from '../state.ts';
@@ -63,13 +63,8 @@ export const digestOfValue = (value: unknown): string =>
     .slice(0, 16);
 
 /** Entries are immutable, and a statement may be large. */
-const statements = new WeakMap<Entry, Statement | undefined>();
-const digests = new WeakMap<Entry, string>();
-
-function cached<T>(cache: WeakMap<Entry, T>, entry: Entry, compute: (value: Json) => T): T {
-  if (!cache.has(entry)) cache.set(entry, compute(entry.value));
-  return cache.get(entry) as T;
-}
+const statementIn = memoize(({ value }: Entry): Statement | undefined => statement.safeParse(value).data);
+const digestOfEntry = memoize(({ value }: Entry): string => digestOfValue(value));
 
 export const isAssertion = ({ section, name }: Subject): boolean => section === 'serial' && name.startsWith(assertionPrefix);
 
@@ -78,7 +73,7 @@ export function assertionsIn(intent: Intent, unrecorded?: ReadonlyMap<string, nu
   const assertions: Assertion[] = [];
   for (const [name, entries] of intent.get('serial') ?? []) {
     const whole = name.startsWith(assertionPrefix) ? wholeEntry(entries) : undefined;
-    const stated = whole && cached(statements, whole, (value) => statement.safeParse(value).data);
+    const stated = whole && statementIn(whole);
     if (whole === undefined || stated === undefined) continue;
     const last = entries.find((entry) => entry.setting === 'repeated' && !isVoid(entries, entry));
     const { digest, count = 0 } = repetition.safeParse(last?.value).data ?? {};
@@ -120,7 +115,7 @@ export function contradictedBy(
   const digest = newest.subjects[key];
   // Without an entry of the whole subject, an agent or a configuration file defines it.
   if (digest === undefined) return definesSubject(entry) && (wholeEntry(entries)?.value ?? null) !== null ? newest : undefined;
-  const differs = entry.setting === undefined ? cached(digests, entry, digestOfValue) !== digest : entry.value !== null;
+  const differs = entry.setting === undefined ? digestOfEntry(entry) !== digest : entry.value !== null;
   return differs ? newest : undefined;
 }
 

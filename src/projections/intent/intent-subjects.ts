@@ -10,6 +10,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { memoize } from '../../base/memoize.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import type { DataOf } from '../../events/event.ts';
@@ -59,14 +60,12 @@ export function settingsIn(tables: LookupTables, { section, name }: Subject): Se
 }
 
 /** Built on first use, because the servers of a file are stored in compact form. */
-const listedServers = new WeakMap<LookupTables, ReadonlyMap<string, Settings>>();
+const listedServers = memoize((tables: LookupTables): ReadonlyMap<string, Settings> => new Map(serversIn(tables)));
 
 function listedServer(tables: LookupTables, name: string): Settings | undefined {
   const [service = '', endpoint] = name.split(' ');
   if (!tables.listed.get(service)?.includes(` ${endpoint}@`)) return undefined;
-  const servers = listedServers.get(tables) ?? new Map(serversIn(tables));
-  listedServers.set(tables, servers);
-  return servers.get(name);
+  return listedServers(tables).get(name);
 }
 
 function* serversIn({ configuration }: LookupTables): Generator<[string, Settings]> {

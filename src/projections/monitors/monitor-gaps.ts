@@ -11,6 +11,7 @@
  */
 
 import { formatTime } from '../../base/format-time.ts';
+import { createMemo } from '../../base/memoize.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
@@ -62,15 +63,12 @@ function overdue(since: number, checkedAt: number): Gap {
 }
 
 /** The scheduled time after `time`, for the newest `time` of each monitor: a cron expression takes long to compute. */
-const expected = new WeakMap<MonitorSettings, { readonly time: number; readonly next: number }>();
+const expected = createMemo<MonitorSettings, { readonly time: number; readonly next: number }>();
 
 function overdueSince(settings: MonitorSettings, time: number | undefined, now: number): number | undefined {
   if (time === undefined || now - time <= interruptionMsMax || isPush(settings)) return undefined;
   let known = expected.get(settings);
-  if (known?.time !== time) {
-    known = { time, next: scheduleOf(settings).next(time) ?? Infinity };
-    expected.set(settings, known);
-  }
+  if (known?.time !== time) known = expected.keep(settings, { time, next: scheduleOf(settings).next(time) ?? Infinity });
   const since = known.next + interruptionMsMax + Math.min(durationMs(settings.timeout), intervalMsOf(settings));
   return now > since ? since : undefined;
 }

@@ -28,6 +28,7 @@
 
 import { formatTime } from '../../base/format-time.ts';
 import { getOrCreate } from '../../base/maps.ts';
+import { createMemo } from '../../base/memoize.ts';
 import { durationText } from '../../base/values/duration.ts';
 import type { healthStatuses, statusSources } from '../../base/values/vocabulary.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
@@ -94,12 +95,12 @@ function withRegionDrain(state: State, server: Server): EffectiveStatus {
   if (drain?.to !== 0 || (own.decidedBy.endsWith('override') && own.status !== 'healthy')) return own;
   if (keptShare(drain, state.at) > 0) return { leaving: true, ...own };
   let known = drainedStatuses.get(state);
-  if (known?.position !== state.position) drainedStatuses.set(state, (known = { position: state.position, byDrain: new Map() }));
+  if (known?.position !== state.position) known = drainedStatuses.keep(state, { position: state.position, byDrain: new Map() });
   return getOrCreate(known.byDrain, drain, () => drainedStatusOf(state, drain));
 }
 
 /** Until the next event: a drain gives thousands of servers the same status, and its origin is slow to find with peers. */
-const drainedStatuses = new WeakMap<State, { readonly position: number; readonly byDrain: Map<RegionDrain, EffectiveStatus> }>();
+const drainedStatuses = createMemo<State, { readonly position: number; readonly byDrain: Map<RegionDrain, EffectiveStatus> }>();
 
 function drainedStatusOf(state: State, drain: RegionDrain): EffectiveStatus {
   return {

@@ -1,6 +1,6 @@
 /** Identifies a server of a service: `192.0.2.7:80`, `[2001:db8::7]:80`. */
 
-import { getOrCreate } from '../../base/maps.ts';
+import { memoizePairs } from '../../base/memoize.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 
 export interface Endpoint {
@@ -13,21 +13,12 @@ export function endpointText(address: string, port: number): string {
   return joinHostPort(address, port);
 }
 
-/** port -> address -> text. */
-const cachedTexts = new Map<number, Map<string, string>>();
 const cachedTextsMax = 10_000;
-let cachedCount = 0;
+const cachedText = memoizePairs((port: number, address: string) => endpointText(address, port), cachedTextsMax, interned);
 
 /** The same as `endpointText`, for each check result: a map would have to hash and compare each new string. */
 export function cachedEndpointText(address: string, port: number): string {
-  const cached = cachedTexts.get(port)?.get(address);
-  if (cached !== undefined) return cached;
-  // Servers are checked in turn, so entries that replaced each other would never be found.
-  if (cachedCount === cachedTextsMax) return endpointText(address, port);
-  const text = interned(endpointText(address, port));
-  getOrCreate(cachedTexts, port, () => new Map()).set(address, text);
-  cachedCount += 1;
-  return text;
+  return cachedText(port, address);
 }
 
 /** V8 interns the names of properties, and compares interned strings by their address. */

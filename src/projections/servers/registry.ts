@@ -8,6 +8,8 @@
  *     few    [address, port, position, terms, address, port, position, terms, ...]
  *     many   endpoint -> server
  */
+
+import { createMemo } from '../../base/memoize.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { type Endpoint, endpointText } from './endpoint.ts';
@@ -197,13 +199,11 @@ function termsOf({ source, region, weight, host, healthCheck, agent, dnsName, re
 }
 
 /** The properties that were stored last in a registry: servers that are registered together are often alike. */
-const newest = new WeakMap<Registry, Terms>();
+const newest = createMemo<Registry, Terms>();
 
 function sharedTerms(registry: Registry, terms: Terms): Terms {
   const before = newest.get(registry);
-  if (before !== undefined && isSame(before, terms)) return before;
-  newest.set(registry, terms);
-  return terms;
+  return before !== undefined && isSame(before, terms) ? before : newest.keep(registry, terms);
 }
 
 function isSame(one: Terms, other: Terms): boolean {

@@ -15,7 +15,7 @@ import { createTableWriter } from '../../../src/dns/compiled/table-writer.ts';
 import { readCountryDatabase } from '../../../src/dns/geography/country-database.ts';
 import { createGeography } from '../../../src/dns/geography/geography.ts';
 import { databaseFile } from '../../../src/dns/geography/load-database.ts';
-import { answerPublisher, answersOf } from '../../../src/dns/publication/published-answers.ts';
+import { answerPublisher } from '../../../src/dns/publication/published-answers.ts';
 import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
@@ -90,12 +90,12 @@ engine.start();
 await execute(applying(configuration, { force: true }));
 const geography = createGeography(engine.state);
 const sent: TableBuffers[] = [];
-const writer = createTableWriter(answersOf(engine.state, signedZones([]), geography), {
+const publisher = answerPublisher(engine.state, geography);
+const writer = createTableWriter(publisher.firstTable(signedZones([])), {
   workers: 1,
   onBuffers: (buffers) => sent.push(buffers),
 });
 const withoutClients = writer.size().usedBytes;
-const publisher = answerPublisher(engine.state, geography);
 
 const database = readCountryDatabase(databaseFile('builtin'));
 const { type, builtAt, digest } = database;

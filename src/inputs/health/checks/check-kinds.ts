@@ -3,7 +3,7 @@ import { checkTypes } from '../../../base/values/check-types.ts';
 import { version } from '../../../platform/version.ts';
 import type { Check, CheckTarget } from '../check.ts';
 import { createTlsContexts, type TlsContexts } from '../connection/tls-contexts.ts';
-import { checkCommand } from './command-check.ts';
+import { createCommandCheck } from './command-check.ts';
 import { checkDns } from './dns-check.ts';
 import { createGrpcCheck } from './grpc-check.ts';
 import { createHttpCheck } from './http-check.ts';
@@ -45,6 +45,6 @@ export function createChecks(tlsContexts: Pick<TlsContexts, 'get'> = createTlsCo
     ws,
     wss: ws,
     warp: checkWarp,
-    command: checkCommand,
+    command: createCommandCheck(),
   };
 }

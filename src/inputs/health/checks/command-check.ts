@@ -14,32 +14,33 @@ import { attempt } from '../attempt.ts';
 import type { Check, CheckTarget } from '../check.ts';
 import { isWithoutResources, reasonOfCode } from '../failure-reasons.ts';
 
-/** A program that runs as another user, or hangs in the kernel, survives its timeout. Each has the start that waits for its end, if any. */
-const running = new WeakMap<CheckTarget, (() => void) | undefined>();
-
 const outputCharactersMax = 150;
 
-export const checkCommand: Check = (target, signal) =>
-  attempt(target, signal, (attempt) => {
-    const { command = [], address, port } = target;
-    const ended = new AbortController();
-    attempt.atEnd(() => ended.abort());
-    attempt.enter('firstByte');
-    const start = async () => {
-      if (ended.signal.aborted) return;
-      running.set(target, undefined);
-      const { problem, output } = await runCommand(command, ended.signal, {
-        OPENGSLB_CHECK_ADDRESS: address,
-        OPENGSLB_CHECK_PORT: String(port),
-      });
-      const next = running.get(target);
-      running.delete(target);
-      attempt.end(problem === undefined ? null : reasonOf(problem, output));
-      next?.();
-    };
-    if (running.has(target)) running.set(target, start);
-    else void start();
-  });
+export function createCommandCheck(): Check {
+  /** A program that runs as another user, or hangs in the kernel, survives its timeout. Each has the start that waits for its end, if any. */
+  const running = new WeakMap<CheckTarget, (() => void) | undefined>();
+  return (target, signal) =>
+    attempt(target, signal, (attempt) => {
+      const { command = [], address, port } = target;
+      const ended = new AbortController();
+      attempt.atEnd(() => ended.abort());
+      attempt.enter('firstByte');
+      const start = async () => {
+        if (ended.signal.aborted) return;
+        running.set(target, undefined);
+        const { problem, output } = await runCommand(command, ended.signal, {
+          OPENGSLB_CHECK_ADDRESS: address,
+          OPENGSLB_CHECK_PORT: String(port),
+        });
+        const next = running.get(target);
+        running.delete(target);
+        attempt.end(problem === undefined ? null : reasonOf(problem, output));
+        next?.();
+      };
+      if (running.has(target)) running.set(target, start);
+      else void start();
+    });
+}
 
 function reasonOf(problem: string, output: string): string {
   const [, code] = /^spawn .*\b(E[A-Z0-9]+)$/.exec(problem) ?? [];

@@ -22,6 +22,7 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { serve, withStatus } from '../../../api/serve.ts';
 import { effectiveStatusText } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { memoize } from '../../../base/memoize.ts';
 import { readCertificate } from '../../../cluster/identity/certificate.ts';
 import { clusterRejectionText, type RejectedBackend, rejectionText } from '../../../cluster/identity/rejections.ts';
 import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
@@ -159,19 +160,10 @@ function existingNames(state: State, rejected: AgentRejectionReason, { service }
   return rejected === 'region-unknown' ? (state.configuration?.domains.get(service)?.regions ?? []) : [];
 }
 
-/** Cached, because parsing a certificate is slow and its content does not change. */
-const certificateExpiries = new WeakMap<Pin, number | null>();
-
-/** null: it has no certificate. */
-function certificateExpiry(pin: Pin): number | null {
-  let end = certificateExpiries.get(pin);
-  if (end === undefined) {
-    const { certificate } = pin;
-    end = certificate === null ? null : (readCertificate(new Uint8Array(Buffer.from(certificate, 'base64')))?.notAfter ?? null);
-    certificateExpiries.set(pin, end);
-  }
-  return end;
-}
+/** null: it has no certificate. Parsing one is slow, and its content does not change. */
+const certificateExpiry = memoize(({ certificate }: Pin): number | null =>
+  certificate === null ? null : (readCertificate(new Uint8Array(Buffer.from(certificate, 'base64')))?.notAfter ?? null),
+);
 
 const millisecondsPerDay = 86_400_000;
 

@@ -2,6 +2,7 @@
 
 import type { ConnectionsFilter } from '../../../api/operations/connections.ts';
 import { groupBy } from '../../../base/maps.ts';
+import { memoize } from '../../../base/memoize.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { Event } from '../../../events/event.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
@@ -9,6 +10,7 @@ import { createCheckAnnouncer } from '../../../inputs/connections/check-announce
 import { createReports, type Reports } from '../../../inputs/connections/reports.ts';
 import type { Connections, ConnectionsListener, ServerConnections } from '../../../inputs/connections/server-connections.ts';
 import { runInSlices, startInSlices } from '../../../platform/run-in-slices.ts';
+import type { AgentClaimState } from '../../../projections/agents/claims.ts';
 import { type Endpoint, endpointText } from '../../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -83,14 +85,14 @@ export function setupConnections(
 }
 
 /** The claimed backends of an agent by endpoint, until its claims change. */
-const backendsByEndpoint = new WeakMap<object, ReadonlyMap<string, readonly { readonly service: string }[]>>();
+const backendsByEndpoint = memoize(({ backends }: AgentClaimState) =>
+  groupBy(backends.values(), (each) => [endpointText(each.address, each.port)]),
+);
 
 function serversAt(state: State, agent: string, { address, port }: Endpoint): readonly Server[] {
   const claims = state.claims.get(agent);
   if (claims === undefined) return [];
-  const known = backendsByEndpoint.get(claims) ?? groupBy(claims.backends.values(), (each) => [endpointText(each.address, each.port)]);
-  backendsByEndpoint.set(claims, known);
-  return (known.get(endpointText(address, port)) ?? []).flatMap(({ service }) => {
+  return (backendsByEndpoint(claims).get(endpointText(address, port)) ?? []).flatMap(({ service }) => {
     const server = serverOf(state.registry, service, address, port);
     return server?.agent === agent ? [server] : [];
   });

@@ -8,7 +8,7 @@ import type { IncompleteServices } from '../../../cluster/joining/joining.ts';
 import { answerLog } from '../../../dns/publication/answer-log.ts';
 import { awaitFirstHeartbeats } from '../../../dns/publication/first-heartbeats.ts';
 import type { AnswerPublisher } from '../../../dns/publication/published-answers.ts';
-import { answerPublisher, answersOf } from '../../../dns/publication/published-answers.ts';
+import { answerPublisher } from '../../../dns/publication/published-answers.ts';
 import type { Signing } from '../../../dns/publication/signing.ts';
 import type { SpareThreads } from '../../../dns/server/spare-threads.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
@@ -51,7 +51,7 @@ export async function setupAnswers(node: Node, { countries, dnssec, recovery, in
   countries.onChange(publisher.updateClients);
   node.onChange(publisher.listener);
   node.onChange(dnssec.listener);
-  const answers = answersOf(state, dnssec.signed, countries.geography, withheld, incomplete);
+  const answers = publisher.firstTable(dnssec.signed);
   await dnssec.signAll(answers);
   const readers = createTableReaders(answers, threadsFor(node.configuration.dns.workers));
   node.onStop(() => {

@@ -1,9 +1,8 @@
 /** The table of learned latencies, with the names of the original OpenGSLB. */
 import type { Exposition } from '../../../outputs/metrics/exposition.ts';
-import { type Latencies, removedNetworksOf } from '../../../projections/clients/latencies.ts';
+import type { State } from '../../../projections/state.ts';
 
-export function latencyTableMetrics(exposition: Exposition, latencies: Latencies): void {
-  const removed = removedNetworksOf(latencies);
+export function latencyTableMetrics(exposition: Exposition, { latencies, removedNetworks: removed }: State): void {
   // The start has replayed earlier removals.
   const atStart = { ...removed };
   exposition.gauge({ name: 'overwatch_latency_table_entries_total', help: 'Client networks with a latency.' }, () => [[latencies.size]]);

@@ -31,7 +31,7 @@ export async function setupGeography(node: Node): Promise<Countries> {
     if ('event' in cause && changesConfiguration(cause.event)) void database.update();
   });
   node.routes((api, context) => geoRoutes(api, context, geography));
-  node.metrics((exposition) => latencyTableMetrics(exposition, engine.state.latencies));
+  node.metrics((exposition) => latencyTableMetrics(exposition, engine.state));
   await database.prepare();
   return { geography, onChange: (listener) => void listeners.push(listener) };
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { isRejection } from '../../../../src/commands/command.ts';
 import { configurationProblems } from '../../../../src/commands/settings/validate.ts';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
-import { answerPublisher, answersOf } from '../../../../src/dns/publication/published-answers.ts';
+import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
@@ -36,7 +36,7 @@ async function serving(first: Configuration) {
   await execute(applying(first, { force: true }));
   const publisher = answerPublisher(engine.state);
   listeners.push(publisher.listener);
-  const writer = createTableWriter(answersOf(engine.state, signedZones([])), { workers: 1 });
+  const writer = createTableWriter(publisher.firstTable(signedZones([])), { workers: 1 });
   publisher.begin(writer);
   /** The addresses that DNS answers; undefined: the name is not served. */
   const answered = (name: string) => writer.answerOf(name)?.families.A?.answerSet.variants[0]?.addresses;

@@ -5,7 +5,7 @@ import { decide } from '../../../../src/commands/decide.ts';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { wireNameOf } from '../../../../src/dns/protocol/names.ts';
-import { answerPublisher, answersOf } from '../../../../src/dns/publication/published-answers.ts';
+import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
 import { closestZone, matchingNode } from '../../../../src/dns/zones/zone.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { apps, hostOfCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
@@ -16,7 +16,7 @@ import { until } from '../../../support/until.ts';
 function serving(...records) {
   const { state } = withClusters(withWildcard({}, [], { dns: { zones: [{ name: 'example.com', records }] } }));
   const publisher = answerPublisher(state);
-  const writer = createTableWriter(answersOf(state, signedZones([])), { workers: 1 });
+  const writer = createTableWriter(publisher.firstTable(signedZones([])), { workers: 1 });
   publisher.begin(writer);
   async function send(words) {
     for (const placed of events(at(state.at, ...decide(order(reporting('eu', words)), state).facts))) {

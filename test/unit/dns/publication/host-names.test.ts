@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { wireNameOf } from '../../../../src/dns/protocol/names.ts';
-import { answerPublisher, answersOf } from '../../../../src/dns/publication/published-answers.ts';
+import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
 import { closestZone, matchingNode } from '../../../../src/dns/zones/zone.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
@@ -25,7 +25,7 @@ function serving(hostNames: boolean, records: { type: 'A'; name: string; address
   });
   const state = stateOf(at(0, ...configured(configuration), proxy(a, 'Host1')));
   const publisher = answerPublisher(state);
-  const writer = createTableWriter(answersOf(state, signedZones([])), { workers: 1 });
+  const writer = createTableWriter(publisher.firstTable(signedZones([])), { workers: 1 });
   publisher.begin(writer);
   async function record(fact: NewEvent): Promise<void> {
     const event = { ...events(at(1_000, fact))[0]!, position: state.position + 1 };

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { decode } from 'dns-packet';
 import { type Command, isRejection } from '../../../../src/commands/command.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
-import { answerPublisher, answersOf } from '../../../../src/dns/publication/published-answers.ts';
+import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
@@ -44,7 +44,7 @@ async function serving(zones = 2) {
   await execute({ kind: 'raiseSerials' });
   const publisher = answerPublisher(engine.state);
   listeners.push(publisher.listener);
-  const pair = pairOver(answersOf(engine.state, signedZones(zonesOf(2))));
+  const pair = pairOver(publisher.firstTable(signedZones(zonesOf(2))));
   publisher.begin(pair.writer);
   /** Relative to the start. Undefined: the zone is not served. */
   const serialAt = (name: string) => {

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { decode, encode } from '@msgpack/msgpack';
 import { codec, createCodec } from '../../../../src/engine/log/batch-codec.ts';
 import { LogError, type LogErrorCode, noHash } from '../../../../src/engine/log/log.ts';
-import { encodeValue, encodingOf, keepEncoding } from '../../../../src/events/encoded-value.ts';
+import { encodeValue } from '../../../../src/events/encoded-value.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { configuration } from '../../../../src/events/settings/configuration.ts';
 import { madeUpFact, newerCatalogue, olderCatalogue } from '../../../support/catalogues.ts';
@@ -54,9 +54,12 @@ describe('appended events', () => {
   for (const others of [1, 20, 70_000]) {
     test(`have the same bytes and events if one of ${others + 1} has an encoded value`, () => {
       const encoded = encodeValue(configuration, whole);
-      keepEncoding(encoded);
       const after = Array.from({ length: others }, () => checked);
-      const contents = { previousHash: noHash, at, events: [applied(encoded.value), ...after] };
+      const contents = {
+        previousHash: noHash,
+        at,
+        events: [{ ...applied(encoded.value), encoded: { configuration: encoded.bytes } }, ...after],
+      };
       const { bytes, batch } = codec.encodeNew(contents, 5, 'ow-1');
       const expected = codec.encodeBatch({ ...contents, events: [applied(whole), ...after] });
       assert.ok(Buffer.from(expected).equals(bytes));
@@ -67,7 +70,6 @@ describe('appended events', () => {
   }
 
   test('are validated before they are encoded', () => {
-    assert.equal(encodingOf(whole), undefined);
     assert.throws(() => encodeValue(configuration, { ...whole, domains: 'none' }));
   });
 });

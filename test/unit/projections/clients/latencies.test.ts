@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { DataOf, Event, NewEvent } from '../../../../src/events/event.ts';
-import { latencyLimits, latencyOf, removedNetworksOf } from '../../../../src/projections/clients/latencies.ts';
+import { latencyLimits, latencyOf } from '../../../../src/projections/clients/latencies.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { clientLatencyOf } from '../../../../src/projections/explain/client-latency.ts';
 import { app, applied, at, configured, events, oneDomain, pinned, stateOf } from '../../../support/given.ts';
@@ -159,8 +159,8 @@ describe('an entered latency', () => {
   it('stays when measurements expire, which are counted', () => {
     const earlier = at(2_000, ...both, measured('eu-1', 2), measured('eu-1', 2, '10.8.8.0/24'));
     const later = at(2_000 + latencyLimits.lifeMs, measured('eu-1', 1, '10.9.9.0/24'));
-    const { latencies } = stateOf(at(1_000, ...configured(configuration), ...single), earlier, later);
-    assert.deepEqual([[...latencies.keys()], removedNetworksOf(latencies)], [['10.9.9.0/24', '10.1.2.0/24'], { expired: 1, evicted: 0 }]);
+    const { latencies, removedNetworks } = stateOf(at(1_000, ...configured(configuration), ...single), earlier, later);
+    assert.deepEqual([[...latencies.keys()], removedNetworks], [['10.9.9.0/24', '10.1.2.0/24'], { expired: 1, evicted: 0 }]);
     assert.equal(latencies.get('10.1.2.0/24')?.regions[0]?.region, 'us');
   });
 });

@@ -1,0 +1,113 @@
+/**
+ * The names that DNS answers for a state: its zones, and the answer of each service under all its names. Hosts, clusters and challenges
+ * hide names from wildcards, so those get copies of their answers, which depend on the zones that were built last.
+ */
+import { isSame } from '../../base/plain-data.ts';
+import type { IncompleteServices } from '../../cluster/joining/joining.ts';
+import { challengeAliases } from '../../commands/settings/hidden-names.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { reachableListenAddresses } from '../../platform/listen.ts';
+import { type HostName, hostNamesOf, wildcardsWithHosts } from '../../projections/agents/host-names.ts';
+import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import { nameserverLabels, withoutClaims } from '../../projections/intent/nameserver-names.ts';
+import { zonesWithNameservers } from '../../projections/intent/peers.ts';
+import type { State } from '../../projections/state.ts';
+import { type BuiltZones, zonesAfter } from '../zones/changed-zones.ts';
+import { withDerivedNames } from '../zones/derived-names.ts';
+import { withHosts, type ZonesWithCopies } from '../zones/host-records.ts';
+import type { ZoneSet } from '../zones/zone.ts';
+
+export interface AnsweredNames {
+  /** The zones of the current state. They share with the previous ones what has not changed. */
+  buildZones(): ZoneSet;
+  /** The current answers of these services, under all their names in those zones. */
+  answersFor(services: Iterable<string>): Iterable<ServiceAnswer>;
+  /** The services whose answers have copies in those zones. */
+  servicesWithCopies(): readonly string[];
+  /** Whether hosts have other names than in those zones. `services`: those that changed. */
+  haveHostsChanged(services: ReadonlySet<string>): boolean;
+}
+
+type Copies = ZonesWithCopies['copies'];
+
+export function createAnsweredNames(state: State, incomplete: IncompleteServices | undefined): AnsweredNames {
+  let configured: BuiltZones | undefined;
+  let hosts: readonly HostName[] | undefined;
+  let copies: Copies = new Map();
+  return {
+    buildZones() {
+      configured = configuredZones(state, configured);
+      hosts = hostNamesOf(state);
+      const built = withHostsAndClusters(state, configured.set, hosts);
+      copies = built.copies;
+      return built.zones;
+    },
+    *answersFor(services) {
+      for (const service of services) {
+        const answer = answerOf(state, service);
+        // DNS has no records for a name behind a wildcard.
+        if (answer === undefined || answer.behind !== undefined) continue;
+        // Explanations are computed from the state on request; here they would only use memory.
+        const published = incomplete?.has(service) ? servfailAnswer(answer) : { ...answer, candidates: noCandidates };
+        yield published;
+        for (const alias of aliasesOf(state, copies, service)) yield { ...published, service: alias };
+      }
+    },
+    servicesWithCopies: () =>
+      [...furtherAliases(state).keys(), ...copies.keys()].map((service) => state.configuration?.aliases.get(service) ?? service),
+    haveHostsChanged(services) {
+      const wildcards = [...(wildcardsWithHosts(state) ?? [])];
+      return wildcards.some((wildcard) => services.has(wildcard)) && !isSame(hostNamesOf(state), hosts);
+    },
+  };
+}
+
+const noCandidates: ServiceAnswer['candidates'] = [];
+
+/** As for a service without servers. */
+function servfailAnswer({ service, ttlSeconds, algorithm }: ServiceAnswer): ServiceAnswer {
+  const empty = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } } as const;
+  return { service, ttlSeconds, algorithm, families: { A: empty, AAAA: empty }, candidates: noCandidates };
+}
+
+/** The other names with the answer of a service: its aliases, and the copies of wildcards among all of them. */
+function* aliasesOf(state: State, copies: Copies, service: string): Generator<string> {
+  const { domains } = state.configuration as ActiveConfiguration;
+  const lists = [domains.get(service)?.aliases, furtherAliases(state).get(service), copies.get(service)];
+  for (const alias of lists.flatMap((list) => list ?? [])) {
+    // A cluster may have a name that a challenge would take from the wildcard.
+    if (domains.has(alias)) continue;
+    yield alias;
+    if (alias.startsWith('*')) yield* aliasesOf(state, copies, alias);
+  }
+}
+
+const furtherAliases = ({ configuration: active }: State) => challengeAliases((active as ActiveConfiguration).configuration);
+
+function configuredZones(state: State, before: BuiltZones | undefined): BuiltZones {
+  const active = state.configuration as ActiveConfiguration;
+  const { configuration } = active;
+  const dns = { ...configuration.dns, zones: zonesWithNameservers(state) };
+  const further = furtherAliases(state);
+  const withFurther = (domain: Domain): Domain =>
+    further.has(domain.name) ? { ...domain, aliases: [...(domain.aliases ?? []), ...(further.get(domain.name) ?? [])] } : domain;
+  const domains = further.size === 0 ? configuration.domains : configuration.domains.map(withFurther);
+  const settings = withoutClaims({ dns, domains }, active, nameserverLabels(state));
+  return zonesAfter(before, settings, reachableListenAddresses(configuration.dns.listen_address));
+}
+
+function withHostsAndClusters(state: State, configured: ZoneSet, hosts: readonly HostName[]): ZonesWithCopies {
+  const ofHosts = withHosts(configured, hosts);
+  const derived = [...state.discovered].flatMap(([name, { isDerived }]) => (isDerived ? [name] : []));
+  const { zones, copies: ofClusters } = withDerivedNames(ofHosts.zones, derived, (wildcard) => hasAnswer(state, wildcard));
+  const copies = new Map(ofHosts.copies);
+  for (const [wildcard, names] of ofClusters) copies.set(wildcard, [...(copies.get(wildcard) ?? []), ...names]);
+  return { zones, copies };
+}
+
+/** Whether a wildcard may answer with an address or a CNAME. One that is itself a copy is taken to. */
+function hasAnswer({ configuration: active, registry }: State, wildcard: string): boolean {
+  const domain = active?.domains.get(active.aliases.get(wildcard) ?? wildcard);
+  return domain === undefined || registry.has(domain.name) || domain.fallback_cname !== undefined;
+}
