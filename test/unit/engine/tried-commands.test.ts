@@ -85,6 +85,15 @@ it('rejects a mistyped check in a command, a reload and a dry run, and appends n
   assert.equal(engine.state.position, position);
 });
 
+it('tries a server whose host is all that changes', async (test) => {
+  const errorOf = ({ host }) => (host === 'www.example.com' ? null : `status 421 for ${host}`);
+  const withHost = (host) => file([{ address: a, host }]);
+  const { execute } = await node(test, withHost('www.example.com'), errorOf);
+  const { rejected, error } = await execute(applying(withHost('ww.example.com')));
+  assert.equal(rejected, 'check-fails');
+  assert.match(error, /status 421 for ww\.example\.com/);
+});
+
 it('accepts a stricter check that fails one of three servers, unless the minimum is three', async (test) => {
   const errorOf = ({ address }) => (address === b ? 'status 503' : null);
   const { engine, execute } = await node(test, file([a, b, c]), errorOf);

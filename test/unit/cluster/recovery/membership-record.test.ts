@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
@@ -38,6 +38,22 @@ it('brings back each lost file of the identity', async (test) => {
     const { certificate, rotation } = afterStart();
     assert.deepEqual([certificate.fingerprint, rotation !== null], [fingerprint, true]);
   }
+});
+
+it('lets only the owner read the private keys that it brings back', {
+  skip: process.platform === 'win32' && 'needs Linux',
+}, async (test) => {
+  const { folder, paths } = await recorded(test);
+  const keys = [paths.keyPath, `${paths.keyPath}.earlier`];
+  for (const path of keys) rmSync(path);
+  // Another mask would hide a wrong mode.
+  const mask = process.umask(0o022);
+  test.after(() => process.umask(mask));
+  restoreIdentity(folder, readMembership(folder, 'ns1', logger) ?? assert.fail());
+  assert.deepEqual(
+    keys.map((path) => statSync(path).mode & 0o777),
+    [0o600, 0o600],
+  );
 });
 
 it('replaces the identity of a backup from before its renewal, and keeps any other', async (test) => {

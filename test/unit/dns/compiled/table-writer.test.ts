@@ -243,6 +243,26 @@ describe('difference', () => {
     );
   });
 
+  it('forgets the services that a running build has removed, and those that the zones which join it remove', () => {
+    const slices = manualSteps();
+    const { source, pair } = watched(slices);
+    const without = (count: number) =>
+      zoneSet(
+        configure({ zones: [{ name: 'demo.local', records: [...aliases, ...texts(10, 'one')] }] }, names.slice(count)),
+        '192.0.2.53:53',
+      );
+    const old = source.zones;
+    void pair.writer.replaceZonesInBackground(without(1), at);
+    slices.go(2);
+    assert.equal(source.zones, old, 'the build is still running');
+    void pair.writer.replaceZonesInBackground(without(2), at);
+    slices.go(100);
+    assert.deepEqual(
+      names.filter((name) => source.answerOf(name) === undefined),
+      names.slice(0, 2),
+    );
+  });
+
   it('is served although large ones keep coming', () => {
     const slices = manualSteps();
     const { source, pair } = watched(slices);
