@@ -1,10 +1,8 @@
-/**
- * Random packets to the answer table and to the reference responder, with random zones and answers: equal bytes, no crash, no
- * byte read outside a packet or written outside a response. `npm run torture -- fuzz` does the same with many more, and a new seed.
- */
+/** The packet fuzzer finds faults that are planted in the answer table, in each part of its worlds. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { answer } from '../../src/dns/compiled/answer.ts';
+import { clientLayersMax } from '../../src/dns/compiled/layout.ts';
 import { seed } from '../support/tries.ts';
 import type { Answer } from '../torture/fuzz/beside.ts';
 import { type Difference, FoundDifference, playFuzz } from '../torture/fuzz/fuzz.ts';
@@ -15,7 +13,7 @@ const questionBytesMax = 12 + 255 + 4 + 11 + 24;
 /** The difference that is found with this faulty implementation. */
 async function foundIn(faulty: Answer, seed: number, packets = 200_000): Promise<Difference> {
   try {
-    await playFuzz({ seed, packets, answer: faulty });
+    await playFuzz({ seed, packets, packetsPerWorld: 5_000, answer: faulty });
   } catch (error) {
     if (error instanceof FoundDifference) return error.difference;
     throw error;
@@ -25,6 +23,14 @@ async function foundIn(faulty: Answer, seed: number, packets = 200_000): Promise
 
 /** The query type of an answered packet. */
 const asked = (room: Parameters<Answer>[0], table: Parameters<Answer>[3]) => room.view.getUint16(table.query.questionEnd - 4);
+
+/** The table as if it had no such block about clients. */
+const withoutClientBlock =
+  (index: number): Answer =>
+  (...given) => {
+    given[3].clientBlocks[index] = 0;
+    return answer(...given);
+  };
 
 const faults: readonly (readonly [what: string, faulty: Answer, found: RegExp])[] = [
   [
@@ -76,6 +82,25 @@ const faults: readonly (readonly [what: string, faulty: Answer, found: RegExp])[
     },
     /the table failed: RangeError: out of bounds/,
   ],
+  ['a location database that is ignored', withoutClientBlock(1), /the reference says .*, the table /],
+  ['latencies that are ignored', withoutClientBlock(clientLayersMax), /the reference says .*, the table /],
+  [
+    'a cookie that is always accepted',
+    (...given) => {
+      const said = answer(...given);
+      given[3].isCookieValid = true;
+      return said;
+    },
+    /the cookie is invalid only for the reference/,
+  ],
+  [
+    'a signature that is verified with another secret',
+    (room, length, { transport, tsig }, ...rest) => {
+      const keys = () => tsig?.keys().map((key) => ({ ...key, secret: Buffer.from('wrong') })) ?? [];
+      return answer(room, length, { transport, tsig: tsig && { ...tsig, keys } }, ...rest);
+    },
+    /the reference says .*, the table /,
+  ],
 ];
 
 describe('fuzzer', () => {
@@ -88,13 +113,4 @@ describe('fuzzer', () => {
       assert.deepEqual({ packet, transport, client }, { packet: found.packet, transport: found.transport, client: found.client });
     });
   }
-});
-
-describe('answer table', () => {
-  it('returns the same responses as the reference for 250,000 packets', async (t) => {
-    const begun = performance.now();
-    const figures = await playFuzz({ seed, packets: 250_000 });
-    t.diagnostic(`${JSON.stringify(figures)} in ${((performance.now() - begun) / 1000).toFixed(1)} s, seed ${seed}`);
-    assert.equal(figures.packets, 250_000);
-  });
 });

@@ -8,8 +8,10 @@ import { answer as tableAnswer } from '../../../src/dns/compiled/answer.ts';
 import { classIn, types } from '../../../src/dns/protocol/codes.ts';
 import { headerBytes } from '../../../src/dns/protocol/wire.ts';
 import { drawsFrom } from '../chance.ts';
-import { type Answer, type Asker, askerOf, type Beside, beside, type Transport } from './beside.ts';
+import { type Answer, type Asker, askerOf, type Beside, beside, type Proofs, type Transport } from './beside.ts';
 import { type Names, packetMaker } from './packets.ts';
+import { clientAddresses } from './places.ts';
+import { draftSecrets } from './secrets.ts';
 import { makeWorld } from './world.ts';
 
 export interface FuzzOptions {
@@ -25,6 +27,7 @@ export interface FuzzFigures {
   worlds: number;
   packets: number;
   changes: number;
+  readonly proofs: Proofs;
 }
 
 export interface Difference {
@@ -63,10 +66,7 @@ export class FoundDifference extends Error {
 
 const packetsBetweenChanges = 1_000;
 
-const askers = [
-  ...['10.1.1.1', '10.1.2.3', '10.200.0.1', '192.0.2.200', '192.0.2.1', '255.255.255.255', '0.0.0.0', '127.0.0.1', '128.0.0.0'],
-  ...['2001:db8:1::1', '2001:db8:1::8000:0:1', '2001:db8:2::1', '::1', 'ffff::1', '7fff:ffff::', '::'],
-].map(askerOf);
+const askers = clientAddresses.map(askerOf);
 
 /** Rejects with `FoundDifference`. */
 export async function playFuzz({
@@ -76,7 +76,7 @@ export async function playFuzz({
   answer = tableAnswer,
   onWorld,
 }: FuzzOptions): Promise<FuzzFigures> {
-  const figures: FuzzFigures = { worlds: 0, packets: 0, changes: 0 };
+  const figures: FuzzFigures = { worlds: 0, packets: 0, changes: 0, proofs: {} };
   while (figures.packets < packets) {
     playWorld(seed + figures.worlds, Math.min(packetsPerWorld, packets - figures.packets), answer, figures);
     figures.worlds += 1;
@@ -90,8 +90,9 @@ export async function playFuzz({
 function playWorld(seed: number, packets: number, answer: Answer, figures: FuzzFigures): void {
   const draws = drawsFrom(seed);
   const world = makeWorld(draws, 2);
-  const pair = beside(world.source, world.writer, seed, answer);
-  const maker = packetMaker(draws, world.names);
+  const secrets = draftSecrets(draws);
+  const pair = beside(world, secrets, { seed, answer, proofs: figures.proofs });
+  const maker = packetMaker(draws, world.names, secrets);
   let count = 1;
   const judge: Judge = (bytes, length, transport, asker) => {
     const fault = pair.compare(bytes, length, transport, asker);
@@ -114,10 +115,9 @@ function playWorld(seed: number, packets: number, answer: Answer, figures: FuzzF
       figures.changes += 1;
       askForAll(world.names, judge);
     }
-    const length = maker.make();
     const transport = draws.happens(0.1) ? 'tcp' : 'udp';
     const asker = draws.pick(askers);
-    judge(maker.bytes, length, transport, asker);
+    judge(maker.bytes, maker.make(asker.bytes), transport, asker);
     figures.packets += 1;
   }
 }

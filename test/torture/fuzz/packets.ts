@@ -1,16 +1,19 @@
 /**
  * Packets for a fuzzer, created in one buffer as fast as they are answered: queries for existing and other names,
  * and mutations of them with flipped bits, removed or repeated bytes, parts of other queries, changed options, invalid
- * pointers, and wrong counts and opcodes.
+ * pointers, and wrong counts and opcodes. Some have a server cookie or a TSIG, which is added before or after the mutations.
  */
+import ipaddr from 'ipaddr.js';
 import type { Draws } from '../chance.ts';
+import { clientAddresses } from './places.ts';
+import { earlierCookie, type Secrets, signedQuery } from './secrets.ts';
 
 /** More than the maximum size of a query. */
 const packetBytesMax = 4_500;
 
 export interface PacketMaker {
   /** Writes a packet to the start of `bytes`, and returns its length. */
-  make(): number;
+  make(sender: Uint8Array): number;
   readonly bytes: Buffer;
 }
 
@@ -21,16 +24,8 @@ const usualFlags = [0, 0, 0x0100, 0x0100, 0x0110, 0x0130, 0x07ff] as const;
 const belowLabels = ['a', 'b', 'www', '*', '_tcp', '\0', '\x01', '\xff', 'ab', 'zz', 'A-', 'x'.repeat(63)].map((label) =>
   Buffer.concat([Buffer.from([label.length]), Buffer.from(label, 'latin1')]),
 );
-const networks: readonly (readonly number[])[] = [
-  [1, 10, 1, 1, 1],
-  [1, 10, 0, 0, 0],
-  [1, 192, 0, 2, 255],
-  [1, 255, 255, 255, 255],
-  [1, 0, 0, 0, 0],
-  [2, 0x20, 1, 0x0d, 0xb8, 0, 1, 0, 0, 0, 0, 0x80, 0, 0, 0, 0, 1],
-  [2, 0x20, 1, 0x0d, 0xb8, 0, 2, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff],
-  [2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0],
-];
+/** Each is a family and an address. */
+const networks = [...clientAddresses, '::ffff:c000:2c8'].map((text) => [text.includes(':') ? 2 : 1, ...ipaddr.parse(text).toByteArray()]);
 
 /** Names in wire format and lower case. */
 export interface Names {
@@ -42,12 +37,13 @@ export interface Names {
   readonly others: readonly Buffer[];
 }
 
-export function packetMaker(draws: Draws, names: Names): PacketMaker {
+export function packetMaker(draws: Draws, names: Names, secrets: Secrets): PacketMaker {
   const bytes = Buffer.alloc(packetBytesMax + 64);
   /** Earlier packets, whose parts are inserted into new ones. */
   const kept = Array.from({ length: 8 }, () => Buffer.alloc(0));
   const { whole, happens, pick } = draws;
   let at = 0;
+  let sender: Uint8Array = new Uint8Array(0);
 
   const put16 = (value: number) => {
     bytes.writeUInt16BE(value & 0xffff, at);
@@ -88,8 +84,16 @@ export function packetMaker(draws: Draws, names: Names): PacketMaker {
       bytes[at++] = happens(0.003) ? whole(256) : (address[octet] as number) & (0xff00 >> kept);
     }
   };
+  const putCookie = () => {
+    const cookie = earlierCookie(secrets, happens(0.9) ? sender : Uint8Array.of(192, 0, 2, 9), draws);
+    const length = happens(0.8) ? cookie.length : pick([8, 8, 16, 23, 25, 40, 41]);
+    put16(10);
+    put16(length);
+    at += Buffer.concat([cookie], length).copy(bytes, at);
+  };
   const putOption = () => {
-    if (happens(0.7)) return putSubnet();
+    if (happens(0.6)) return putSubnet();
+    if (happens(0.5)) return putCookie();
     const length = happens(0.05) ? whole(3_900) : whole(12);
     put16(happens(0.5) ? 10 : whole(20));
     put16(happens(0.05) ? whole(65_536) : length);
@@ -204,9 +208,14 @@ export function packetMaker(draws: Draws, names: Names): PacketMaker {
     },
   ];
 
+  const mutate = () => {
+    for (let count = 1 + whole(3); count > 0; count -= 1) if (at < packetBytesMax - 100) pick(mutations)();
+  };
+
   return {
     bytes,
-    make() {
+    make(from) {
+      sender = from;
       if (happens(0.03)) {
         at = happens(0.1) ? packetBytesMax - whole(800) : whole(300);
         for (let place = 0; place < at; place += 1) bytes[place] = whole(256);
@@ -215,7 +224,11 @@ export function packetMaker(draws: Draws, names: Names): PacketMaker {
         return at;
       }
       putQuery();
-      if (happens(0.25)) for (let count = 1 + whole(3); count > 0; count -= 1) if (at < packetBytesMax - 100) pick(mutations)();
+      if (happens(0.25)) mutate();
+      if (happens(0.1) && at < packetBytesMax - 400) {
+        at = signedQuery(bytes.subarray(0, at), secrets, draws).copy(bytes);
+        if (happens(0.25)) mutate();
+      }
       if (happens(0.05)) kept[whole(kept.length)] = Buffer.from(bytes.subarray(0, Math.min(at, 300)));
       return at;
     },

@@ -1,6 +1,6 @@
 /**
  * A random world for a fuzzer: zones and services of a configuration, events of health checks, agents, people and networks,
- * projected as in a node, and the resulting answer table. The same seed gives the same world,
+ * location databases and latencies, projected as in a node, and the resulting answer table. The same seed gives the same world,
  * except for the bytes of signatures, which are always different.
  */
 
@@ -10,6 +10,7 @@ import type { ZoneSigningSource } from '../../../src/dns/authority/records-at.ts
 import { type AnswerTable, createAnswerTable } from '../../../src/dns/compiled/answer-table.ts';
 import { initialSizes } from '../../../src/dns/compiled/table-memory.ts';
 import { createTableWriter, type TableWriter } from '../../../src/dns/compiled/table-writer.ts';
+import { createGeography } from '../../../src/dns/geography/geography.ts';
 import { type Name, textOf } from '../../../src/dns/protocol/names.ts';
 import { zoneSet } from '../../../src/dns/zones/zones.ts';
 import type { Event, NewEvent } from '../../../src/events/event.ts';
@@ -38,12 +39,13 @@ import {
 import { manualSteps, smallestSizes } from '../../support/table-beside-reference.ts';
 import type { Draws } from '../chance.ts';
 import type { Names } from './packets.ts';
+import { draftDatabases, draftFiles, draftPlaces, latencyEvents, regionNames } from './places.ts';
 
 export interface World {
   readonly source: AnswerTable;
   readonly writer: TableWriter;
   readonly names: Names;
-  /** Changes servers, networks, zones or keys at random. */
+  /** Changes servers, networks, latencies, databases, zones or keys at random. */
   change(): void;
   /** Description for failure reports. */
   tell(): object;
@@ -52,7 +54,6 @@ export interface World {
 const long = ['x', 'y', 'z'].map((letter) => letter.repeat(63)).join('.');
 const zoneNames = ['example.com', 'sub.example.com', 'a.b.sub.example.com', 'other.net', 'com', '2.0.192.in-addr.arpa', `${long}.test`];
 const labels = ['a', 'b', 'www', 'x.y', 'ns', 'a.b', 'www.a', '@', '_sip._tcp', 'mail', 'x'.repeat(40), 'cut', 'in.cut', 'zz.x.y'];
-const regionNames = ['eu', 'us', 'ap'];
 const addresses = [
   ...Array.from({ length: 12 }, (_, last) => `203.0.113.${last}`),
   ...Array.from({ length: 8 }, (_, last) => `2001:db8::${last + 1}`),
@@ -176,13 +177,22 @@ function withSmallNames({ zones, domains }: Drafts, count: number): Drafts {
 function draftDomain({ pick, whole, happens }: Draws, name: string): DomainInput {
   return {
     name,
-    routing_algorithm: pick(['round-robin', 'weighted', 'failover', 'geolocation', 'geolocation']),
+    routing_algorithm: pick([
+      'round-robin',
+      'weighted',
+      'failover',
+      'geolocation',
+      'geolocation',
+      'sticky',
+      'learned_latency',
+      'learned_latency',
+    ]),
     regions: pick([['eu', 'us', 'ap'], ['ap', 'us', 'eu'], ['us', 'ap', 'eu'], ['us', 'eu'], ['eu']]),
     answers: pick(['single', 'single', 'all', 2, 3, 16]),
     when_all_unhealthy: pick(['servfail', 'nodata', 'all', 'last_healthy']),
     ...(happens(0.5) && { ttl: pick([0, 20, 3_600]) }),
     ...(happens(0.1) && { slow_start: `${whole(20)}s` }),
-    ...(happens(0.2) && { min_healthy_share: 0.5 }),
+    ...(happens(0.2) && pick([{ min_healthy_share: 0.5 }, { overflow: 'proportional' as const }])),
   };
 }
 
@@ -208,7 +218,9 @@ function configurationFrom({ zones, domains }: Drafts, draws: Draws, networks = 
     domains: [...domains],
     overwatch: {
       validation: { enabled: happens(0.7) },
+      latency_learning: { exploration_percent: pick([0, 1, 30]) },
       geolocation: {
+        ...draftFiles(draws),
         ecs_enabled: happens(0.8),
         ...(happens(0.5) && { default_region: pick(regionNames) }),
         custom_mappings: mappings,
@@ -216,6 +228,7 @@ function configurationFrom({ zones, domains }: Drafts, draws: Draws, networks = 
     },
     regions: regionNames.map((name) => ({
       name,
+      ...draftPlaces(name, draws),
       health_check: { failure_threshold: 1, success_threshold: 1 },
       ...(happens(0.15) && { allowed_regions: pick([[name], ['eu', 'us'], ['ap']]) }),
       ...(happens(0.2) && { coordinates: [pick([-30, 10, 50]), pick([-170, 0, 170])] as [number, number] }),
@@ -304,6 +317,10 @@ export function makeWorld(draws: Draws, workers: number): World {
   const signed = signing(drafts, draws);
   const zones = (of: Configuration) => zoneSet(of, of.dns.listen_address);
   const source = createAnswerTable(zones(configuration), signed);
+  const geography = createGeography(state);
+  geography.databases = draftDatabases(draws);
+  if (happens(0.7)) fold(latencyEvents(draws));
+  source.setClients(geography.clients());
   // Some services have no answer yet, as right after a new zone.
   source.publish(answers(services.filter(() => happens(0.95))));
   const slices = manualSteps();
@@ -336,8 +353,15 @@ export function makeWorld(draws: Draws, workers: number): World {
     told.push(...[...facts, ...allDown].map((fact) => JSON.stringify(fact)));
     writer.publish(answers(fold([...facts, ...allDown])), moment, position);
   };
+  const changeLatencies = () => {
+    const facts = latencyEvents(draws, happens(0.2) ? 600 : 0);
+    fold(facts);
+    writer.updateLatencies(happens(0.9) ? facts.map(({ data }) => data.network) : undefined);
+  };
   const changes: readonly (readonly [share: number, change: () => void])[] = [
-    [0.75, happen],
+    [0.55, happen],
+    [0.7, changeLatencies],
+    [0.75, () => (geography.databases = draftDatabases(draws))],
     [0.8, () => writer.replaceZones(zonesOfBeforeOrFewer(), moment, position)],
     [0.9, () => void writer.replaceZonesInBackground(zonesOfBeforeOrFewer(), moment, position)],
     [0.95, () => runSteps(writer.refresh([...writer.names()].filter(() => happens(0.3))))],
@@ -358,6 +382,7 @@ export function makeWorld(draws: Draws, workers: number): World {
     change() {
       const drawn = draws.fraction();
       (changes.find(([share]) => drawn < share)?.[1] ?? happen)();
+      if (writer.clients !== geography.clients()) writer.setClients(geography.clients());
       if (happens(0.7)) slices.go(whole(60));
     },
     tell: () => ({
@@ -366,6 +391,7 @@ export function makeWorld(draws: Draws, workers: number): World {
       waiting: [...(signed?.waiting ?? [])],
       servers: servers.filter(({ address }) => !address.startsWith('10.9.')),
       crowds,
+      databases: Object.keys(geography.databases ?? {}),
       happened: told.slice(-20),
     }),
   };
