@@ -8,8 +8,9 @@
  *     --file-minutes 6      time limit of a process, which a test may keep alive with an open connection. The others go on
  *     --property-times 0.2  tries properties a fifth as often as their files say, unless `OPENGSLB_PROPERTY_TIMES` is set
  *     --seeded              only files that generate their inputs from the seed, which is `OPENGSLB_SEED` or 1
- *     --torture only|skip   only the files of test/torture/files.txt, or all others
- *     --repeat-failed       files that failed run once more, alone, and are listed. Never unit tests, properties or simulations
+ *     --share 3             leaves out the long files of the other shares: see shares.mjs
+ *     --repeat-failed       files that failed run once more, alone, and are listed. Both attempts are printed. Never unit tests,
+ *                           properties or simulations
  *     --complete            a skipped test fails the run, unless it needs another kind of machine
  *     --report FILE         appends the times of files, the skipped tests and the repeated files
  *     --registry            tests can reach the npm registry, and must start nodes in a network namespace themselves
@@ -28,7 +29,8 @@ import { compile } from './compiled-typescript.mjs';
 import { killGroup, runNode } from './foreground.mjs';
 import { ownNetwork } from './own-network.mjs';
 import { filesBelow, root } from './ready.mjs';
-import { isForTorture, isSeeded, mayRepeat, nameOf, processesOf } from './test-files.mjs';
+import { isShare, shareCount } from './shares.mjs';
+import { isInShare, isSeeded, mayRepeat, nameOf, processesOf } from './test-files.mjs';
 import { runPool } from './test-pool.mjs';
 import { addLine, countLines, newResults, omission, reportLines } from './test-results.mjs';
 
@@ -40,7 +42,7 @@ const { values, positionals: filters } = parseArgs({
     'file-minutes': { type: 'string', default: '6' },
     'property-times': { type: 'string' },
     seeded: { type: 'boolean', default: false },
-    torture: { type: 'string' },
+    share: { type: 'string' },
     'repeat-failed': { type: 'boolean', default: false },
     complete: { type: 'boolean', default: false },
     report: { type: 'string' },
@@ -60,7 +62,7 @@ function testFiles(folders) {
   const found = folders.flatMap((folder) => filesBelow(resolve(folder))).filter((path) => path.endsWith('.test.ts'));
   const all = found
     .filter((path) => !values.seeded || isSeeded(path))
-    .filter((path) => values.torture === undefined || isForTorture(path) === (values.torture === 'only'));
+    .filter((path) => values.share === undefined || isInShare(path, Number(values.share)));
   if (all.length === 0) fail(`no files *.test.ts in ${folders.join(', ')}`);
   const selected = filters.length === 0 ? all : all.filter((path) => filters.some((text) => nameOf(path).includes(text)));
   if (selected.length === 0) fail(`none of ${all.length} test files contains ${filters.join(' or ')} in its path`);
@@ -73,7 +75,7 @@ const [minutes, fileMinutes] = ['minutes', 'file-minutes'].map((option) => {
 });
 const seed = process.env.OPENGSLB_SEED ?? '1';
 if (!/^\d{1,10}$/.test(seed)) fail(`invalid OPENGSLB_SEED ${seed}. Use a whole number of up to ten digits.`);
-if (![undefined, 'only', 'skip'].includes(values.torture)) fail(`invalid value ${values.torture} for --torture. Use only or skip.`);
+if (values.share !== undefined && !isShare(values.share)) fail(`invalid value ${values.share} for --share. Use 1 to ${shareCount}.`);
 if (values.folders === undefined) fail('missing --folders. List the folders, separated by commas.');
 const files = testFiles(values.folders.split(','));
 const together = values.together

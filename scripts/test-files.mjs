@@ -3,10 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root } from './ready.mjs';
+import { longTests, runsIn } from './shares.mjs';
 
 /** The path as reports show it. */
 export const nameOf = (path) => relative(root, path);
-const withSlashes = (path) => nameOf(path).replaceAll(sep, '/');
+export const withSlashes = (path) => nameOf(path).replaceAll(sep, '/');
 
 /** Whether the file generates its inputs from the seed of the run. */
 export const isSeeded = (path) => /from '(?:fast-check|[./]+support\/tries\.ts)'/.test(readFileSync(path, 'utf8'));
@@ -40,14 +41,11 @@ function writeShared(shared, paths, folder) {
   return module;
 }
 
-const linesOf = (path) => readFileSync(join(root, path), 'utf8').split(/\r?\n/);
-
-/** Whether `.ci/run` leaves the file to `npm run torture`. Each line of the list has such a file, then a shorter test of its subject. */
-export const isForTorture = (path) => linesOf('test/torture/files.txt').some((line) => line.startsWith(`${withSlashes(path)} `));
+export const isInShare = (path, share) => runsIn(share, withSlashes(path));
 
 /** A long file that started last would leave the other cores idle. */
 function longestFirst(paths) {
-  const long = linesOf('test/long-files.txt').flatMap((line) => paths.filter((path) => withSlashes(path) === line));
+  const long = longTests.flatMap(({ name }) => paths.filter((path) => withSlashes(path) === name));
   return [...new Set([...long, ...paths])];
 }
 

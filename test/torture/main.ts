@@ -12,7 +12,6 @@
  *     npm run torture -- mutations [--count N] [--seed N] [--report FILE]     every slip in the examples; fails with --unguarded
  *     npm run torture -- soak [--seconds 3600] [--seed N]                     memory under flapping servers, reloads and dashboards
  *     npm run torture -- starts [--rounds 1000] [--seed N]                    starts that are ended at random moments
- *     npm run torture -- files                                                the test files that `.ci/run` leaves out: see files.txt
  *     npm run torture -- packages                                             two builds of all packages, and arm64 under emulation
  *     npm run torture -- dashboard                                            the browser tests of causes, with 3,000 services
  *     npm run torture -- windows-service                                      the Windows service of the agent, with Wine
@@ -59,7 +58,6 @@ const named = [
   'dashboard',
   'dns',
   'explain',
-  'files',
   'fuzz',
   'gossip',
   'mutations',
@@ -156,13 +154,6 @@ if (campaign === 'soak') {
 if (campaign === 'starts') {
   const starts = whole('rounds', 1_000);
   await part(`${starts} starts that are ended at random moments, --seed ${seed}`, () => endStarts({ starts, seed, onStep: say }));
-}
-if (campaign === 'files') {
-  await part('the test files of files.txt', () => {
-    const options = '--folders test/integration,test/e2e --torture only --complete --minutes 60 --file-minutes 15'.split(' ');
-    execFileSync(process.execPath, ['scripts/run-tests.mjs', ...options], { stdio: 'inherit' });
-    return {};
-  });
 }
 if (campaign === 'packages') await part('two builds of the packages', () => tryPackages(values.packages ?? '', say));
 if (campaign === 'dashboard') {

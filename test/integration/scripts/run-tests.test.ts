@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { runsIn } from '../../../scripts/shares.mjs';
 
 const script = fileURLToPath(new URL('../../../scripts/run-tests.mjs', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'run-tests-'));
@@ -69,6 +70,19 @@ describe('a run fails', { concurrency: true }, () => {
     const { code, error } = await runOn('words', { 'a.test.ts': passing }, 'zebra');
     assert.equal(code, 1);
     assert.match(error, /contains zebra in its path/);
+  });
+
+  test('with an unknown share', async () => {
+    const { code, error } = await runOn('share', { 'a.test.ts': passing }, '--share', '0');
+    assert.equal(code, 1);
+    assert.match(error, /invalid value 0 for --share/);
+  });
+
+  test('when the only selected file belongs to another share', async () => {
+    const name = 'test/integration/dns-fuzz.test.ts';
+    const { code, error } = await run(['--folders', 'test/integration', '--share', runsIn(1, name) ? '2' : '1', name]);
+    assert.equal(code, 1);
+    assert.match(error, /none of \d+ test files contains/);
   });
 
   test('with a file without tests, even beside one with tests', async () => {
@@ -208,13 +222,13 @@ describe('a second attempt', { concurrency: true }, () => {
     `${head}import { existsSync, writeFileSync } from 'node:fs';
 test('flakes', () => { if (!existsSync(${marker(name)})) { writeFileSync(${marker(name)}, ''); throw new Error('busy'); } });\n`;
 
-  test('runs failed files again and lists those that pass as flaky', async () => {
+  test('follows the output of the first failure, and files that pass are listed as flaky', async () => {
     const report = join(folder, 'flaky-report');
     const files = { 'a.test.ts': flaky('once'), 'b.test.ts': passing };
     const { code, out } = await runOn('flaky/test/integration', files, '--repeat-failed', '--report', report);
     assert.equal(code, 0);
     assert.match(readFileSync(report, 'utf8'), /^(?:time \d+ s \S*[ab]\.test\.ts\n){2}repeat \S*a\.test\.ts\n$/);
-    assert.match(out, /^second attempt: \S*a\.test\.ts$/m);
+    assert.match(out, /^ {4}Error: busy$.*^second attempt: \S*a\.test\.ts$/ms);
     assert.match(out, /^flaky: failed at first, passed when run again: \S*a\.test\.ts$/m);
   });
 
