@@ -12,7 +12,7 @@ import { nameOf } from '../../../../src/dns/protocol/names.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { pairOver } from '../../../support/table-beside-reference.ts';
-import { type Asked, configure, demoTable, query, subnetOption } from '../authority/demo.ts';
+import { type Asked, clientRegions, configure, demoTable, query, serviceAnswer, subnetOption } from '../authority/demo.ts';
 
 const dnssecOk: Asked = { edns: { flags: 0x8000 } };
 
@@ -54,6 +54,52 @@ describe('answer table, compared with the reference', () => {
       pair.compare(packet, 'tcp');
     });
   }
+
+  it('returns the same response for each type of an alias whose load-balanced target is an apex, or matches a wildcard', () => {
+    const targets = { top: 'demo.local', nested: 'inner.demo.local', shop: 'one.shops.demo.local' };
+    const records = Object.entries(targets).map(([name, target]) => ({ name, type: 'CNAME', target }));
+    const services = ['demo.local', 'inner.demo.local', '*.shops.demo.local'];
+    const zones = zoneSet(configure({ zones: [{ name: 'demo.local', records }, 'inner.demo.local'] }, services), '192.0.2.53:53');
+    const source = createAnswerTable(zones, signedZones(['demo.local', 'inner.demo.local']));
+    source.publish(services.map((service) => serviceAnswer(service, { A: ['192.0.2.1', '192.0.2.2'] })));
+    const aliased = pairOver(source);
+    for (const name of Object.keys(targets)) {
+      for (const type of [types.A, types.AAAA, types.NS, types.SOA, types.DS, types.DNSKEY, types.TXT])
+        for (const asked of [{}, dnssecOk]) aliased.compare(query(`${name}.demo.local`, { type, ...asked }), 'tcp');
+    }
+  });
+
+  it('returns the same response to each sticky client while some of them are shifted', () => {
+    const source = demoTable();
+    const variants = [0, 1].map((group) => ({ addresses: [`192.0.2.${group}`], weight: 1, group }));
+    const answerSet = { selection: 'client', variants, leaders: [{ address: '192.0.2.1', weight: 1, group: 1 }], shifted: 0.5 } as const;
+    const families = { A: { tier: 'healthy', answerSet }, AAAA: undefined } as const;
+    source.publish([{ ...serviceAnswer('app.demo.local', {}), algorithm: 'sticky', families, clientRegions: clientRegions() }]);
+    const shifted = pairOver(source);
+    const lastBytes = Array.from({ length: 20 }, (_, network) => {
+      shifted.compare(query('app.demo.local'), 'udp', `198.51.${network}.1`);
+      return shifted.ask(query('app.demo.local'))?.at(-1);
+    });
+    assert.deepEqual(new Set(lastBytes), new Set([0, 1]));
+  });
+
+  it('leaves an update in the buffer if the caller handles updates, but no other opcode', () => {
+    const replied = (opcode: number, keepsUpdates: boolean) => {
+      const packet = query('demo.local', { type: types.SOA, flags: opcode << 11 });
+      const buffer = packetBufferOf(Buffer.concat([packet], 512));
+      const length = answer(
+        buffer,
+        packet.length,
+        { transport: 'udp', keepsUpdates },
+        pair.readers[0]!,
+        createTableVariantSelector(Math.random),
+      );
+      return [length > 0, packet.equals(buffer.bytes.subarray(0, packet.length))];
+    };
+    assert.deepEqual(replied(5, true), [false, true]);
+    assert.deepEqual(replied(5, false), [true, false]);
+    assert.deepEqual(replied(4, true), [true, false]);
+  });
 
   it('returns the same response for every byte at each position of a word, and for names up to the limit and beyond', () => {
     for (let at = 0; at < 4; at += 1) {

@@ -263,6 +263,28 @@ describe('difference', () => {
     );
   });
 
+  it('that waits for a running build is replaced by a newer one, which keeps its callers and the answers of its names', async () => {
+    const slices = manualSteps();
+    const { source, pair } = watched(slices);
+    const large = (text: string) =>
+      zoneSet(configure({ zones: [{ name: 'demo.local', records: texts(60, text) }] }, [...names, 'late.demo.local']), '192.0.2.53:53');
+    const results: string[] = [];
+    const replace = (zones: typeof source.zones) => {
+      void pair.writer.replaceZonesInBackground(zones, at).then((result) => results.push(result));
+      slices.go(1);
+    };
+    replace(zonesWith(...texts(10, 'one')));
+    replace(large('two'));
+    pair.writer.publish([serviceAnswer('late.demo.local', { A: ['192.0.2.9'] })], at);
+    const newest = large('three');
+    replace(newest);
+    slices.go(Number.POSITIVE_INFINITY);
+    await Promise.resolve();
+    assert.equal(source.zones, newest);
+    assert.deepEqual(results, ['answered', 'answered', 'answered']);
+    assert.deepEqual(addressesIn(pair.ask(query('late.demo.local'))), ['192.0.2.9']);
+  });
+
   it('is served although large ones keep coming', () => {
     const slices = manualSteps();
     const { source, pair } = watched(slices);

@@ -6,6 +6,7 @@ import type { NewEvent } from '../../../../src/events/event.ts';
 import { withoutRoute } from '../../../../src/events/health/health.ts';
 import type { configuration } from '../../../../src/events/settings/configuration.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
+import { answerForRegion } from '../../../../src/projections/answers/client-answers.ts';
 import { withinShare } from '../../../../src/projections/routing/added-share.ts';
 import type { AnswerVariant } from '../../../../src/projections/routing/answer-variants.ts';
 import type { State } from '../../../../src/projections/state.ts';
@@ -138,6 +139,19 @@ describe('agent with a stolen token', () => {
       );
     });
   }
+
+  it('gets its share only in a region where it is alone, if the configured server is a CNAME', () => {
+    const cdn = 'app.cdn.example.net';
+    const of = configurationOf({
+      overwatch: { ...believing.overwatch, geolocation: { custom_mappings: [{ cidr: '10.0.0.0/8', region: 'eu' }] } },
+      regions: [{ name: 'eu' }, { name: 'cdn', servers: [{ service: app, dns_name: cdn, answer: 'cname' }] }],
+      domains: [{ name: app, routing_algorithm: 'geolocation', regions: ['eu', 'cdn'] }],
+    });
+    const state = stateOf(at(0, ...configured(of), registered(a, { source: 'static', region: 'cdn', dns_name: cdn }), ...many(3)));
+    const { variants } = answerForRegion(answerOf(state, app)!.families.A!, 'eu').answerSet;
+    assert.equal(percentOf(variants, isStolen), 50);
+    assert.ok(variants.some(({ cname }) => cname === cdn));
+  });
 
   it('gets its share only, even if it responds fastest', () => {
     const measured = (address: string, ms: number) => times(4, checked(address, 'ok', { firstByteUs: 1_000 * ms }));

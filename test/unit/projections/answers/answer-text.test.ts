@@ -34,6 +34,9 @@ describe('answerText', () => {
       led('192.0.2.2', 1, 0),
       led('192.0.2.1', 2, 0),
       led('192.0.2.1', 1, 1),
+      ...[0.25, 0.5].map((shifted) => ({ ...led('192.0.2.1', 1, 0), shifted })),
+      ...[0.25, 0.5].map((limit) => ({ ...led('192.0.2.1', 1, 0), detours: [{ from: 0, to: 1, limit }] })),
+      ...['one.example.net', 'two.example.net'].map((cname) => ({ ...plain, variants: [{ addresses: ['192.0.2.1'], weight: 2, cname }] })),
     ];
     const answers = sets.map(answerWith);
     assert.equal(new Set(answers.map(answerText)).size, sets.length);

@@ -1,7 +1,7 @@
 /** Answer sets: rotated addresses, and variants by selection number. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type AnswerSet, rotatedAddresses, variantAt } from '../../../../src/projections/routing/answer-variants.ts';
+import { type AnswerSet, hasNodata, nodataSet, rotatedAddresses, variantAt } from '../../../../src/projections/routing/answer-variants.ts';
 
 const ring = ['a', 'b', 'c'].map((address) => ({ address, weight: 1 }));
 
@@ -48,4 +48,13 @@ describe('variantAt', () => {
   it('returns nothing for an empty answer set', () => {
     assert.equal(variantAt({ selection: 'random', variants: [] }, 7), undefined);
   });
+});
+
+it('hasNodata finds a withheld family and a variant without addresses, but no CNAME and no SERVFAIL', () => {
+  const setOf = (...variants: object[]) => ({
+    selection: 'random',
+    variants: variants.map((each) => ({ addresses: [], weight: 1, ...each })),
+  });
+  const sets = [nodataSet, setOf({ addresses: ['a'] }, {}), setOf({ addresses: ['a'] }, { cname: 'example.net' }), setOf()];
+  assert.deepEqual(sets.map(hasNodata), [true, true, false, false]);
 });
