@@ -59,13 +59,16 @@ describe('answer table, compared with the reference', () => {
     const targets = { top: 'demo.local', nested: 'inner.demo.local', shop: 'one.shops.demo.local' };
     const records = Object.entries(targets).map(([name, target]) => ({ name, type: 'CNAME', target }));
     const services = ['demo.local', 'inner.demo.local', '*.shops.demo.local'];
-    const zones = zoneSet(configure({ zones: [{ name: 'demo.local', records }, 'inner.demo.local'] }, services), '192.0.2.53:53');
+    const zones = zoneSet(
+      configure({ zones: ['demo.local', 'inner.demo.local', { name: 'other.test', records }] }, services),
+      '192.0.2.53:53',
+    );
     const source = createAnswerTable(zones, signedZones(['demo.local', 'inner.demo.local']));
     source.publish(services.map((service) => serviceAnswer(service, { A: ['192.0.2.1', '192.0.2.2'] })));
     const aliased = pairOver(source);
     for (const name of Object.keys(targets)) {
       for (const type of [types.A, types.AAAA, types.NS, types.SOA, types.DS, types.DNSKEY, types.TXT])
-        for (const asked of [{}, dnssecOk]) aliased.compare(query(`${name}.demo.local`, { type, ...asked }), 'tcp');
+        for (const asked of [{}, dnssecOk]) aliased.compare(query(`${name}.other.test`, { type, ...asked }), 'tcp');
     }
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decode } from 'dns-packet';
-import { runSteps } from '../../../../src/base/steps.ts';
+import { runSteps, type Steps } from '../../../../src/base/steps.ts';
 import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
 import { type Control, controlOf, countsOf, enterEpoch, generationOf, publicationOf } from '../../../../src/dns/compiled/control.ts';
 import { initialSizes } from '../../../../src/dns/compiled/table-memory.ts';
@@ -269,12 +269,15 @@ describe('difference', () => {
     const large = (text: string) =>
       zoneSet(configure({ zones: [{ name: 'demo.local', records: texts(60, text) }] }, [...names, 'late.demo.local']), '192.0.2.53:53');
     const results: string[] = [];
-    const replace = (zones: typeof source.zones) => {
-      void pair.writer.replaceZonesInBackground(zones, at).then((result) => results.push(result));
+    const replace = (zones: typeof source.zones, first?: Steps<void>) => {
+      void pair.writer.replaceZonesInBackground(zones, at, undefined, first).then((result) => results.push(result));
       slices.go(1);
     };
     replace(zonesWith(...texts(10, 'one')));
-    replace(large('two'));
+    function* oneStep(): Steps<void> {
+      yield;
+    }
+    replace(large('two'), oneStep());
     pair.writer.publish([serviceAnswer('late.demo.local', { A: ['192.0.2.9'] })], at);
     const newest = large('three');
     replace(newest);
