@@ -21,7 +21,7 @@ import type { TriedEnvelope, Untried } from '../commands/trial/trial.ts';
 import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { changesNothing } from '../projections/health/repetition.ts';
-import { initialState, type State } from '../projections/state.ts';
+import { initialState, type MutableState, type State } from '../projections/state.ts';
 import { type Outcome, stopping, tooMany, unavailableRejection } from './command-outcomes.ts';
 import { type CommandQueue, createCommandQueue, queuedCommandsMax } from './command-queue.ts';
 import { createDiskFailure, type DiskFailure } from './disk-failure.ts';
@@ -76,7 +76,7 @@ export interface Engine {
 
 export interface EngineOptions {
   /** The initial state, from a snapshot. Default: empty. The engine modifies it. */
-  readonly state?: State;
+  readonly state?: MutableState;
   /** Called when the disk is available again and all buffered events are written. */
   readonly onRecovery?: () => void;
   /** Called before each turn, so that a process stall is recorded before the deadlines that it delayed. */

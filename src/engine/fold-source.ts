@@ -3,7 +3,7 @@
  * reader does not receive them, but its states are the same as if it had applied them.
  */
 import type { Event } from '../events/event.ts';
-import type { State } from '../projections/state.ts';
+import type { MutableState } from '../projections/state.ts';
 import type { EventSource, ResultRun } from './log/log.ts';
 import { createSkippedResults } from './skipped-results.ts';
 
@@ -11,7 +11,7 @@ type Place = Pick<Event, 'position' | 'at'>;
 
 export interface FoldOptions {
   /** All that `apply` changes. The events begin after the position of the first. */
-  readonly states: readonly [State, ...State[]];
+  readonly states: readonly [MutableState, ...MutableState[]];
   /** Applies an event to the states, with the deadlines before it. For a check result, it may only read the health of that service. */
   readonly apply: (event: Event) => void;
   /** Ends before the first event for which it returns false. Default: the last event. */

@@ -2,7 +2,7 @@
 import type { Event } from '../events/event.ts';
 import type { Deadline } from '../projections/deadlines.ts';
 import { advanceOnce, evolve, type Services } from '../projections/evolve.ts';
-import type { State } from '../projections/state.ts';
+import type { MutableState, State } from '../projections/state.ts';
 
 /** A change of the state. `services` lists the services whose answers may have changed; it is often empty. */
 export interface Change {
@@ -20,7 +20,7 @@ export interface PublishedFold {
   foldEvents(events: readonly Event[]): void;
 }
 
-export function createPublishedFold(state: State, listeners: readonly Listener[]): PublishedFold {
+export function createPublishedFold(state: MutableState, listeners: readonly Listener[]): PublishedFold {
   function publish(change: Change): void {
     for (const listener of listeners) listener(change, state);
   }

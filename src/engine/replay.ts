@@ -14,7 +14,7 @@ import {
   type TimelineEntry,
 } from '../projections/explain/timeline.ts';
 import { beginComparison, compareRecorded, type RecomputedPeriod } from '../projections/node/recorded-answers.ts';
-import { initialState, type State } from '../projections/state.ts';
+import { initialState, type MutableState } from '../projections/state.ts';
 import { type FoldOptions, foldSource } from './fold-source.ts';
 import type { EventSource } from './log/log.ts';
 import { createPublishedFold } from './published-fold.ts';
@@ -50,7 +50,7 @@ export interface ReplayOptions {
   /** Receives the number of applied events after each group. */
   readonly onProgress?: (events: number) => void;
   /** Begins after this state of the same log, and changes it. Default: the first event. */
-  readonly state?: State;
+  readonly state?: MutableState;
   /** Ends before the first event for which it returns false. Default: the last event. */
   readonly isIncluded?: FoldOptions['isIncluded'];
 }

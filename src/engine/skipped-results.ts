@@ -12,9 +12,9 @@ import { getOrCreate } from '../base/maps.ts';
 import type { Event } from '../events/event.ts';
 import { families } from '../projections/answers/address-family.ts';
 import { earliestDeadline } from '../projections/deadlines.ts';
-import type { BackendHealth } from '../projections/health/health.ts';
+import type { MutableBackendHealth } from '../projections/health/health.ts';
 import { evolveRoutine, healthIfRoutine, passRoutine, reachedBy } from '../projections/health/routine-results.ts';
-import type { State } from '../projections/state.ts';
+import type { MutableState, State } from '../projections/state.ts';
 import type { ResultColumns, ResultKind, ResultRun } from './log/log.ts';
 
 export interface SkippedResults {
@@ -29,7 +29,7 @@ export interface SkippedResults {
 interface Counted {
   readonly kind: number;
   /** Of its server, in each state. */
-  readonly healths: readonly BackendHealth[];
+  readonly healths: readonly MutableBackendHealth[];
 }
 
 /** By the index of a kind. Typed arrays, because a day has many millions of results. */
@@ -45,7 +45,7 @@ interface Tallies {
 }
 
 /** `apply` applies an event to all states, with the deadlines before it. Nothing else may change them. */
-export function createSkippedResults(states: readonly State[], apply: (event: Event) => void): SkippedResults {
+export function createSkippedResults(states: readonly MutableState[], apply: (event: Event) => void): SkippedResults {
   let tallies = talliesFor([]);
   /** By service. */
   const counted = new Map<string, Counted[]>();

@@ -18,7 +18,7 @@ import { sha256, timestamp } from '../base/values/scalars.ts';
 import type { Warn } from '../platform/logger.ts';
 import { foldVersion } from '../projections/fold-version.ts';
 import { decodeState, encodeInPieces } from '../projections/snapshot.ts';
-import type { State } from '../projections/state.ts';
+import type { MutableState, State } from '../projections/state.ts';
 import type { EventLog, LogEnd } from './log/log.ts';
 
 /** The newest ones are always kept: if one of them is damaged, the other can still be used. */
@@ -54,7 +54,7 @@ export interface SnapshotFolder {
    * The state of the newest snapshot that matches the log; undefined if there is none. `isIncluded` receives the position and time of each
    * one; default: all are.
    */
-  restore(log: EventLog, isIncluded?: (place: Place) => boolean): Promise<State | undefined>;
+  restore(log: EventLog, isIncluded?: (place: Place) => boolean): Promise<MutableState | undefined>;
   /** Removes snapshots before `position`, the new beginning of the log: the events after them were deleted. */
   removeBefore(position: number): Promise<void>;
   /** Writes the state, which ends with the batch at `end`, and removes older ones that exceed their share of the disk. */
@@ -74,7 +74,7 @@ export function openSnapshotFolder(folder: string, key: Uint8Array, warn: Warn):
   return {
     async restore(log, isIncluded = () => true) {
       const reasons: string[] = [];
-      let restored: State | undefined;
+      let restored: MutableState | undefined;
       const all = await names();
       for (const name of all.slice(await countExcluded(folder, all, isIncluded))) {
         const outcome = await restoreFrom(join(folder, name), key, log, isIncluded);
@@ -186,7 +186,7 @@ async function restoreFrom(
   key: Uint8Array,
   log: EventLog,
   isIncluded: (place: Place) => boolean,
-): Promise<State | string | undefined> {
+): Promise<MutableState | string | undefined> {
   try {
     const start = await readStart(path);
     const lineEnd = start.indexOf('\n');

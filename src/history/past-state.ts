@@ -10,12 +10,12 @@
 import { foldSource } from '../engine/fold-source.ts';
 import { deletedEvents, type EventLog, type EventSource } from '../engine/log/log.ts';
 import { advance, evolve } from '../projections/evolve.ts';
-import { initialState, type State } from '../projections/state.ts';
+import { initialState, type MutableState } from '../projections/state.ts';
 import { isAfter, type Moment, momentName } from './moments/moment.ts';
 
 export interface PastStateOptions {
   /** The state of a snapshot at or before the moment. Default: none, so that all events are applied. */
-  readonly restore?: (moment: Moment) => Promise<State | undefined>;
+  readonly restore?: (moment: Moment) => Promise<MutableState | undefined>;
   /** The log of a running node: time passes after its last event. Default: the state ends with the last event. */
   readonly isRunning?: boolean;
   /** Awaited between batches, so that a node can do other work. */
@@ -30,7 +30,7 @@ export async function stateAt(
   source: StateSource,
   moment: Moment,
   { restore, pause, isRunning = false }: PastStateOptions = {},
-): Promise<State> {
+): Promise<MutableState> {
   const { oldest } = source;
   if (oldest !== undefined && isBefore(moment, oldest)) throw deletedEvents(momentName(moment), oldest);
   const state = (await restore?.(moment)) ?? initialState();

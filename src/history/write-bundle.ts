@@ -16,7 +16,7 @@ import { batchLine, eventToLine, readStoredLine, upcast } from '../events/ndjson
 import { checkpointOf } from '../projections/checkpoint.ts';
 import { digestInSteps } from '../projections/digest.ts';
 import { evolve } from '../projections/evolve.ts';
-import { initialState, type State } from '../projections/state.ts';
+import { initialState, type MutableState, type State } from '../projections/state.ts';
 import { isAfter, type Moment, newestMoment } from './moments/moment.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
 
@@ -109,7 +109,7 @@ function readableLine(event: Envelope): string {
 }
 
 /** The state before the first event of the bundle; empty if that is the first event of the source. */
-async function stateBefore(source: BundleSource, { from, ...options }: BundleOptions): Promise<State> {
+async function stateBefore(source: BundleSource, { from, ...options }: BundleOptions): Promise<MutableState> {
   const { oldest } = source;
   if (from === undefined || ('at' in from ? from.at === oldest?.at : from.position === oldest?.position)) return initialState();
   const state = await stateAt(source, 'at' in from ? { at: from.at - 1 } : await beforeBatchOf(source, from.position), options);

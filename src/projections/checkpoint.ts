@@ -20,7 +20,7 @@ import { type Override, overrideKey } from './overrides/overrides.ts';
 import { setPendingDeadlines } from './pending-deadlines.ts';
 import { endpointText } from './servers/endpoint.ts';
 import { allServers, registryOf, type Server } from './servers/registry.ts';
-import type { State } from './state.ts';
+import type { MutableState, State } from './state.ts';
 import { addressDrainName } from './traffic-moves/address-drains.ts';
 import { allServices } from './traffic-moves/traffic-moves.ts';
 
@@ -197,7 +197,7 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
   clusterNames: {
     restate: (clusters) => [...clusters].flatMap(([agent, names]) => Array.from(names.values(), (name) => ({ ...name, agent }))),
     restore(names) {
-      const clusters: State['clusterNames'] = new Map();
+      const clusters: MutableState['clusterNames'] = new Map();
       for (const { agent, ...name } of names ?? []) getOrCreate(clusters, agent, () => new Map()).set(name.name, name);
       return clusters;
     },
@@ -357,7 +357,7 @@ export function checkpointOf(state: State): Data {
  * Replaces the whole state with the content of the checkpoint. That changes nothing, unless an earlier release wrote it: returns the
  * services for which this one had derived another primary. One that was not joined with its parts leaves the state as it is.
  */
-export function evolveCheckpoint(state: State, { data, position, at }: EventOf<'log.checkpoint'>): readonly string[] {
+export function evolveCheckpoint(state: MutableState, { data, position, at }: EventOf<'log.checkpoint'>): readonly string[] {
   if (data.parts !== undefined) return [];
   const { version } = state;
   const recomputed = new Map(state.failoverStates);
@@ -375,7 +375,7 @@ export function evolveCheckpoint(state: State, { data, position, at }: EventOf<'
 }
 
 /** A log can begin with the checkpoint once its last part is written. */
-export function evolveCheckpointPart(state: State, { data, position, at }: EventOf<'log.checkpoint_part'>): readonly string[] {
+export function evolveCheckpointPart(state: MutableState, { data, position, at }: EventOf<'log.checkpoint_part'>): readonly string[] {
   if (data.part === data.parts) state.checkpoint = { position: position - data.parts, at };
   return [];
 }

@@ -32,11 +32,16 @@ export interface Deadline {
 }
 
 export interface Deadlines {
+  readonly heap: readonly Deadline[];
+  readonly until: Readonly<Record<DeadlineKind, ReadonlyMap<string, number>>>;
+}
+
+export interface MutableDeadlines {
   readonly heap: Deadline[];
   readonly until: Readonly<Record<DeadlineKind, Map<string, number>>>;
 }
 
-export function noDeadlines(): Deadlines {
+export function noDeadlines(): MutableDeadlines {
   const until = {
     'override-expires': new Map(),
     'idempotency-key-expires': new Map(),
@@ -53,13 +58,13 @@ export function noDeadlines(): Deadlines {
 }
 
 /** Cancels all deadlines. */
-export function forgetDeadlines(deadlines: Deadlines): void {
+export function forgetDeadlines(deadlines: MutableDeadlines): void {
   deadlines.heap.length = 0;
   for (const kind of deadlineKinds) deadlines.until[kind].clear();
 }
 
 /** Sets the deadline of this kind and key and replaces an earlier one; null cancels it. */
-export function setDeadline(deadlines: Deadlines, kind: DeadlineKind, key: string, at: number | null): void {
+export function setDeadline(deadlines: MutableDeadlines, kind: DeadlineKind, key: string, at: number | null): void {
   const until = deadlines.until[kind];
   if (at === null) {
     until.delete(key);
@@ -85,18 +90,20 @@ function countOf({ until }: Deadlines): number {
 
 /** The deadline that fires next. */
 export function earliestDeadline(deadlines: Deadlines): Deadline | undefined {
+  // Obsolete entries are no part of the state, so a reader may remove them.
+  const { heap } = deadlines as MutableDeadlines;
   for (;;) {
-    const first = deadlines.heap[0];
+    const first = heap[0];
     if (first === undefined) return undefined;
     const until = dueAt(deadlines, first.kind, first.key);
     if (until === first.at) return first;
-    if (until !== undefined && until > first.at) replaceFirst(deadlines.heap, { at: until, kind: first.kind, key: first.key });
-    else popFirst(deadlines.heap);
+    if (until !== undefined && until > first.at) replaceFirst(heap, { at: until, kind: first.kind, key: first.key });
+    else popFirst(heap);
   }
 }
 
 /** Removes and returns the next deadline if it is due at `to`. */
-export function takeDue(deadlines: Deadlines, to: number): Deadline | undefined {
+export function takeDue(deadlines: MutableDeadlines, to: number): Deadline | undefined {
   // No deadline is earlier than the first entry, whether that one is obsolete or not.
   if (deadlines.heap[0] === undefined || deadlines.heap[0].at > to) return undefined;
   const first = earliestDeadline(deadlines);
@@ -106,7 +113,7 @@ export function takeDue(deadlines: Deadlines, to: number): Deadline | undefined 
   return first;
 }
 
-function dropObsolete(deadlines: Deadlines): void {
+function dropObsolete(deadlines: MutableDeadlines): void {
   const current = new Map<string, Deadline>();
   for (const { kind, key } of deadlines.heap) {
     const at = dueAt(deadlines, kind, key);

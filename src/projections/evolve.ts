@@ -47,7 +47,7 @@ import { evolveDnsNames } from './servers/dns-names.ts';
 import type { Endpoint } from './servers/endpoint.ts';
 import { evolveDeregistered, evolveServer } from './servers/evolve-servers.ts';
 import { serverOf, serversOf } from './servers/registry.ts';
-import type { State } from './state.ts';
+import type { MutableState, State } from './state.ts';
 import { endAddressDrain, evolveAddressDrains } from './traffic-moves/address-drains.ts';
 import { evolveMeasuredDrains } from './traffic-moves/drain-decay.ts';
 import { updateStoppedTargets } from './traffic-moves/shift-targets.ts';
@@ -61,7 +61,7 @@ export type Services = readonly string[];
 const none: Services = [];
 
 /** Applies one event, after letting time pass up to it. */
-export function evolve(state: State, event: Event): Services {
+export function evolve(state: MutableState, event: Event): Services {
   assert(event.position > state.position, 'I1: events are folded in the order of their positions');
   const expired = event.at > state.at ? advance(state, event.at) : none;
   assert.equal(event.at, state.at, 'I2: time never goes back');
@@ -85,12 +85,12 @@ export function provesRunning({ type, actor }: Event): boolean {
   return actor?.kind !== 'system' || type === 'node.started' || type === 'node.stopped' || type === 'node.attested';
 }
 
-function fold<T extends EventType>(state: State, event: EventOf<T>): Services {
+function fold<T extends EventType>(state: MutableState, event: EventOf<T>): Services {
   return folds[event.type](state, event);
 }
 
 /** What each type of event does to the state. */
-const folds: { readonly [T in EventType]: (state: State, event: EventOf<T>) => Services } = {
+const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T>) => Services } = {
   'configuration.applied': evolveActive,
   'configuration.changed': evolveActive,
   'domain.changed': evolveActive,
@@ -239,44 +239,44 @@ function ignore(): Services {
   return none;
 }
 
-function foldOverride(state: State, event: EventOf<'override.set' | 'override.cleared'>): Services {
+function foldOverride(state: MutableState, event: EventOf<'override.set' | 'override.cleared'>): Services {
   evolveOverrides(state.overrides, state.deadlines, event, assignedAgent(state, event.data));
   return [event.data.service];
 }
 
-function foldDrain(state: State, event: EventOf<'drain.started' | 'drain.ended'>): Services {
+function foldDrain(state: MutableState, event: EventOf<'drain.started' | 'drain.ended'>): Services {
   if (!isAssigned(state, event.data)) return none;
   return evolveAgentDrain(state.agentDrains, event) ? [event.data.service] : none;
 }
 
-function foldCordon(state: State, event: EventOf<'agent.cordoned' | 'agent.uncordoned'>): Services {
+function foldCordon(state: MutableState, event: EventOf<'agent.cordoned' | 'agent.uncordoned'>): Services {
   evolveCordons(state.cordons, event);
   return [...new Set(serversOfAgent(state, event.data.agent).map(({ service }) => service))];
 }
 
-function foldGeoMapping(state: State, event: EventOf<'geo_mapping.set' | 'geo_mapping.removed'>): Services {
+function foldGeoMapping(state: MutableState, event: EventOf<'geo_mapping.set' | 'geo_mapping.removed'>): Services {
   state.geoMappings = evolveGeoMappings(state.geoMappings, event);
   return servicesByRegion(state);
 }
 
-function foldEnteredLatency(state: State, event: EventOf<'latency.entered' | 'latency.cleared'>): Services {
+function foldEnteredLatency(state: MutableState, event: EventOf<'latency.entered' | 'latency.cleared'>): Services {
   evolveEnteredLatency(state, event);
   return none;
 }
 
 /** DNSSEC keys do not affect the selection of servers. */
-function foldKey(state: State, event: EventOf<'key.generated' | 'key.stage_entered' | 'key.imported' | 'key.removed'>): Services {
+function foldKey(state: MutableState, event: EventOf<'key.generated' | 'key.stage_entered' | 'key.imported' | 'key.removed'>): Services {
   evolveKeys(state.keys, event);
   setKeyDeadlines(state, [event.data.zone]);
   return none;
 }
 
-function foldMonitor(state: State, event: EventOf<Extract<EventType, `monitor.${string}`>>): Services {
+function foldMonitor(state: MutableState, event: EventOf<Extract<EventType, `monitor.${string}`>>): Services {
   evolveMonitors(state.monitors, event);
   return none;
 }
 
-function foldLease(state: State, event: EventOf<'lease.gained' | 'lease.lost'>): Services {
+function foldLease(state: MutableState, event: EventOf<'lease.gained' | 'lease.lost'>): Services {
   evolveLeases(state.leases, event);
   return none;
 }
@@ -302,7 +302,7 @@ export interface Fired {
  * Fires the earliest deadline that is due at `to`, at its own time. Returns undefined when none is left; the state is
  * then at `to`.
  */
-export function advanceOnce(state: State, to: number): Fired | undefined {
+export function advanceOnce(state: MutableState, to: number): Fired | undefined {
   const deadline = takeDue(state.deadlines, to);
   if (deadline === undefined) {
     if (to > state.at) state.at = to;
@@ -319,7 +319,7 @@ export function advanceOnce(state: State, to: number): Fired | undefined {
   return { deadline, services };
 }
 
-function fire(state: State, { kind, key }: Deadline): Services {
+function fire(state: MutableState, { kind, key }: Deadline): Services {
   switch (kind) {
     case 'override-expires':
       return [expireOverride(state.overrides, key)];
@@ -349,7 +349,7 @@ function fire(state: State, { kind, key }: Deadline): Services {
 }
 
 /** Records that the answer of a service may have changed; ignores services that are not served. */
-function touch(state: State, service: string, only?: Endpoint): void {
+function touch(state: MutableState, service: string, only?: Endpoint): void {
   updateHolds(state, service, only);
   if (only === undefined || !deferFailoverState(state, service)) updateFailoverState(state, service);
   updateLatencySelection(state, service);
@@ -359,7 +359,7 @@ function touch(state: State, service: string, only?: Endpoint): void {
 }
 
 /** Lets time pass to `to` and fires all due deadlines in order. */
-export function advance(state: State, to: number): Services {
+export function advance(state: MutableState, to: number): Services {
   let changed: string[] | undefined;
   for (;;) {
     const fired = advanceOnce(state, to);

@@ -1,6 +1,8 @@
 /** The commands of the last 24 h by idempotency key, so that a repeated command has one effect. */
+
+import type { Mutable } from '../base/mutable.ts';
 import type { Event, IdempotencyKey } from '../events/event.ts';
-import { type Deadlines, setDeadline } from './deadlines.ts';
+import { type MutableDeadlines, setDeadline } from './deadlines.ts';
 
 export const rememberedMs = 24 * 60 * 60 * 1000;
 
@@ -13,7 +15,7 @@ export interface ExecutedCommand {
   readonly until: number;
 }
 
-export type ExecutedCommands = Map<string, ExecutedCommand>;
+export type ExecutedCommands = ReadonlyMap<string, ExecutedCommand>;
 
 /** A key belongs to one API token: the end of the digest names it. Commands of releases without that share all keys. */
 export function scopedKey({ key, digest }: IdempotencyKey): string {
@@ -23,8 +25,8 @@ export function scopedKey({ key, digest }: IdempotencyKey): string {
 
 /** `isMerged`: a peer executed the command; a key that is known here stays as it is. */
 export function evolveExecutedCommands(
-  requests: ExecutedCommands,
-  deadlines: Deadlines,
+  requests: Mutable<ExecutedCommands>,
+  deadlines: MutableDeadlines,
   event: Event,
   request: IdempotencyKey,
   isMerged = false,
@@ -39,6 +41,6 @@ export function evolveExecutedCommands(
 }
 
 /** The deadline `idempotency-key-expires` fired. */
-export function removeExecutedCommand(requests: ExecutedCommands, key: string): void {
+export function removeExecutedCommand(requests: Mutable<ExecutedCommands>, key: string): void {
   requests.delete(key);
 }

@@ -2,12 +2,12 @@
 
 import { type DeadlineKind, deadlineKinds, forgetDeadlines, setDeadline } from './deadlines.ts';
 import { keyDueAt } from './keys/key-rotation.ts';
-import type { State } from './state.ts';
+import type { MutableState, State } from './state.ts';
 import { addressDrainName, allAddressDrains } from './traffic-moves/address-drains.ts';
 import { allDrains, drainDueAt, drainName, shiftDueAt } from './traffic-moves/traffic-moves.ts';
 
 /** Cancels all earlier deadlines. */
-export function setPendingDeadlines(state: State): void {
+export function setPendingDeadlines(state: MutableState): void {
   forgetDeadlines(state.deadlines);
   for (const kind of deadlineKinds) {
     for (const [key, at] of pending[kind](state)) setDeadline(state.deadlines, kind, key, at);

@@ -11,12 +11,12 @@ import { servicesChangedBy } from './configuration/evolve-configuration.ts';
 import { noDeadlines } from './deadlines.ts';
 import { evolve } from './evolve.ts';
 import { servicesInScope } from './freezes/freezes.ts';
-import type { BackendHealth } from './health/health.ts';
+import type { BackendHealth, MutableBackendHealth } from './health/health.ts';
 import { copyOfIntent } from './intent/intent.ts';
 import { endReplacements } from './servers/evolve-replacements.ts';
 import { copyOfServers, serversOf } from './servers/registry.ts';
 import { positionedServices } from './servers/server-order.ts';
-import type { State } from './state.ts';
+import type { MutableState, State } from './state.ts';
 import { servicesOfAddressDrain } from './traffic-moves/address-drains.ts';
 import { servicesOfDrain } from './traffic-moves/traffic-moves.ts';
 
@@ -116,9 +116,9 @@ function affectedAgents(state: State, services: readonly string[], events: reado
  * A state with these services only, which shares no data that projections change in place. Data that is only replaced
  * is shared: a service may have thousands of servers, and every command is previewed.
  */
-function copyOfServices(state: State, services: readonly string[], agents: ReadonlySet<string>, sharesServers: boolean): State {
-  const some = <V>(from: ReadonlyMap<string, V>, keys: Iterable<string>, copy: (value: V) => V): Map<string, V> => {
-    const copies = new Map<string, V>();
+function copyOfServices(state: State, services: readonly string[], agents: ReadonlySet<string>, sharesServers: boolean): MutableState {
+  const some = <V, C>(from: ReadonlyMap<string, V>, keys: Iterable<string>, copy: (value: V) => C): Map<string, C> => {
+    const copies = new Map<string, C>();
     if (from.size === 0) return copies;
     for (const key of keys) {
       const value = from.get(key);
@@ -126,8 +126,10 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     }
     return copies;
   };
-  const only = <V>(from: ReadonlyMap<string, V>, copy: (value: V) => V) => some(from, services, copy);
-  const ofAgents = <V>(from: ReadonlyMap<string, V>, copy: (value: V) => V) => some(from, agents, copy);
+  const only = <V, C>(from: ReadonlyMap<string, V>, copy: (value: V) => C) => some(from, services, copy);
+  const ofAgents = <V, C>(from: ReadonlyMap<string, V>, copy: (value: V) => C) => some(from, agents, copy);
+  // Callers apply no event that changes what is shared.
+  const shared = state as MutableState;
   return {
     position: state.position,
     at: state.at,
@@ -137,9 +139,9 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     attested: state.attested,
     configuration: state.configuration,
     keptUntil: state.keptUntil,
-    registry: sharesServers ? state.registry : only(state.registry, copyOfServers),
+    registry: sharesServers ? shared.registry : only(state.registry, copyOfServers),
     dnsNames: new Map(state.dnsNames),
-    health: sharesServers ? state.health : only(state.health, copyOfHealth),
+    health: sharesServers ? shared.health : only(state.health, copyOfHealth),
     pendingChecks: only(state.pendingChecks, (checks) => new Map(checks)),
     replacedServers: only(state.replacedServers, (servers) => servers),
     reach: state.reach,
@@ -172,7 +174,7 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     monitors: new Map(),
     leases: new Map(),
     serverLatencies: only(state.serverLatencies, (latencies) => new Map(latencies)),
-    intent: state.intent,
+    intent: shared.intent,
     history: state.history,
     executedCommands: new Map(),
     failoverStates: only(state.failoverStates, (failoverState) => failoverState),
@@ -181,6 +183,6 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
   };
 }
 
-function copyOfHealth(backends: ReadonlyMap<string, BackendHealth>): Map<string, BackendHealth> {
+function copyOfHealth(backends: ReadonlyMap<string, BackendHealth>): Map<string, MutableBackendHealth> {
   return new Map([...backends].map(([key, backend]) => [key, { ...backend, against: [...backend.against] }]));
 }

@@ -9,7 +9,7 @@ import { activeConfigurationOf } from './configuration/configuration.ts';
 import { completeConfiguration } from './configuration/runtime-changes.ts';
 import { setPendingDeadlines } from './pending-deadlines.ts';
 import { putServer, type Registry, type Server, serversOf } from './servers/registry.ts';
-import { initialState, type State } from './state.ts';
+import { initialState, type MutableState, type State } from './state.ts';
 
 /** Map entries per piece: a few milliseconds of work. */
 const entriesInPiece = 64;
@@ -88,7 +88,7 @@ export function encodeState(state: State): Uint8Array {
 }
 
 /** Decodes the output of `encodeInPieces` and computes the derived data again. */
-export function decodeState(bytes: Uint8Array): State {
+export function decodeState(bytes: Uint8Array): MutableState {
   const state = initialState();
   // The configuration comes first, so that names can share its strings.
   const known = (name: unknown) => state.configuration?.domains.get(name as string)?.name ?? name;

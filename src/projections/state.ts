@@ -1,17 +1,18 @@
 /**
  * The state of a node: all projections together. It is identified by (position, at): the same events up to the same
- * time give the same state (I3).
+ * time give the same state (I3). `State` is the view of its readers. `evolve` and `advance` change it in place, as a `MutableState`.
  */
 
+import type { Mutable } from '../base/mutable.ts';
 import type { PendingCheck } from '../events/health/health.ts';
 import type { ViewPrimaries } from '../events/traffic-moves/primaries.ts';
 import type { AgentDrains } from './agents/agent-drains.ts';
-import type { Livenesses } from './agents/agent-status.ts';
+import type { Livenesses, MutableLivenesses } from './agents/agent-status.ts';
 import type { Claims } from './agents/claims.ts';
 import type { ClusterNames, ClusterStatuses } from './agents/cluster-names.ts';
 import type { ContainerLabels } from './agents/container-labels.ts';
 import type { Cordons } from './agents/cordons.ts';
-import type { Trust } from './agents/trust.ts';
+import type { MutableTrust, Trust } from './agents/trust.ts';
 import type { WeightReductions } from './agents/weight-reduction.ts';
 import type { Family } from './answers/address-family.ts';
 import { type CachedUntil, noCachedRecords } from './answers/record-ttls.ts';
@@ -20,10 +21,10 @@ import type { Latencies, RemovedNetworks } from './clients/latencies.ts';
 import type { ActiveConfiguration } from './configuration/configuration.ts';
 import type { DiscoveredDomains } from './configuration/discovered-domains.ts';
 import { noChanges, type RuntimeChanges } from './configuration/runtime-changes.ts';
-import { type Deadlines, noDeadlines } from './deadlines.ts';
+import { type Deadlines, type MutableDeadlines, noDeadlines } from './deadlines.ts';
 import type { ExecutedCommands } from './executed-commands.ts';
-import type { Freezes, Holds } from './freezes/freezes.ts';
-import { type Health, type Reach, unknownReach } from './health/health.ts';
+import type { Freezes, Holds, MutableHolds } from './freezes/freezes.ts';
+import { type Health, type MutableHealth, type Reach, unknownReach } from './health/health.ts';
 import type { ServerLatencies } from './health/server-latencies.ts';
 import { type ChangeHistory, type Intent, noHistory } from './intent/intent.ts';
 import type { Keys } from './keys/key-rotation.ts';
@@ -74,39 +75,39 @@ export interface FailoverState extends FailoverMemory {
 }
 
 /** service -> failover state. */
-export type FailoverStates = Map<string, FailoverState>;
+export type FailoverStates = ReadonlyMap<string, FailoverState>;
 
 /** service -> endpoint -> its changed check, until that has passed. A check is replaced, never changed. */
-export type PendingChecks = Map<string, Map<string, PendingCheck>>;
+export type PendingChecks = ReadonlyMap<string, ReadonlyMap<string, PendingCheck>>;
 
 /** service -> its replaced servers; `updatedAt` is the time of the replacement. A list is replaced, never changed. */
-type ReplacedServers = Map<string, readonly Server[]>;
+type ReplacedServers = ReadonlyMap<string, readonly Server[]>;
 
 export interface State {
   /** Position of the last applied event; 0: none. */
-  position: number;
+  readonly position: number;
   /** The current time of the state. */
-  at: number;
+  readonly at: number;
   /**
    * The last time at which an event proved that the node was running. Deadlines between then and the next start passed
    * while it was down.
    */
-  livedAt: number;
+  readonly livedAt: number;
   /** Links to the previous checkpoint, and so on, without a search. */
-  checkpoint: LastCheckpoint | undefined;
+  readonly checkpoint: LastCheckpoint | undefined;
   /** The version of the program at its last start: the release that answered. */
-  version: string | undefined;
+  readonly version: string | undefined;
   /** The last digest of the answers that the node recorded. */
-  attested: { readonly position: number; readonly at: number; readonly answers: string } | undefined;
-  configuration: ActiveConfiguration | undefined;
+  readonly attested: { readonly position: number; readonly at: number; readonly answers: string } | undefined;
+  readonly configuration: ActiveConfiguration | undefined;
   /** Until when resolvers may cache records of earlier configurations. */
-  keptUntil: CachedUntil;
+  readonly keptUntil: CachedUntil;
   readonly registry: Registry;
   readonly dnsNames: DnsNames;
   readonly health: Health;
   readonly pendingChecks: PendingChecks;
   readonly replacedServers: ReplacedServers;
-  reach: Reach;
+  readonly reach: Reach;
   readonly overrides: Overrides;
   readonly trust: Trust;
   readonly liveness: Livenesses;
@@ -125,30 +126,55 @@ export interface State {
   /** Their domains are also part of `configuration`. */
   readonly discovered: DiscoveredDomains;
   /** The same applies to these domains and regions. */
-  runtimeChanges: RuntimeChanges;
+  readonly runtimeChanges: RuntimeChanges;
   readonly weightReductions: WeightReductions;
   readonly keys: Keys;
-  geoMappings: GeoMappings;
+  readonly geoMappings: GeoMappings;
   /** The country database that was loaded last. */
-  geoDatabase: GeoDatabase | undefined;
+  readonly geoDatabase: GeoDatabase | undefined;
   readonly latencies: Latencies;
   /** For metrics only. It counts since this object was made: digests, snapshots and checkpoints omit it. */
-  readonly removedNetworks: RemovedNetworks;
+  readonly removedNetworks: Readonly<RemovedNetworks>;
   readonly monitors: Monitors;
   readonly leases: OwnTerms;
   readonly serverLatencies: ServerLatencies;
   /** What operators requested here and at peers. The projections above contain its effects. */
   readonly intent: Intent;
-  history: ChangeHistory;
+  readonly history: ChangeHistory;
   readonly executedCommands: ExecutedCommands;
   readonly failoverStates: FailoverStates;
   /** When the answer of each service may last have changed. */
-  readonly changedAt: Map<string, number>;
+  readonly changedAt: ReadonlyMap<string, number>;
   /** Derived from the projections above. */
   readonly deadlines: Deadlines;
 }
 
-export function initialState(): State {
+type MutableMaps = { readonly [Field in keyof State]: Mutable<State[Field]> };
+
+/** The same object for its owner. Maps are changed and never replaced, so a reader may keep one. */
+export interface MutableState extends MutableMaps {
+  position: State['position'];
+  at: State['at'];
+  livedAt: State['livedAt'];
+  checkpoint: State['checkpoint'];
+  version: State['version'];
+  attested: State['attested'];
+  configuration: State['configuration'];
+  keptUntil: State['keptUntil'];
+  reach: State['reach'];
+  runtimeChanges: State['runtimeChanges'];
+  geoMappings: State['geoMappings'];
+  geoDatabase: State['geoDatabase'];
+  history: State['history'];
+  readonly health: MutableHealth;
+  readonly trust: MutableTrust;
+  readonly liveness: MutableLivenesses;
+  readonly holds: MutableHolds;
+  readonly removedNetworks: RemovedNetworks;
+  readonly deadlines: MutableDeadlines;
+}
+
+export function initialState(): MutableState {
   return {
     position: 0,
     at: 0,

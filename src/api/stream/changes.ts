@@ -25,7 +25,7 @@ import { detachedServices } from '../../projections/preview.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
-import { initialState, type State } from '../../projections/state.ts';
+import { initialState, type MutableState, type State } from '../../projections/state.ts';
 import { apiLimits } from '../http/limits.ts';
 
 export interface ChangeFrame {
@@ -202,7 +202,7 @@ export function createRecentChanges(
 
 export interface PastChanges {
   /** Continues after this state instead of the beginning of the log, and changes it. */
-  resume(state: State): Steps<void>;
+  resume(state: MutableState): Steps<void>;
   /** Applies the next event. Returns the changes of deadlines before it, then its own. */
   apply(event: Event): { readonly before: ChangeFrame[]; readonly after: ChangeFrame[] };
 }

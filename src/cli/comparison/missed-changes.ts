@@ -1,6 +1,7 @@
 /** Compares the intent of nodes, also of those that are no peers. Of two values for one subject the newer wins. */
 
 import { getIntent, mergeIntent } from '../../api/operations/peers/sync.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import { isSame } from '../../base/plain-data.ts';
 import { eventsOfEntry, requestOfChange } from '../../commands/intent/changes-as-commands.ts';
 import { isExpired } from '../../commands/intent/intent-values.ts';
@@ -30,7 +31,7 @@ export const mergeOn = (client: NodeClient, merged: readonly IntentChange[]): Pr
   client.call(mergeIntent, { body: { changes: [...merged] } });
 
 export function unionOf(nodes: readonly NodeIntent[]): Intent {
-  return nodes.reduce((union: Intent, node) => mergeInto(union, [...node.changes, ...node.unshared]), new Map());
+  return nodes.reduce((union: Mutable<Intent>, node) => mergeInto(union, [...node.changes, ...node.unshared]), new Map());
 }
 
 /** The entries that a node needs, also if it has their values. */

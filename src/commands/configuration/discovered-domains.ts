@@ -23,6 +23,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import { discoveredDomainsMax } from '../../events/configuration/domains.ts';
 import type { NewEvent, NewEventOf } from '../../events/event.ts';
@@ -97,7 +98,7 @@ export interface DiscoveredUnder {
 
 export function discoveredUnder(next: ActiveConfiguration, state: State): DiscoveredUnder {
   const { discovered, registry, clusterNames, position, at } = state;
-  const kept: DiscoveredDomains = new Map();
+  const kept: Mutable<DiscoveredDomains> = new Map();
   const removed: string[] = [];
   const added: DiscoveredUnder['added'][number][] = [];
   let places = discoveredDomainsMax;

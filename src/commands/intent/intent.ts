@@ -4,6 +4,8 @@
  */
 
 import { createHash } from 'node:crypto';
+import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { IdempotencyKey, NewEvent } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
@@ -122,13 +124,12 @@ export function serialEntry(zone: string, { intent, at }: Configured): IntentEnt
 
 /** A view of the state with these changes. Only the sections that they touch are copied. */
 export function withChanges(state: Configured, changes: readonly IntentChange[]): Configured {
-  const intent = new Map(state.intent);
+  const copies: Mutable<Configured['intent']> = new Map();
   for (const entry of changes.flatMap(entriesIn)) {
-    const known = intent.get(entry.section);
-    const section = known === undefined || known === state.intent.get(entry.section) ? new Map(known) : known;
-    intent.set(entry.section, section.set(entry.name, withEntry(section.get(entry.name) ?? [], entry)));
+    const section = getOrCreate(copies, entry.section, () => new Map(state.intent.get(entry.section)));
+    section.set(entry.name, withEntry(section.get(entry.name) ?? [], entry));
   }
-  return { ...state, intent };
+  return { ...state, intent: new Map([...state.intent, ...copies]) };
 }
 
 /** A change that consists of these entries. It is rejected unless all of them apply on this node. */

@@ -5,7 +5,7 @@ import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve } from '../../projections/evolve.ts';
 import { type AnswerView, answerViewOf, causeOf } from '../../projections/explain/timeline.ts';
 import { beginComparison, compareRecorded, type DigestComparison } from '../../projections/node/recorded-answers.ts';
-import type { State } from '../../projections/state.ts';
+import type { MutableState, State } from '../../projections/state.ts';
 import { createAvailabilityRecorder, type Fold, type Recorder, replayAvailability } from '../availability/availability-record.ts';
 import { requestOf, restartOf } from '../past-timeline.ts';
 import type { AnswerChange, AvailabilitySection, Block, BlockHead, NodeChange, TimelineSection } from './change-block.ts';
@@ -35,7 +35,7 @@ export interface BlockStart {
   readonly views?: AnswerViews | undefined;
 }
 
-export function recordBlock(state: State, { from, previous, isFirstOfFile, views }: BlockStart): BlockRecorder {
+export function recordBlock(state: MutableState, { from, previous, isFirstOfFile, views }: BlockStart): BlockRecorder {
   const timeline = followAnswers(state, from, views);
   const explanations = writeExplanations(state, from.at, isFirstOfFile);
   const comparison = previous === undefined ? beginComparison(state) : continued(previous.head.comparison);
@@ -67,7 +67,12 @@ function continued({ periods, ...comparison }: DigestComparison): DigestComparis
   return { ...comparison, periods: periods.filter(({ until }) => until === null).map((period) => ({ ...period })) };
 }
 
-function recordingFold(state: State, timeline: FollowedAnswers, explanations: ExplanationWriter, comparison: DigestComparison): Fold {
+function recordingFold(
+  state: MutableState,
+  timeline: FollowedAnswers,
+  explanations: ExplanationWriter,
+  comparison: DigestComparison,
+): Fold {
   function fire(until: number): ReturnType<Fold['advanceOnce']> {
     explanations.beforeTimePasses(until);
     const fired = advanceOnce(state, until);

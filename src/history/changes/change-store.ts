@@ -12,7 +12,7 @@ import { beginsBefore } from '../../engine/backup/change-file-names.ts';
 import type { EventLog } from '../../engine/log/log.ts';
 import { advance } from '../../projections/evolve.ts';
 import { foldVersion } from '../../projections/fold-version.ts';
-import { initialState, type State } from '../../projections/state.ts';
+import { initialState, type MutableState, type State } from '../../projections/state.ts';
 import { type PastStateOptions, stateAt } from '../past-state.ts';
 import { type AnswerViews, type BlockStart, recordBlock } from './block-recorder.ts';
 import type { Block, BlockHead } from './change-block.ts';
@@ -60,7 +60,7 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
   /** The log does not change its past while it is open. */
   let verifiedHash: string | undefined;
   /** At the end of the newest block, so that the next one needs no snapshot. */
-  let kept: State | undefined;
+  let kept: MutableState | undefined;
   let keptViews: { readonly position: number; readonly views: AnswerViews } | undefined;
   const viewsAfter = ({ head }: Block): AnswerViews | undefined => (keptViews?.position === head.to.position ? keptViews.views : undefined);
 
@@ -85,7 +85,7 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
     return blocks;
   }
 
-  async function stateAfter({ log, restore }: ChangeSource, position: number, at: number): Promise<State> {
+  async function stateAfter({ log, restore }: ChangeSource, position: number, at: number): Promise<MutableState> {
     const near = kept !== undefined && kept.position <= position && position - kept.position < skippedEventsMin ? kept : undefined;
     kept = undefined;
     const start = near === undefined ? restore : async () => near;
@@ -94,7 +94,7 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
     return state;
   }
 
-  async function startAfter(source: ChangeSource, last: StoredBlock | undefined): Promise<BlockStart & { readonly state: State }> {
+  async function startAfter(source: ChangeSource, last: StoredBlock | undefined): Promise<BlockStart & { readonly state: MutableState }> {
     const { log, routine, bytesMax } = source;
     if (last !== undefined) {
       const { to, endsFile } = last.head;

@@ -6,7 +6,7 @@ import type { Deadline } from '../../projections/deadlines.ts';
 import { advanceOnce, evolve, type Services } from '../../projections/evolve.ts';
 import { beginTimeline, emptyTimeline, recordChange, type ShownAnswer, type Timeline } from '../../projections/explain/timeline.ts';
 import type { Health } from '../../projections/health/health.ts';
-import { initialState, type State } from '../../projections/state.ts';
+import { initialState, type MutableState } from '../../projections/state.ts';
 import { type OtherPolicy, type PolicyEvents, policyEvents } from './other-policy.ts';
 import { type Measurements, measure, noMeasurements } from './wrong-answers.ts';
 
@@ -15,7 +15,7 @@ export interface Branch {
   /** Undefined: the recorded one. */
   readonly policy: OtherPolicy | undefined;
   readonly events: PolicyEvents | undefined;
-  readonly state: State;
+  readonly state: MutableState;
   readonly timeline: Timeline;
   readonly measurements: Measurements;
   /** Answers at the beginning, by service. Empty if the recording begins with the first event of a node. */

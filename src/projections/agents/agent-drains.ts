@@ -4,6 +4,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import { andCommandCheckFails, commandCheckFails } from '../../events/agents/heartbeats.ts';
 import type { EventOf } from '../../events/event.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -18,10 +19,13 @@ export interface AgentDrain {
 }
 
 /** service -> endpoint -> drain. */
-export type AgentDrains = Map<string, Map<string, AgentDrain>>;
+export type AgentDrains = ReadonlyMap<string, ReadonlyMap<string, AgentDrain>>;
 
 /** Returns whether the drain of the backend changed. An agent cannot end the drain of another agent. */
-export function evolveAgentDrain(drains: AgentDrains, { type, data, at, position }: EventOf<'drain.started' | 'drain.ended'>): boolean {
+export function evolveAgentDrain(
+  drains: Mutable<AgentDrains>,
+  { type, data, at, position }: EventOf<'drain.started' | 'drain.ended'>,
+): boolean {
   const { agent, service, address, port, reason } = data;
   const key = endpointText(address, port);
   const known = drains.get(service)?.get(key);
@@ -49,7 +53,7 @@ export function agentDrainOn(drains: AgentDrains, service: string, address: stri
 }
 
 /** Returns whether a drain was removed. */
-export function forgetAgentDrain(drains: AgentDrains, service: string, address: string, port: number): boolean {
+export function forgetAgentDrain(drains: Mutable<AgentDrains>, service: string, address: string, port: number): boolean {
   const ofService = drains.get(service);
   if (!ofService?.delete(endpointText(address, port))) return false;
   if (ofService.size === 0) drains.delete(service);
@@ -57,7 +61,7 @@ export function forgetAgentDrain(drains: AgentDrains, service: string, address: 
 }
 
 /** Removes all drains of an agent that is no longer trusted. Returns the affected services. */
-export function forgetDrainsOf(drains: AgentDrains, agent: string): readonly string[] {
+export function forgetDrainsOf(drains: Mutable<AgentDrains>, agent: string): readonly string[] {
   const services: string[] = [];
   for (const [service, ofService] of drains) {
     const before = ofService.size;

@@ -27,10 +27,12 @@
 import { durationMs } from '../../base/values/duration.ts';
 import type { agentStatuses } from '../../base/values/vocabulary.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { type MutableDeadlines, setDeadline } from '../deadlines.ts';
 import type { Pin } from './trust.ts';
 
-export interface Liveness {
+export type Liveness = Readonly<MutableLiveness>;
+
+export interface MutableLiveness {
   /** The time of the last heartbeat, and its event. */
   heardAt: number;
   position: number;
@@ -54,7 +56,8 @@ export interface Liveness {
 }
 
 /** agent -> liveness. An agent without any heartbeat has no entry. */
-export type Livenesses = Map<string, Liveness>;
+export type Livenesses = ReadonlyMap<string, Liveness>;
+export type MutableLivenesses = Map<string, MutableLiveness>;
 
 /** Legacy agents send a heartbeat at least every 30 s and do not announce the interval. Two may be lost. */
 const legacyLimitMsMin = 75_000;
@@ -76,7 +79,12 @@ export function limitMsOf(
 type ReceivedHeartbeat = Pick<Liveness, 'heardAt' | 'position' | 'intervalMs' | 'limitMs'>;
 
 /** Applies a heartbeat. Returns whether the agent was stale before. */
-export function recordHeartbeat(livenesses: Livenesses, deadlines: Deadlines, agent: string, heartbeat: ReceivedHeartbeat): boolean {
+export function recordHeartbeat(
+  livenesses: MutableLivenesses,
+  deadlines: MutableDeadlines,
+  agent: string,
+  heartbeat: ReceivedHeartbeat,
+): boolean {
   const { heardAt, position, intervalMs, limitMs } = heartbeat;
   const until = heardAt + limitMs;
   const known = livenesses.get(agent);
@@ -117,7 +125,7 @@ export function markStale(livenesses: Livenesses, agent: string, at: number, pos
 }
 
 /** The agent left in order. */
-export function leave(livenesses: Livenesses, deadlines: Deadlines, agent: string, at: number, position: number): void {
+export function leave(livenesses: Livenesses, deadlines: MutableDeadlines, agent: string, at: number, position: number): void {
   const liveness = livenesses.get(agent);
   if (liveness === undefined) return;
   const { staleSince, stalePosition } = liveness;
@@ -125,13 +133,18 @@ export function leave(livenesses: Livenesses, deadlines: Deadlines, agent: strin
   setDeadline(deadlines, 'agent-stale', agent, null);
 }
 
-export function forgetLiveness(livenesses: Livenesses, deadlines: Deadlines, agent: string): void {
+export function forgetLiveness(livenesses: MutableLivenesses, deadlines: MutableDeadlines, agent: string): void {
   livenesses.delete(agent);
   setDeadline(deadlines, 'agent-stale', agent, null);
 }
 
 /** The node started; it was running until `livedAt`. Returns the agents that are no longer stale. */
-export function extendDeadlines(livenesses: Livenesses, deadlines: Deadlines, at: number, livedAt: number): readonly string[] {
+export function extendDeadlines(
+  livenesses: MutableLivenesses,
+  deadlines: MutableDeadlines,
+  at: number,
+  livedAt: number,
+): readonly string[] {
   const revived: string[] = [];
   for (const [agent, liveness] of livenesses) {
     const { staleSince, graced, left, limitMs } = liveness;
@@ -144,13 +157,13 @@ export function extendDeadlines(livenesses: Livenesses, deadlines: Deadlines, at
 }
 
 /** The node stalls for this duration from now on and receives nothing meanwhile. */
-export function extendDuringStall(livenesses: Livenesses, deadlines: Deadlines, forMs: number): void {
+export function extendDuringStall(livenesses: MutableLivenesses, deadlines: MutableDeadlines, forMs: number): void {
   for (const [agent, liveness] of livenesses) {
     if (liveness.until !== null) postpone(liveness, deadlines, agent, liveness.until + forMs);
   }
 }
 
-function postpone(liveness: Liveness, deadlines: Deadlines, agent: string, until: number): void {
+function postpone(liveness: MutableLiveness, deadlines: MutableDeadlines, agent: string, until: number): void {
   liveness.until = until;
   liveness.staleSince = null;
   liveness.stalePosition = null;

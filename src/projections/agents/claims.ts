@@ -3,6 +3,7 @@
  * assigns the server to this agent. `effective-status.ts` defines its weight among the other sources.
  */
 
+import type { Mutable } from '../../base/mutable.ts';
 import type { AgentClaims, ClaimedBackend, HostDescription, PredictivePolicy } from '../../events/agents/heartbeats.ts';
 import type { DataOf } from '../../events/event.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -30,14 +31,14 @@ export interface AgentClaimState {
 }
 
 /** agent -> claims. */
-export type Claims = Map<string, AgentClaimState>;
+export type Claims = ReadonlyMap<string, AgentClaimState>;
 
 /** The key of a backend among those of an agent. */
 export function backendKey({ service, address, port }: Pick<ClaimedBackend, 'service' | 'address' | 'port'>): string {
   return `${service} ${endpointText(address, port)}`;
 }
 
-export function evolveClaims(claims: Claims, agent: string, claimed: AgentClaims, at: number, position: number): void {
+export function evolveClaims(claims: Mutable<Claims>, agent: string, claimed: AgentClaims, at: number, position: number): void {
   const known = claims.get(agent);
   const backends = new Map<string, ActiveClaim>();
   for (const backend of claimed.backends) {
@@ -60,7 +61,7 @@ export function evolveClaims(claims: Claims, agent: string, claimed: AgentClaims
   });
 }
 
-export function evolveRestarted(claims: Claims, { agent, at }: DataOf<'container.restarted'>): void {
+export function evolveRestarted(claims: Mutable<Claims>, { agent, at }: DataOf<'container.restarted'>): void {
   const known = claims.get(agent);
   if (known !== undefined) claims.set(agent, { ...known, restartedAt: Math.max(known.restartedAt ?? 0, at) });
 }

@@ -4,12 +4,13 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
 import type { EventOf } from '../../events/event.ts';
 import { type Registry, type Server, serversOf } from '../servers/registry.ts';
 
 /** cluster -> name -> its latest report. */
-export type ClusterNames = Map<string, Map<string, ClusterName>>;
+export type ClusterNames = ReadonlyMap<string, ReadonlyMap<string, ClusterName>>;
 
 export interface ClusterStatus {
   /** Whether this node has received all its names since it started, and since the agent was last stale. */
@@ -20,14 +21,22 @@ export interface ClusterStatus {
 }
 
 /** cluster -> its status. */
-export type ClusterStatuses = Map<string, ClusterStatus>;
+export type ClusterStatuses = ReadonlyMap<string, ClusterStatus>;
 
 interface ClusterState {
   readonly clusterNames: ClusterNames;
   readonly clusterStatuses: ClusterStatuses;
 }
 
-export function evolveClusterReport({ clusterNames, clusterStatuses }: ClusterState, { data, at }: EventOf<'cluster.reported'>): void {
+interface MutableClusterState extends ClusterState {
+  readonly clusterNames: Mutable<ClusterNames>;
+  readonly clusterStatuses: Mutable<ClusterStatuses>;
+}
+
+export function evolveClusterReport(
+  { clusterNames, clusterStatuses }: MutableClusterState,
+  { data, at }: EventOf<'cluster.reported'>,
+): void {
   const { agent, isListed, problems } = data;
   const names = getOrCreate(clusterNames, agent, () => new Map<string, ClusterName>());
   for (const name of data.removed) names.delete(name);
@@ -39,13 +48,13 @@ export function evolveClusterReport({ clusterNames, clusterStatuses }: ClusterSt
 }
 
 /** This node may miss reports from now on. Returns whether it had all names. */
-export function endListing({ clusterStatuses }: ClusterState, cluster: string): boolean {
+export function endListing({ clusterStatuses }: MutableClusterState, cluster: string): boolean {
   const status = clusterStatuses.get(cluster);
   if (status?.isListed) clusterStatuses.set(cluster, { ...status, isListed: false });
   return status?.isListed === true;
 }
 
-export function forgetCluster({ clusterNames, clusterStatuses }: ClusterState, cluster: string): void {
+export function forgetCluster({ clusterNames, clusterStatuses }: MutableClusterState, cluster: string): void {
   clusterNames.delete(cluster);
   clusterStatuses.delete(cluster);
 }

@@ -1,16 +1,17 @@
 /** The labels for Traefik of the backends of each agent, as they were written, and where derived names come from. */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { LabelledBackend } from '../../events/agents/heartbeats.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { Server } from '../servers/registry.ts';
 import { backendKey } from './claims.ts';
 
 /** agent -> `service endpoint` -> labels. */
-export type ContainerLabels = Map<string, Map<string, LabelledBackend>>;
+export type ContainerLabels = ReadonlyMap<string, ReadonlyMap<string, LabelledBackend>>;
 
 /** Returns the services of the backends. */
-export function evolveLabels(labels: ContainerLabels, { agent, backends }: DataOf<'labels.changed'>): readonly string[] {
+export function evolveLabels(labels: Mutable<ContainerLabels>, { agent, backends }: DataOf<'labels.changed'>): readonly string[] {
   const own = getOrCreate(labels, agent, () => new Map());
   for (const backend of backends) {
     if (backend.labels.length > 0 || backend.derived !== undefined) own.set(backendKey(backend), backend);

@@ -2,6 +2,8 @@
  * Agents whose host receives no new traffic, because an operator cordoned it. All of their backends drain, also those that they report
  * later. Only `agent.uncordoned` and the revocation of the agent end a cordon.
  */
+
+import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, EventOf } from '../../events/event.ts';
 
 export interface Cordon {
@@ -13,9 +15,9 @@ export interface Cordon {
 }
 
 /** agent -> cordon. */
-export type Cordons = Map<string, Cordon>;
+export type Cordons = ReadonlyMap<string, Cordon>;
 
-export function evolveCordons(cordons: Cordons, event: EventOf<'agent.cordoned' | 'agent.uncordoned'>): void {
+export function evolveCordons(cordons: Mutable<Cordons>, event: EventOf<'agent.cordoned' | 'agent.uncordoned'>): void {
   const { agent, reason } = event.data;
   if (event.type === 'agent.uncordoned') cordons.delete(agent);
   else cordons.set(agent, { reason, actor: event.actor, at: cordons.get(agent)?.at ?? event.at, position: event.position });

@@ -7,7 +7,7 @@
 import type { Heartbeat } from '../../events/agents/heartbeats.ts';
 import type { EventOf } from '../../events/event.ts';
 import { wildcardDomainsOf } from '../configuration/wildcards.ts';
-import type { State } from '../state.ts';
+import type { MutableState, State } from '../state.ts';
 import { forgetDrainsOf } from './agent-drains.ts';
 import {
   extendDeadlines,
@@ -27,7 +27,7 @@ import { evolveWeightReduction, removeWeightReduction, stepWeightReduction } fro
 
 const none: readonly string[] = [];
 
-export function evolveHeartbeats(state: State, { data, at, position }: EventOf<'heartbeat.received'>): readonly string[] {
+export function evolveHeartbeats(state: MutableState, { data, at, position }: EventOf<'heartbeat.received'>): readonly string[] {
   let changed: Set<string> | undefined;
   for (const heartbeat of data.heartbeats) {
     for (const service of evolveHeartbeat(state, heartbeat, at, position)) (changed ??= new Set()).add(service);
@@ -35,7 +35,7 @@ export function evolveHeartbeats(state: State, { data, at, position }: EventOf<'
   return changed === undefined ? none : [...changed];
 }
 
-function evolveHeartbeat(state: State, heartbeat: Heartbeat, at: number, position: number): readonly string[] {
+function evolveHeartbeat(state: MutableState, heartbeat: Heartbeat, at: number, position: number): readonly string[] {
   const { intervalMs, claims, signals } = heartbeat;
   const pin = trusted(state.trust, heartbeat.agent);
   if (pin === undefined || !raiseMark(pin, heartbeat)) return none;
@@ -54,7 +54,7 @@ function evolveHeartbeat(state: State, heartbeat: Heartbeat, at: number, positio
   return [...before, ...servicesOfAgent(state.claims, state.registry, agent)];
 }
 
-export function evolveAgentLeft(state: State, { data, at, position }: EventOf<'agent.left'>): readonly string[] {
+export function evolveAgentLeft(state: MutableState, { data, at, position }: EventOf<'agent.left'>): readonly string[] {
   const { agent } = data;
   const pin = trusted(state.trust, agent);
   if (pin === undefined || !raiseMark(pin, data)) return none;
@@ -62,7 +62,7 @@ export function evolveAgentLeft(state: State, { data, at, position }: EventOf<'a
   return afterStaleness(state, agent);
 }
 
-export function evolveTrusted(state: State, event: EventOf<'agent.pinned' | 'agent.rotated' | 'agent.revoked'>): readonly string[] {
+export function evolveTrusted(state: MutableState, event: EventOf<'agent.pinned' | 'agent.rotated' | 'agent.revoked'>): readonly string[] {
   const { agent } = event.data;
   const evicted = event.type === 'agent.pinned' && !hasRoom(state, agent) ? leastRecentlySeen(state) : undefined;
   if (evicted !== undefined) removePin(state, evicted);
@@ -72,7 +72,7 @@ export function evolveTrusted(state: State, event: EventOf<'agent.pinned' | 'age
   return forgetAgent(state, agent);
 }
 
-export function removePin(state: State, agent: string): readonly string[] {
+export function removePin(state: MutableState, agent: string): readonly string[] {
   state.trust.delete(agent);
   return forgetAgent(state, agent);
 }
@@ -107,7 +107,7 @@ export function leastRecentlySeen(state: State): string | undefined {
 }
 
 /** Voids everything that the agent reported. */
-function forgetAgent(state: State, agent: string): readonly string[] {
+function forgetAgent(state: MutableState, agent: string): readonly string[] {
   const services = servicesOfAgent(state.claims, state.registry, agent);
   state.claims.delete(agent);
   state.labels.delete(agent);
@@ -118,23 +118,23 @@ function forgetAgent(state: State, agent: string): readonly string[] {
 }
 
 /** The deadline `agent-stale` fired. */
-export function expireAgent(state: State, agent: string): readonly string[] {
+export function expireAgent(state: MutableState, agent: string): readonly string[] {
   markStale(state.liveness, agent, state.at, state.position);
   return [...afterStaleness(state, agent), ...endListings(state, [agent])];
 }
 
 /** Wildcards deny names only while the lists of their clusters are complete. */
-function endListings(state: State, clusters: readonly string[]): readonly string[] {
+function endListings(state: MutableState, clusters: readonly string[]): readonly string[] {
   return clusters.filter((cluster) => endListing(state, cluster)).length === 0 ? none : wildcardDomainsOf(state.configuration);
 }
 
 /** The deadline `weight-step` fired. */
-export function stepAgentWeight(state: State, agent: string): readonly string[] {
+export function stepAgentWeight(state: MutableState, agent: string): readonly string[] {
   stepWeightReduction(state.weightReductions, state.deadlines, agent, state.at);
   return servicesOfAgent(state.claims, state.registry, agent);
 }
 
-export function evolveNodeStarted(state: State, { at }: EventOf<'node.started'>): readonly string[] {
+export function evolveNodeStarted(state: MutableState, { at }: EventOf<'node.started'>): readonly string[] {
   const revived = extendDeadlines(state.liveness, state.deadlines, at, state.livedAt);
   const unconfirmed = [...state.claims.keys()].flatMap((agent) => containerServersOf(state, agent).map(({ service }) => service));
   return [
@@ -147,7 +147,7 @@ export function evolveNodeStarted(state: State, { at }: EventOf<'node.started'>)
 }
 
 /** Staleness changes the direction of the weight reduction: see the second truth table of `weight-reduction.ts`. */
-function afterStaleness(state: State, agent: string): readonly string[] {
+function afterStaleness(state: MutableState, agent: string): readonly string[] {
   const stale = staleSinceOf(state.liveness, agent) !== null;
   const policy = state.claims.get(agent)?.predictive;
   evolveWeightReduction(state.weightReductions, state.deadlines, agent, {

@@ -34,16 +34,22 @@ export interface Pin {
   /** Fingerprints that are never trusted again, oldest first. */
   readonly past: readonly string[];
   /** The newest accepted message. */
+  readonly boot: number;
+  readonly sequence: number;
+}
+
+export interface MutablePin extends Pin {
   boot: number;
   sequence: number;
 }
 
 /** agent -> pin. */
-export type Trust = Map<string, Pin>;
+export type Trust = ReadonlyMap<string, Pin>;
+export type MutableTrust = Map<string, MutablePin>;
 
 type TrustEvent = EventOf<'agent.pinned' | 'agent.rotated' | 'agent.revoked'>;
 
-export function evolveTrust(trust: Trust, event: TrustEvent): void {
+export function evolveTrust(trust: MutableTrust, event: TrustEvent): void {
   const { position, at, data } = event;
   const known = trust.get(data.agent);
   if (event.type === 'agent.pinned') {
@@ -96,7 +102,7 @@ export function isNewer({ boot, sequence }: Mark, than: Mark): boolean {
 }
 
 /** Accepts a message if it is newer than all before it. */
-export function raiseMark(pin: Pin, { boot, sequence }: Mark): boolean {
+export function raiseMark(pin: MutablePin, { boot, sequence }: Mark): boolean {
   if (!isNewer({ boot, sequence }, pin)) return false;
   pin.boot = boot;
   pin.sequence = sequence;

@@ -16,8 +16,10 @@
  *
  * The first step follows one interval after the change, so a single bad measurement has no effect.
  */
+
+import type { Mutable } from '../../base/mutable.ts';
 import type { PredictivePolicy, Signals } from '../../events/agents/heartbeats.ts';
-import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { type MutableDeadlines, setDeadline } from '../deadlines.ts';
 
 const tenthsInAll = 10;
 const signalNames = ['cpu', 'memory', 'errorRate'] as const;
@@ -39,7 +41,7 @@ export interface WeightReduction {
 }
 
 /** agent -> weight reduction. An agent with full weight and good signals has no entry. */
-export type WeightReductions = Map<string, WeightReduction>;
+export type WeightReductions = ReadonlyMap<string, WeightReduction>;
 
 export interface Measurement {
   readonly signals: Signals | undefined;
@@ -52,8 +54,8 @@ export interface Measurement {
 
 /** Returns whether the weight changed immediately. */
 export function evolveWeightReduction(
-  weightReductions: WeightReductions,
-  deadlines: Deadlines,
+  weightReductions: Mutable<WeightReductions>,
+  deadlines: MutableDeadlines,
   agent: string,
   measurement: Measurement,
 ): boolean {
@@ -81,7 +83,12 @@ export function evolveWeightReduction(
 }
 
 /** The deadline `weight-step` fired. */
-export function stepWeightReduction(weightReductions: WeightReductions, deadlines: Deadlines, agent: string, at: number): void {
+export function stepWeightReduction(
+  weightReductions: Mutable<WeightReductions>,
+  deadlines: MutableDeadlines,
+  agent: string,
+  at: number,
+): void {
   const reduction = weightReductions.get(agent);
   if (reduction === undefined) return;
   const tenths = Math.min(tenthsInAll, Math.max(0, reduction.tenths + (reduction.sinks ? -1 : 1)));
@@ -89,12 +96,12 @@ export function stepWeightReduction(weightReductions: WeightReductions, deadline
   store(weightReductions, deadlines, agent, { ...reduction, tenths, nextAt: isAtEnd ? null : at + Math.max(1, reduction.stepMs) });
 }
 
-export function removeWeightReduction(weightReductions: WeightReductions, deadlines: Deadlines, agent: string): void {
+export function removeWeightReduction(weightReductions: Mutable<WeightReductions>, deadlines: MutableDeadlines, agent: string): void {
   weightReductions.delete(agent);
   setDeadline(deadlines, 'weight-step', agent, null);
 }
 
-function store(weightReductions: WeightReductions, deadlines: Deadlines, agent: string, reduction: WeightReduction): void {
+function store(weightReductions: Mutable<WeightReductions>, deadlines: MutableDeadlines, agent: string, reduction: WeightReduction): void {
   if (reduction.tenths === tenthsInAll && reduction.bad.length === 0) weightReductions.delete(agent);
   else weightReductions.set(agent, reduction);
   setDeadline(deadlines, 'weight-step', agent, reduction.nextAt);

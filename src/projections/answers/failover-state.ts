@@ -17,7 +17,7 @@ import { regionsWithIpv4 } from '../routing/available-regions.ts';
 import { observedStatusOf } from '../servers/effective-status.ts';
 import { type Server, serversOf, sizeOf } from '../servers/registry.ts';
 import { nextStepAt, rampMsOf } from '../servers/slow-start.ts';
-import type { FailoverMemory, FailoverState, State, StoppedAddress } from '../state.ts';
+import type { FailoverMemory, FailoverState, MutableState, State, StoppedAddress } from '../state.ts';
 import { type Family, families, otherFamily } from './address-family.ts';
 import { candidatesWithin, type ServiceAnswer } from './answers.ts';
 import { type Candidate, failoverMemoryOf } from './candidate-tiers.ts';
@@ -30,7 +30,7 @@ import { excludesStopped, stoppedAddresses } from './safe-to-stop.ts';
  * Updates the failover state of a service to the current time of the state. Must be called after every change that may
  * affect its answer.
  */
-export function updateFailoverState(state: State, service: string): void {
+export function updateFailoverState(state: MutableState, service: string): void {
   const domain = state.configuration?.domains.get(service);
   if (domain === undefined || !needsFailoverState(state, domain)) {
     if (state.failoverStates.delete(service)) setDeadline(state.deadlines, 'answer-due', service, null);
@@ -63,7 +63,7 @@ export function updateFailoverState(state: State, service: string): void {
 }
 
 /** The next update applies the choice: `primary-choice.ts`. */
-export function evolveChosenPrimary(state: State, { service, primaries }: DataOf<'primary.chosen'>): readonly string[] {
+export function evolveChosenPrimary(state: MutableState, { service, primaries }: DataOf<'primary.chosen'>): readonly string[] {
   const known = state.failoverStates.get(service);
   if (known === undefined) return [];
   const waitMs = [...serversOf(state.registry, service)].reduce((most, each) => Math.max(most, takeoverMsOf(state, each)), takeoverMsMin);
@@ -78,7 +78,7 @@ const deferredFrom = { servers: 16, delayMs: 100 } as const;
  * An update reads all servers of the service, so one for each of thousands of events would block the node. Returns whether it was left
  * to a deadline instead. No log of a release has `prove_checks`, so each keeps its digests.
  */
-export function deferFailoverState(state: State, service: string): boolean {
+export function deferFailoverState(state: MutableState, service: string): boolean {
   const { configuration: active, failoverStates, registry } = state;
   const [known, domain] = [failoverStates.get(service), active?.domains.get(service)];
   if (known === undefined || domain === undefined || active?.configuration.guards.prove_checks !== true) return false;

@@ -25,13 +25,13 @@ import { isClearlyLower } from '../clients/latencies.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { type LatencySettings, latencySettingsOf, type ServerLatency, type StoredLatency } from '../health/server-latencies.ts';
 import { endpointText } from '../servers/endpoint.ts';
-import type { State } from '../state.ts';
+import type { MutableState } from '../state.ts';
 import { families } from './address-family.ts';
 import { candidatesWithin } from './answers.ts';
 import type { Candidate } from './candidate-tiers.ts';
 
 /** Returns whether another selection results. Must be called after every change that may affect the answer of the service. */
-export function updateLatencySelection(state: State, service: string): boolean {
+export function updateLatencySelection(state: MutableState, service: string): boolean {
   const latencies = state.serverLatencies.get(service);
   if (latencies === undefined) return false;
   const settings = latencySettingsOf(state.configuration, service);

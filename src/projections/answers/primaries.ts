@@ -7,7 +7,7 @@ import type { DataOf } from '../../events/event.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { viewKey } from '../clients/client-views.ts';
 import { serversOf } from '../servers/registry.ts';
-import type { FailoverMemory, State } from '../state.ts';
+import type { FailoverMemory, MutableState, State } from '../state.ts';
 import { families, familyOf } from './address-family.ts';
 
 export type RecordedPrimary = DataOf<'primaries.recorded'>['primaries'][number];
@@ -22,7 +22,7 @@ export function primariesOf(state: State): RecordedPrimary[] {
 
 /** Returns the services in which a primary was replaced. */
 export function evolvePrimaries(
-  { failoverStates }: Pick<State, 'failoverStates'>,
+  { failoverStates }: Pick<MutableState, 'failoverStates'>,
   primaries: readonly RecordedPrimary[],
 ): readonly string[] {
   const changed = new Set<string>();

@@ -26,6 +26,7 @@
 import type { z } from 'zod';
 import { getOrCreate } from '../../base/maps.ts';
 import { memoize } from '../../base/memoize.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import { type AddressBits, addressBits, clientPrefixes, networkText } from '../../base/network-bits.ts';
 import type { EventOf } from '../../events/event.ts';
 import { latencyLearning } from '../../events/settings/overwatch.ts';
@@ -61,7 +62,7 @@ export interface NetworkLatency {
 }
 
 /** By client network, the one without reports for the longest time first. Values are replaced and never changed. */
-export type Latencies = Map<string, NetworkLatency>;
+export type Latencies = ReadonlyMap<string, NetworkLatency>;
 
 export const latencyLimits = {
   /** Client networks; see `removeExcess`. */
@@ -89,7 +90,7 @@ interface LatencySources {
   readonly configuration: ActiveConfiguration | undefined;
   readonly trust: Trust;
   readonly intent: Intent;
-  readonly latencies: Latencies;
+  readonly latencies: Mutable<Latencies>;
 }
 
 interface LimitedSources extends LatencySources {
@@ -122,7 +123,7 @@ export function evolveEnteredLatency(sources: LatencySources, event: EventOf<'la
 }
 
 /** Removes a network, so that it is the newest when it is set again. Returns it without the measurements that have expired. */
-function takeCurrent(latencies: Latencies, network: string, now: number): NetworkLatency {
+function takeCurrent(latencies: Mutable<Latencies>, network: string, now: number): NetworkLatency {
   const latency = latencies.get(network) ?? { agents: [], regions: [] };
   latencies.delete(network);
   return { ...latency, agents: latency.agents.filter(({ at }) => at > now - latencyLimits.lifeMs) };
@@ -164,7 +165,7 @@ function limitNetworks(
  *     the same, and one with 500   later
  *     any, with an entered value   last
  */
-function removeExcess(latencies: Latencies, regionOf: SourceRegions): void {
+function removeExcess(latencies: Mutable<Latencies>, regionOf: SourceRegions): void {
   const reported = new Map<string, number>();
   for (const { agents } of latencies.values()) for (const { agent } of agents) reported.set(agent, (reported.get(agent) ?? 0) + 1);
   for (const agent of reported.keys()) if (regionOf(agent) === undefined) reported.set(agent, Infinity);

@@ -3,6 +3,8 @@
  * their wildcard, and default settings. The names of Kubernetes clusters are derived from their wildcard instead: they have all its
  * settings, and answers of their own. The configuration of the file contains none of them.
  */
+
+import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 import { type Domain, domain as domainSchema } from '../../events/settings/domains.ts';
 import type { Registry } from '../servers/registry.ts';
@@ -20,10 +22,10 @@ export interface DiscoveredDomain {
 }
 
 /** service -> the domain that agents added. */
-export type DiscoveredDomains = Map<string, DiscoveredDomain>;
+export type DiscoveredDomains = ReadonlyMap<string, DiscoveredDomain>;
 
 /** The domains that stay discovered ones: a configuration that contains a domain replaces it. */
-export function removeConfigured(discovered: DiscoveredDomains, { domains }: ActiveConfiguration): void {
+export function removeConfigured(discovered: Mutable<DiscoveredDomains>, { domains }: ActiveConfiguration): void {
   for (const service of discovered.keys()) if (domains.has(service)) discovered.delete(service);
 }
 
@@ -62,7 +64,7 @@ export function namesDerivedFrom(discovered: DiscoveredDomains, wildcard: string
 /** The fields of the state that discovery reads and changes. */
 interface DomainState {
   configuration: ActiveConfiguration | undefined;
-  readonly discovered: DiscoveredDomains;
+  readonly discovered: Mutable<DiscoveredDomains>;
   readonly registry: Registry;
 }
 
@@ -99,7 +101,7 @@ export function evolveDiscovered(
 }
 
 /** Records whether the service has servers, after one was registered or deregistered. */
-export function updateUse(discovered: DiscoveredDomains, registry: Registry, service: string, at: number): void {
+export function updateUse(discovered: Mutable<DiscoveredDomains>, registry: Registry, service: string, at: number): void {
   const domain = discovered.get(service);
   if (domain === undefined || registry.has(service) === (domain.unusedSince === null)) return;
   discovered.set(service, { ...domain, unusedSince: domain.unusedSince === null ? at : null });

@@ -7,7 +7,7 @@ import { supersedeEntries } from '../intent/intent-subjects.ts';
 import { setKeyDeadlines } from '../keys/key-rotation.ts';
 import { removeUnusedNames } from '../servers/dns-names.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
-import type { State } from '../state.ts';
+import type { MutableState, State } from '../state.ts';
 import { removeDrainsOfRemoved } from '../traffic-moves/drain-decay.ts';
 import { type ActiveConfiguration, servicesChanged } from './configuration.ts';
 import { derivedFrom, removeConfigured, withDiscovered } from './discovered-domains.ts';
@@ -16,7 +16,7 @@ import { type ConfigurationChange, configurationAfter } from './runtime-changes.
 const none: readonly string[] = [];
 
 /** Returns the services whose answers may have changed. */
-export function evolveActive(state: State, event: ConfigurationChange): readonly string[] {
+export function evolveActive(state: MutableState, event: ConfigurationChange): readonly string[] {
   const { configuration: before, discovered } = state;
   const { configuration: configured, runtimeChanges } = configurationAfter(state, event);
   if (configured === undefined) return none;

@@ -3,6 +3,7 @@
  * digest of a bucket is the sum of the hashes of its items, so their order does not matter.
  */
 import { createHash } from 'node:crypto';
+import type { Mutable } from '../../base/mutable.ts';
 import type { Steps } from '../../base/steps.ts';
 import { bucketCount, sectionNames } from '../../base/values/vocabulary.ts';
 import { affects, type Event } from '../../events/event.ts';
@@ -63,7 +64,7 @@ export function* itemsIn(state: State, section: ListedSection, buckets: Readonly
 /** As far as this section reads it. */
 function* stateOfFile(state: State, section: SectionName): Steps<State> {
   const configuration = state.configuration && { ...state.configuration, ...state.configuration.file };
-  const registry: Registry = new Map();
+  const registry: Mutable<Registry> = new Map();
   for (const { name: region, servers } of section === 'server' ? (configuration?.configuration.regions ?? []) : []) {
     for (const server of servers) {
       putServer(registry, serverOfFile(server, region));

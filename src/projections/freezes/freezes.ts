@@ -2,12 +2,14 @@
  * Freezes, and what this node holds because of them. A freeze is the same on all overwatches; the held statuses are those that each of
  * them had observed. `update-holds.ts` decides which servers are held.
  */
+
+import type { Mutable } from '../../base/mutable.ts';
 import type { healthStatuses, statusSources } from '../../base/values/vocabulary.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
 import { remainingTenths, type WeightReductions } from '../agents/weight-reduction.ts';
 import { type ActiveConfiguration, servicesOf } from '../configuration/configuration.ts';
 import { type DiscoveredDomains, derivedFrom, namesDerivedFrom } from '../configuration/discovered-domains.ts';
-import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { type Deadlines, type MutableDeadlines, setDeadline } from '../deadlines.ts';
 import { type Health, healthOf } from '../health/health.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import type { Server } from '../servers/registry.ts';
@@ -20,7 +22,7 @@ export type Freeze = Readonly<DataOf<'freeze.started'>> & {
 };
 
 /** service, or `allServices` -> its freeze. */
-export type Freezes = Map<string, Freeze>;
+export type Freezes = ReadonlyMap<string, Freeze>;
 
 /** All that observations contribute to the place of a server in an answer. */
 export interface Hold {
@@ -39,11 +41,16 @@ export interface ServiceHolds {
   readonly at: number;
   readonly position: number;
   /** By endpoint. */
+  readonly servers: ReadonlyMap<string, Hold>;
+}
+
+export interface MutableServiceHolds extends ServiceHolds {
   readonly servers: Map<string, Hold>;
 }
 
 /** service -> its holds. Exactly the frozen services have an entry. */
-export type Holds = Map<string, ServiceHolds>;
+export type Holds = ReadonlyMap<string, ServiceHolds>;
+export type MutableHolds = Map<string, MutableServiceHolds>;
 
 /** The part of the state that freezes use. */
 interface FreezeState {
@@ -57,7 +64,12 @@ interface FreezeState {
   readonly holds: Holds;
 }
 
-export function evolveFreezes(state: FreezeState, event: EventOf<'freeze.started' | 'freeze.ended'>): readonly string[] {
+interface MutableFreezeState extends FreezeState {
+  readonly deadlines: MutableDeadlines;
+  readonly freezes: Mutable<Freezes>;
+}
+
+export function evolveFreezes(state: MutableFreezeState, event: EventOf<'freeze.started' | 'freeze.ended'>): readonly string[] {
   const scope = event.data.service ?? allServices;
   if (event.type === 'freeze.ended' || event.data.until <= state.at) return endFreeze(state, scope);
   const { data, actor, at, position } = event;
@@ -67,7 +79,7 @@ export function evolveFreezes(state: FreezeState, event: EventOf<'freeze.started
 }
 
 /** Also for the deadline of its expiry. */
-export function endFreeze(state: FreezeState, scope: string): readonly string[] {
+export function endFreeze(state: MutableFreezeState, scope: string): readonly string[] {
   setDeadline(state.deadlines, 'freeze-expires', scope, null);
   return state.freezes.delete(scope) ? servicesInScope(state, scope) : [];
 }

@@ -18,14 +18,14 @@ import { healthOf } from '../health/health.ts';
 import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { type Endpoint, endpointText } from '../servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../servers/registry.ts';
-import type { State } from '../state.ts';
+import type { MutableState, State } from '../state.ts';
 import { freezeOf, type Hold, holdOn, isFailureConfirmed, servicesInScope, tenthsOf } from './freezes.ts';
 
 /**
  * Must be called after every change that may affect the answer of the service, before its failover state is updated. `only`: the one server
  * that the change is about.
  */
-export function updateHolds(state: State, service: string, only?: Endpoint): void {
+export function updateHolds(state: MutableState, service: string, only?: Endpoint): void {
   const before = state.holds.get(service);
   const freeze = freezeOf(state, service);
   if (freeze === undefined || !state.configuration?.domains.has(service)) {
@@ -55,7 +55,7 @@ function nextHold(state: State, server: Server, isBeginning: boolean): Hold | un
 }
 
 /** The last row of the table above. It changes no answer. */
-export function holdAfterCheck(state: State, { data }: EventOf<'validation.recorded'>): void {
+export function holdAfterCheck(state: MutableState, { data }: EventOf<'validation.recorded'>): void {
   const holds = data.ok ? state.holds.get(data.service) : undefined;
   const server = holds && serverOf(state.registry, data.service, data.address, data.port);
   if (holds === undefined || server === undefined || holdOn(state, server) !== undefined) return;
@@ -79,7 +79,7 @@ function holdOf(state: State, server: Server, { status, decidedBy, since, causes
 }
 
 /** A server that has recovered meanwhile has had no clients, so its slow start and its failback delay begin now. */
-function release(state: State, service: string): void {
+function release(state: MutableState, service: string): void {
   for (const server of serversOf(state.registry, service)) {
     const health = healthOf(state.health, service, server.address, server.port);
     if (health?.status === 'healthy' && holdOn(state, server)?.status === 'unhealthy') health.since = state.at;

@@ -8,7 +8,7 @@ import { isUpWithoutAgent } from '../servers/effective-status.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import { evolveFirstCheck } from '../servers/inherited-state.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
-import type { State } from '../state.ts';
+import type { MutableState, State } from '../state.ts';
 import { thresholdsOf } from './check-settings.ts';
 import { evolveFamilyChecks } from './family-failures.ts';
 import { evolveHealth, healthOf } from './health.ts';
@@ -17,7 +17,7 @@ import { evolveVotes, hasVantagePoints } from './votes.ts';
 
 const none: readonly string[] = [];
 
-export function evolveCheckResult(state: State, event: EventOf<'validation.recorded'>): readonly string[] {
+export function evolveCheckResult(state: MutableState, event: EventOf<'validation.recorded'>): readonly string[] {
   const { service, address, port } = event.data;
   const server = serverOf(state.registry, service, address, port);
   if (server === undefined) {
@@ -36,7 +36,7 @@ export function evolveCheckResult(state: State, event: EventOf<'validation.recor
   return selectsAgain && updateLatencySelection(state, service) ? [service] : none;
 }
 
-export function evolveCheckVotes(state: State, event: EventOf<'vote.recorded'>): readonly string[] {
+export function evolveCheckVotes(state: MutableState, event: EventOf<'vote.recorded'>): readonly string[] {
   const { service, address, port } = event.data;
   const server = serverOf(state.registry, service, address, port);
   if (server === undefined) return none;

@@ -20,11 +20,11 @@ import type { DataOf, EventOf } from '../../events/event.ts';
 import { connectionRejected, firstReason, isWithoutRoute, noAnswer } from '../../events/health/health.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { type Registry, serversOf } from '../servers/registry.ts';
-import type { State } from '../state.ts';
+import type { MutableState } from '../state.ts';
 import { healthOf, type Reach } from './health.ts';
 
 /** Applies a check that the server's health already includes. Returns whether it confirms a failure. */
-export function evolveFamilyChecks(state: State, { data, position }: EventOf<'validation.recorded'>): boolean {
+export function evolveFamilyChecks(state: MutableState, { data, position }: EventOf<'validation.recorded'>): boolean {
   const { service, address, port, ok, error } = data;
   const gotReply = hasReply(data);
   const family = familyOf(address);
@@ -55,17 +55,17 @@ export function hasFamily(registry: Registry, service: string, family: Family): 
 }
 
 /** Counts a service that got its first server of a family, or lost its last one. */
-export function evolveFamilyServices(state: State, family: Family, change: 1 | -1): void {
+export function evolveFamilyServices(state: MutableState, family: Family, change: 1 | -1): void {
   const { lastSuccess, services } = state.reach[family];
   setReach(state, family, { services: services + change, lastSuccess });
 }
 
 /** The check at this position got a reply. */
-export function evolveReply(state: State, family: Family, position: number): void {
+export function evolveReply(state: MutableState, family: Family, position: number): void {
   setReach(state, family, { services: state.reach[family].services, lastSuccess: position });
 }
 
-function setReach(state: State, family: Family, reach: Reach[Family]): void {
+function setReach(state: MutableState, family: Family, reach: Reach[Family]): void {
   const { A, AAAA } = state.reach;
   state.reach = family === 'A' ? { A: reach, AAAA } : { A, AAAA: reach };
 }

@@ -9,7 +9,7 @@ import type { Family } from '../answers/address-family.ts';
 import { cachedEndpointText, endpointText } from '../servers/endpoint.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from './hysteresis.ts';
 
-export interface BackendHealth extends SteadyStatus {
+export interface MutableBackendHealth extends SteadyStatus {
   /** The newest result. */
   last: DataOf<'validation.recorded'>;
   lastAt: number;
@@ -28,6 +28,10 @@ export interface BackendHealth extends SteadyStatus {
   repeated?: RepeatedChecks;
   /** The failed checks that the votes in `decidedBy` and `against` are about. Omitted: these contain no votes. */
   votedChecks?: readonly VotedCheck[];
+}
+
+export interface BackendHealth extends Readonly<Omit<MutableBackendHealth, 'against'>> {
+  readonly against: readonly number[];
 }
 
 /** Positions of events. */
@@ -60,16 +64,22 @@ interface FamilyReach {
 export const unknownReach: Reach = { A: { services: 0, lastSuccess: 0 }, AAAA: { services: 0, lastSuccess: 0 } };
 
 /** service -> endpoint -> health. A server that was never checked has no entry. */
-export type Health = Map<string, Map<string, BackendHealth>>;
+export type Health = ReadonlyMap<string, ReadonlyMap<string, BackendHealth>>;
+export type MutableHealth = Map<string, Map<string, MutableBackendHealth>>;
 
 /**
  * Returns whether the status of the backend changed, or this is its first result. `isRepeated`: vantage points repeat a failed check, and
  * their votes decide what it counts as.
  */
-export function evolveHealth(health: Health, event: EventOf<'validation.recorded'>, thresholds: Thresholds, isRepeated = false): boolean {
+export function evolveHealth(
+  health: MutableHealth,
+  event: EventOf<'validation.recorded'>,
+  thresholds: Thresholds,
+  isRepeated = false,
+): boolean {
   const { data, at, position } = event;
   const key = cachedEndpointText(data.address, data.port);
-  const backends = getOrCreate(health, data.service, () => new Map<string, BackendHealth>());
+  const backends = getOrCreate(health, data.service, () => new Map<string, MutableBackendHealth>());
   const known = backends.get(key);
   const backend = known ?? uncheckedBackend(event);
   if (isRepeated && !data.ok) backend.repeated ??= { ok: known?.last.ok ?? false, run: known?.run ?? 0, undecidedSince: null, votes: [] };
@@ -83,7 +93,7 @@ export function evolveHealth(health: Health, event: EventOf<'validation.recorded
   return changed || known === undefined;
 }
 
-export function setLastResult(backend: BackendHealth, { data, at, position }: EventOf<'validation.recorded'>): void {
+export function setLastResult(backend: MutableBackendHealth, { data, at, position }: EventOf<'validation.recorded'>): void {
   backend.last = data;
   backend.lastAt = at;
   backend.lastPosition = position;
@@ -100,7 +110,7 @@ export function setLastResult(backend: BackendHealth, { data, at, position }: Ev
  * The state before the first result is counted. A plain literal: objects that are made by spreading others do not share a hidden class,
  * which makes each later access several times slower.
  */
-function uncheckedBackend({ data, at, position }: EventOf<'validation.recorded'>): BackendHealth {
+function uncheckedBackend({ data, at, position }: EventOf<'validation.recorded'>): MutableBackendHealth {
   return {
     status: 'unknown',
     since: at,
@@ -118,12 +128,18 @@ function uncheckedBackend({ data, at, position }: EventOf<'validation.recorded'>
   };
 }
 
-export function healthOf(health: Health, service: string, address: string, port: number): BackendHealth | undefined {
+/** The result is mutable if `health` is. */
+export function healthOf<B extends BackendHealth>(
+  health: ReadonlyMap<string, ReadonlyMap<string, B>>,
+  service: string,
+  address: string,
+  port: number,
+): B | undefined {
   return health.get(service)?.get(endpointText(address, port));
 }
 
 /** Removes the health of a server that was removed. */
-export function forgetHealth(health: Health, service: string, address: string, port: number): void {
+export function forgetHealth(health: MutableHealth, service: string, address: string, port: number): void {
   const backends = health.get(service);
   if (backends?.delete(endpointText(address, port)) && backends.size === 0) health.delete(service);
 }

@@ -12,13 +12,14 @@
 
 import { createHash } from 'node:crypto';
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { PendingCheck } from '../../events/health/health.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
-import type { PendingChecks, State } from '../state.ts';
+import type { MutableState, PendingChecks } from '../state.ts';
 import { type CheckSources, checkSourcesOf, isValidationEnabled, requestSettingsOf } from './check-settings.ts';
 import { healthOf } from './health.ts';
 
@@ -37,7 +38,7 @@ export function* allPendingChecks(checks: PendingChecks): Generator<PendingCheck
 }
 
 /** After the configuration of these services has changed. */
-export function noteChangedChecks(state: State, before: ActiveConfiguration | undefined, services: readonly string[]): void {
+export function noteChangedChecks(state: MutableState, before: ActiveConfiguration | undefined, services: readonly string[]): void {
   const { configuration: active } = state;
   if (!provesChecks(active)) state.pendingChecks.clear();
   if (!provesChecks(active) || before === undefined) return;
@@ -57,7 +58,7 @@ export function noteChangedChecks(state: State, before: ActiveConfiguration | un
 }
 
 /** After a server was updated. */
-export function noteChangedServer(state: State, before: Server, server: Server): void {
+export function noteChangedServer(state: MutableState, before: Server, server: Server): void {
   const { configuration: active } = state;
   if (!provesChecks(active)) return;
   if (before.region !== server.region || before.host !== server.host || !isSame(before.healthCheck, server.healthCheck))
@@ -83,7 +84,7 @@ function checkComparer(active: ActiveConfiguration): CompareCheck {
   };
 }
 
-function noteChange(state: State, compare: CompareCheck, server: Server, previous: CheckSources): void {
+function noteChange(state: MutableState, compare: CompareCheck, server: Server, previous: CheckSources): void {
   const { service, address, port, region } = server;
   const known = pendingCheckOf(state.pendingChecks, server);
   if (known === undefined && (healthOf(state.health, service, address, port)?.lastOkAt ?? null) === null) return;
@@ -104,17 +105,17 @@ function differenceOf(old: object, now: object): string | undefined {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-export function dropOldCheck(checks: PendingChecks, { service, address, port }: Backend): void {
+export function dropOldCheck(checks: Mutable<PendingChecks>, { service, address, port }: Backend): void {
   const ofService = checks.get(service);
   if (ofService?.delete(endpointText(address, port)) && ofService.size === 0) checks.delete(service);
 }
 
-function dropOldChecks(checks: PendingChecks, service: string, isProven: (check: PendingCheck) => boolean): void {
+function dropOldChecks(checks: Mutable<PendingChecks>, service: string, isProven: (check: PendingCheck) => boolean): void {
   for (const check of checks.get(service)?.values() ?? []) if (isProven(check)) dropOldCheck(checks, check);
 }
 
 /** A result that arrives after the check has changed again proves nothing. */
-export function evolveTried(checks: PendingChecks, { data }: EventOf<'check.tried'>): void {
+export function evolveTried(checks: Mutable<PendingChecks>, { data }: EventOf<'check.tried'>): void {
   const { service, address, port, changedBy, error } = data;
   const check = pendingCheckOf(checks, data);
   if (check?.position !== changedBy) return;
@@ -122,6 +123,6 @@ export function evolveTried(checks: PendingChecks, { data }: EventOf<'check.trie
   else dropOldChecks(checks, service, ({ region, difference }) => region === check.region && difference === check.difference);
 }
 
-export function evolveForced(checks: PendingChecks, { data }: EventOf<'check.forced'>): void {
+export function evolveForced(checks: Mutable<PendingChecks>, { data }: EventOf<'check.forced'>): void {
   for (const service of data.services) dropOldChecks(checks, service, ({ region }) => region === data.region);
 }

@@ -18,16 +18,16 @@ import { type Family, families, familyOf } from '../answers/address-family.ts';
 import { awaitsCheck } from '../answers/failover-state.ts';
 import { holdOn } from '../freezes/freezes.ts';
 import { serverOf } from '../servers/registry.ts';
-import type { State } from '../state.ts';
+import type { MutableState } from '../state.ts';
 import { evolveReply, hasReply } from './family-failures.ts';
-import { type BackendHealth, healthOf, setLastResult } from './health.ts';
+import { healthOf, type MutableBackendHealth, setLastResult } from './health.ts';
 import { latencySettingsOf } from './server-latencies.ts';
 import { hasVantagePoints } from './votes.ts';
 
 type Outcome = Pick<DataOf<'validation.recorded'>, 'service' | 'address' | 'port' | 'ok'>;
 
 /** The health of the server if such a result is routine; otherwise undefined. */
-export function healthIfRoutine(state: State, { service, address, port, ok }: Outcome): BackendHealth | undefined {
+export function healthIfRoutine(state: MutableState, { service, address, port, ok }: Outcome): MutableBackendHealth | undefined {
   const health = healthOf(state.health, service, address, port);
   if (health?.status !== (ok ? 'healthy' : 'unhealthy') || health.last.ok !== ok) return undefined;
   if (health.against.length > 0 || health.repeated !== undefined) return undefined;
@@ -40,7 +40,7 @@ export function healthIfRoutine(state: State, { service, address, port, ok }: Ou
 }
 
 /** Applies `count` routine results of a server by the last of them. Those with another status or error may be applied in any order. */
-export function evolveRoutine(health: BackendHealth, last: EventOf<'validation.recorded'>, count: number): void {
+export function evolveRoutine(health: MutableBackendHealth, last: EventOf<'validation.recorded'>, count: number): void {
   health.run += count;
   if (last.position > health.lastPosition) setLastResult(health, last);
 }
@@ -54,7 +54,11 @@ export function reachedBy(result: DataOf<'validation.recorded'>): Family | undef
  * Applies the effects of routine results, apart from the health of their servers. No deadline is due until the last of them. `lastReached`: the
  * position of the last one that reached a family; 0: none.
  */
-export function passRoutine(state: State, last: Pick<State, 'position' | 'at'>, lastReached: (family: Family) => number): void {
+export function passRoutine(
+  state: MutableState,
+  last: Pick<MutableState, 'position' | 'at'>,
+  lastReached: (family: Family) => number,
+): void {
   state.position = last.position;
   state.at = last.at;
   state.livedAt = last.at;

@@ -8,6 +8,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 import { latencyConfig } from '../../events/settings/domains.ts';
 import { type ClientView, viewKey } from '../clients/client-views.ts';
@@ -32,7 +33,7 @@ export interface StoredLatency extends Measured {
 }
 
 /** service -> endpoint -> latency. Only services with the algorithm `latency` have an entry. */
-export type ServerLatencies = Map<string, Map<string, StoredLatency>>;
+export type ServerLatencies = ReadonlyMap<string, ReadonlyMap<string, StoredLatency>>;
 
 export type LatencySettings = ReturnType<typeof latencyConfig.parse>;
 
@@ -50,7 +51,7 @@ export function latencySettingsOf(active: ActiveConfiguration | undefined, servi
  * would take too long for a service with many servers.
  */
 export function evolveServerLatencies(
-  latencies: ServerLatencies,
+  latencies: Mutable<ServerLatencies>,
   { data }: EventOf<'validation.recorded'>,
   settings: LatencySettings | undefined,
 ): boolean {
@@ -77,7 +78,7 @@ export function latencyOfServer(
 }
 
 /** Removes the latency of a server that was removed. */
-export function forgetServerLatency(latencies: ServerLatencies, service: string, address: string, port: number): void {
+export function forgetServerLatency(latencies: Mutable<ServerLatencies>, service: string, address: string, port: number): void {
   const servers = latencies.get(service);
   if (servers?.delete(endpointText(address, port)) && servers.size === 0) latencies.delete(service);
 }

@@ -14,7 +14,7 @@
 import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf, Vote } from '../../events/event.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { type BackendHealth, type Health, healthOf, type VotedCheck } from './health.ts';
+import { type BackendHealth, healthOf, type MutableHealth, type VotedCheck } from './health.ts';
 import { applyThresholds, type Thresholds } from './hysteresis.ts';
 
 /** How long checks without a majority count as nothing. Then this overwatch decides alone. */
@@ -36,7 +36,7 @@ export function majorityOf(sites: readonly string[], votes: readonly Vote[]): bo
 
 /** Returns whether the status of the server changed. Votes that arrive after a successful check of this overwatch are obsolete. */
 export function evolveVotes(
-  health: Health,
+  health: MutableHealth,
   { data, at, position }: EventOf<'vote.recorded'>,
   active: ActiveConfiguration | undefined,
   thresholds: Thresholds,

@@ -4,12 +4,12 @@ import type { EventOf } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import { evolveExecutedCommands, rememberedMs } from '../executed-commands.ts';
-import type { State } from '../state.ts';
+import type { MutableState } from '../state.ts';
 import { changesIn, changesSection, historyAfter, mergeInto } from './intent.ts';
 import { isOfFile, sectionsOfFile, targetOfName } from './intent-subjects.ts';
 
 /** Returns the services whose servers may be in another order, or under other terms. */
-export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'intent.merged'>): readonly string[] {
+export function evolveIntent(state: MutableState, event: EventOf<'intent.changed' | 'intent.merged'>): readonly string[] {
   const changes = changesIn(event);
   mergeInto(state.intent, changes);
   state.history = historyAfter(state.history, changes, event.position);
@@ -25,7 +25,7 @@ export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'in
 }
 
 /** Drops the earlier values of the changes, also where the history lists them. */
-export function evolveCompacted(state: State, { data }: EventOf<'intent.compacted'>): readonly string[] {
+export function evolveCompacted(state: MutableState, { data }: EventOf<'intent.compacted'>): readonly string[] {
   const ids = new Set(data.changes);
   for (const subjects of sectionsOfFile.flatMap((section) => state.intent.get(section) ?? [])) {
     for (const [name, entries] of subjects) {

@@ -11,6 +11,7 @@
 
 import { createHash } from 'node:crypto';
 import { memoize } from '../../base/memoize.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import type { DataOf } from '../../events/event.ts';
@@ -102,7 +103,7 @@ export const sectionsOfFile = ['region', 'domain', 'server', 'record', 'zone'] a
 export const isOfFile = ({ section }: Subject): boolean => sectionsOfFile.some((each) => each === section);
 
 /** Implements the table above. */
-export function supersedeEntries(intent: Intent, before: LookupTables, after: LookupTables): void {
+export function supersedeEntries(intent: Mutable<Intent>, before: LookupTables, after: LookupTables): void {
   for (const section of sectionsOfFile) {
     const subjects = intent.get(section);
     for (const [name, entries] of subjects ?? []) {

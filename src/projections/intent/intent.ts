@@ -12,6 +12,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { Event } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 
@@ -53,7 +54,7 @@ export interface Entry extends IntentEntry {
 }
 
 /** section -> name -> the entries of the subject. A list is replaced, never changed in place. */
-export type Intent = Map<string, Map<string, readonly Entry[]>>;
+export type Intent = ReadonlyMap<string, ReadonlyMap<string, readonly Entry[]>>;
 
 export type Subject = Pick<IntentEntry, 'section' | 'name'>;
 
@@ -159,7 +160,7 @@ export function changesOf(entries: Iterable<Entry>): IntentChange[] {
   return [...changes.values()];
 }
 
-export function mergeInto(intent: Intent, changes: readonly IntentChange[]): Intent {
+export function mergeInto(intent: Mutable<Intent>, changes: readonly IntentChange[]): Mutable<Intent> {
   for (const entry of changes.flatMap(entriesIn)) {
     const section = getOrCreate(intent, entry.section, () => new Map<string, readonly Entry[]>());
     section.set(entry.name, withEntry(section.get(entry.name) ?? [], entry));
@@ -167,7 +168,7 @@ export function mergeInto(intent: Intent, changes: readonly IntentChange[]): Int
   return intent;
 }
 
-export function copyOfIntent(intent: Intent): Intent {
+export function copyOfIntent(intent: Intent): Mutable<Intent> {
   return new Map(Array.from(intent, ([section, subjects]) => [section, new Map(subjects)]));
 }
 

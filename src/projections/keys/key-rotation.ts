@@ -11,11 +11,12 @@
  *     retiring, active   both    both       active        active          after the wait: remove the old
  */
 
+import type { Mutable } from '../../base/mutable.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { KeyAlgorithm, KeyStage } from '../../events/keys/keys.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { type MutableDeadlines, setDeadline } from '../deadlines.ts';
 import type { Intent } from '../intent/intent.ts';
 import { membersOf } from '../intent/peers.ts';
 
@@ -39,12 +40,12 @@ export interface ZoneKey {
 }
 
 /** zone -> its keys, the predecessor first. Lists are replaced, never changed in place. */
-export type Keys = Map<string, readonly ZoneKey[]>;
+export type Keys = ReadonlyMap<string, readonly ZoneKey[]>;
 
 type KeyEvent = EventOf<'key.generated' | 'key.stage_entered' | 'key.imported' | 'key.removed'>;
 
 /** Applies an event about a key. Events that do not match the known keys have no effect. */
-export function evolveKeys(keys: Keys, event: KeyEvent): void {
+export function evolveKeys(keys: Mutable<Keys>, event: KeyEvent): void {
   const { zone, keyTag } = event.data;
   const known = keys.get(zone) ?? [];
   switch (event.type) {
@@ -202,6 +203,9 @@ export function keyDueAt(state: KeyState & { readonly at: number }, zone: string
 }
 
 /** Updates the deadlines after an event about keys or a new configuration. */
-export function setKeyDeadlines(state: KeyState & { readonly at: number; readonly deadlines: Deadlines }, zones: Iterable<string>): void {
+export function setKeyDeadlines(
+  state: KeyState & { readonly at: number; readonly deadlines: MutableDeadlines },
+  zones: Iterable<string>,
+): void {
   for (const zone of zones) setDeadline(state.deadlines, 'key-due', zone, keyDueAt(state, zone));
 }

@@ -37,6 +37,7 @@
  * Maintenance is computed for a moment (`schedule.ts`) and never stored.
  */
 
+import type { Mutable } from '../../base/mutable.ts';
 import { durationMs, durationText } from '../../base/values/duration.ts';
 import type { monitorStatuses } from '../../base/values/vocabulary.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
@@ -50,7 +51,7 @@ import { scheduleOf } from './schedule.ts';
 export type MonitorResult = Omit<DataOf<'monitor.checked'>, 'monitor' | 'response'>;
 
 /** A status from counted results. */
-export interface Tally extends SteadyStatus {
+export interface Tally extends Readonly<SteadyStatus> {
   /** Whether the newest result was a success. */
   readonly ok: boolean;
   /** Reason of the newest failure; null: none has failed. */
@@ -97,14 +98,14 @@ interface Latest extends Pick<MonitorStatus, 'status' | 'since'> {
 }
 
 /** id -> monitor. */
-export type Monitors = Map<string, MonitorState>;
+export type Monitors = ReadonlyMap<string, MonitorState>;
 
 type MonitorEvent = EventOf<
   'monitor.defined' | 'monitor.removed' | 'monitor.checked' | 'monitor.missed' | 'monitor.paused' | 'monitor.resumed' | 'monitor.outdated'
 >;
 
 /** Events about unknown monitors are ignored: a check may end after its monitor was removed. */
-export function evolveMonitors(monitors: Monitors, event: MonitorEvent): void {
+export function evolveMonitors(monitors: Mutable<Monitors>, event: MonitorEvent): void {
   if (event.type === 'monitor.defined') {
     const { id } = event.data.settings;
     monitors.set(id, defined(monitors.get(id), event));

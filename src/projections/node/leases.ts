@@ -1,4 +1,6 @@
 /** The last term of this node for each lease, so that a restarted node continues it. */
+
+import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 
 export interface OwnTerm {
@@ -10,9 +12,9 @@ export interface OwnTerm {
 }
 
 /** Name of the lease -> the last term. */
-export type OwnTerms = Map<string, OwnTerm>;
+export type OwnTerms = ReadonlyMap<string, OwnTerm>;
 
-export function evolveLeases(terms: OwnTerms, { type, data }: EventOf<'lease.gained' | 'lease.lost'>): void {
+export function evolveLeases(terms: Mutable<OwnTerms>, { type, data }: EventOf<'lease.gained' | 'lease.lost'>): void {
   if (type === 'lease.gained') {
     terms.set(data.lease, { token: data.token, beganAt: data.beganAt, isHeld: true });
     return;

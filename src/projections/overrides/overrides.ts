@@ -4,8 +4,9 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
-import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { type MutableDeadlines, setDeadline } from '../deadlines.ts';
 import { targetText } from '../servers/endpoint.ts';
 
 export type Authority = DataOf<'override.set'>['authority'];
@@ -21,7 +22,7 @@ export interface Override extends DataOf<'override.set'> {
 }
 
 /** service -> `authority target` -> override. */
-export type Overrides = Map<string, Map<string, Override>>;
+export type Overrides = ReadonlyMap<string, ReadonlyMap<string, Override>>;
 
 /** The key of an override among those of its service. */
 export function overrideKey({ authority, address, port }: Pick<Override, 'authority' | 'address' | 'port'>): string {
@@ -33,8 +34,8 @@ function keyOf(authority: Authority, address: string, port: number | null): stri
 }
 
 export function evolveOverrides(
-  overrides: Overrides,
-  deadlines: Deadlines,
+  overrides: Mutable<Overrides>,
+  deadlines: MutableDeadlines,
   event: EventOf<'override.set' | 'override.cleared'>,
   agent: string | undefined,
 ): void {
@@ -63,7 +64,7 @@ function isExpired(until: number | null, at: number): boolean {
 }
 
 /** The deadline `override-expires` fired. Returns the service whose override ended. */
-export function expireOverride(overrides: Overrides, deadlineKey: string): string {
+export function expireOverride(overrides: Mutable<Overrides>, deadlineKey: string): string {
   const separator = deadlineKey.indexOf(' ');
   const service = deadlineKey.slice(0, separator);
   remove(overrides, service, deadlineKey.slice(separator + 1));
@@ -75,8 +76,8 @@ export function expireOverride(overrides: Overrides, deadlineKey: string): strin
  * that exclude a host stay, because it could otherwise return under another name. Overrides by tools stay as well.
  */
 export function endOverridesOfOthers(
-  overrides: Overrides,
-  deadlines: Deadlines,
+  overrides: Mutable<Overrides>,
+  deadlines: MutableDeadlines,
   { service, address, port, agent }: { readonly service: string; readonly address: string; readonly port: number; readonly agent: string },
 ): void {
   for (const target of [port, null]) {
@@ -88,7 +89,7 @@ export function endOverridesOfOthers(
   }
 }
 
-function remove(overrides: Overrides, service: string, key: string): void {
+function remove(overrides: Mutable<Overrides>, service: string, key: string): void {
   const ofService = overrides.get(service);
   if (ofService?.delete(key) && ofService.size === 0) overrides.delete(service);
 }

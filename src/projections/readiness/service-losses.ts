@@ -12,11 +12,11 @@ import { clientViewFor } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { noDeadlines } from '../deadlines.ts';
 import { checkSettingsOf, isValidationEnabled, retrySettingsOf, thresholdsOf } from '../health/check-settings.ts';
-import { type BackendHealth, evolveHealth } from '../health/health.ts';
+import { evolveHealth, type MutableBackendHealth } from '../health/health.ts';
 import { regionHealthOf } from '../routing/region-health.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
-import type { State } from '../state.ts';
+import type { MutableState, State } from '../state.ts';
 import { type Failure, type Flows, failureOf, flowFor, flowsOf, lostFamily, totalFailures, unservedShare } from './flows.ts';
 
 export interface ServiceLoss {
@@ -135,11 +135,13 @@ export function serviceLossesOf(state: State, service: string): ServiceLosses | 
 
 /** Copies only what a failure changes, because this runs for every region of every service. */
 function answerWithout(state: State, service: string, lost: readonly Server[]): ServiceAnswer {
-  const backends = new Map(state.health.get(service));
+  // Everything that is changed below is replaced by a copy first.
+  const shared = state as MutableState;
+  const backends = new Map(shared.health.get(service));
   const failoverState = state.failoverStates.get(service);
   const latencies = state.serverLatencies.get(service);
-  const copy: State = {
-    ...state,
+  const copy: MutableState = {
+    ...shared,
     health: new Map([[service, backends]]),
     liveness: new Map(),
     holds: new Map(),
@@ -161,7 +163,7 @@ function answerWithout(state: State, service: string, lost: readonly Server[]): 
     const data = { service, address, port, ok: false, error: 'its region is lost' };
     evolveHealth(copy.health, { position, at: state.at, data } as EventOf<'validation.recorded'>, { failure: 1, success: 1 });
     // Other regions still reply, so the failure is not one of an address family.
-    (backends.get(key) as BackendHealth).confirmed = true;
+    (backends.get(key) as MutableBackendHealth).confirmed = true;
   }
   updateFailoverState(copy, service);
   updateLatencySelection(copy, service);

@@ -4,6 +4,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { ClusterNames } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
@@ -22,9 +23,9 @@ export interface ResolvedName {
 }
 
 /** DNS name -> its addresses. Names without a successful lookup are missing. */
-export type DnsNames = Map<string, ResolvedName>;
+export type DnsNames = ReadonlyMap<string, ResolvedName>;
 
-export function evolveDnsNames(names: DnsNames, { data, position, at }: EventOf<'dns_name.resolved'>): void {
+export function evolveDnsNames(names: Mutable<DnsNames>, { data, position, at }: EventOf<'dns_name.resolved'>): void {
   const { name, ...resolved } = data;
   names.set(name, { position, at, ...resolved });
 }
@@ -35,7 +36,7 @@ export function dnsNamesIn(active: Pick<ActiveConfiguration, 'file'> | undefined
 }
 
 /** Removes the names that neither the configuration nor a cluster has. */
-export function removeUnusedNames(names: DnsNames, active: ActiveConfiguration, clusters: ClusterNames): void {
+export function removeUnusedNames(names: Mutable<DnsNames>, active: ActiveConfiguration, clusters: ClusterNames): void {
   if (names.size === 0) return;
   const ofClusters = [...clusters.values()].flatMap((reports) => [...reports.values()].flatMap(({ dnsNames }) => dnsNames));
   const used = new Set([...dnsNamesIn(active), ...ofClusters]);

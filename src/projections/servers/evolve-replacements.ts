@@ -7,7 +7,7 @@ import { isValidationEnabled } from '../health/check-settings.ts';
 import { forgetHealth, healthOf } from '../health/health.ts';
 import { provesChecks } from '../health/pending-checks.ts';
 import { forgetServerLatency } from '../health/server-latencies.ts';
-import type { State } from '../state.ts';
+import type { MutableState, State } from '../state.ts';
 import { replaceInFailoverState } from './inherited-state.ts';
 import { type Server, serversOf, sizeOf } from './registry.ts';
 import { isWaitingSuccessor } from './replaced-servers.ts';
@@ -28,7 +28,7 @@ function isServing(state: State, server: Server): boolean {
 }
 
 /** After a server was removed from the registry. Other agents and DNS names have rules of their own. */
-export function keepOrForget(state: State, removed: Server): void {
+export function keepOrForget(state: MutableState, removed: Server): void {
   const { service, address, port, agent, dnsName } = removed;
   const replaced = { ...removed, updatedAt: state.at };
   const mayBeKept = isOfCluster(removed) || (agent === undefined && dnsName === undefined);
@@ -39,7 +39,7 @@ export function keepOrForget(state: State, removed: Server): void {
 }
 
 /** Forgets the replaced servers of a service that have no successor to wait for. Returns whether there were any. */
-export function endReplacements(state: State, service: string, hasEnded = withoutSuccessor(state)): boolean {
+export function endReplacements(state: MutableState, service: string, hasEnded = withoutSuccessor(state)): boolean {
   const all = state.replacedServers.get(service);
   if (all === undefined) return false;
   const ended = new Set(all.filter(hasEnded));
@@ -64,17 +64,17 @@ function withoutSuccessor(state: State): (replaced: Server) => boolean {
 }
 
 /** A replaced server that is registered again keeps its health. */
-export function returnReplaced(state: State, { service, address, port }: Pick<Server, 'service' | 'address' | 'port'>): void {
+export function returnReplaced(state: MutableState, { service, address, port }: Pick<Server, 'service' | 'address' | 'port'>): void {
   const others = state.replacedServers.get(service)?.filter((server) => server.address !== address || server.port !== port);
   if (others !== undefined) store(state, service, others);
 }
 
-function store({ replacedServers }: State, service: string, servers: readonly Server[]): void {
+function store({ replacedServers }: MutableState, service: string, servers: readonly Server[]): void {
   if (servers.length === 0) replacedServers.delete(service);
   else replacedServers.set(service, servers);
 }
 
-function forget(state: State, server: Server): void {
+function forget(state: MutableState, server: Server): void {
   const { service, address, port } = server;
   forgetHealth(state.health, service, address, port);
   forgetServerLatency(state.serverLatencies, service, address, port);

@@ -7,7 +7,7 @@ import { updateUse } from '../configuration/discovered-domains.ts';
 import { evolveFamilyServices, hasFamily } from '../health/family-failures.ts';
 import { dropOldCheck, noteChangedServer } from '../health/pending-checks.ts';
 import { endOverridesOfOthers } from '../overrides/overrides.ts';
-import type { State } from '../state.ts';
+import type { MutableState } from '../state.ts';
 import { endReplacements, keepOrForget, returnReplaced } from './evolve-replacements.ts';
 import { evolveRegistry, type Server, serverOf } from './registry.ts';
 
@@ -17,7 +17,7 @@ const none: readonly string[] = [];
  * A drain belongs to its agent, and a manual override to the host of that time: both end when another agent takes the
  * server over.
  */
-export function evolveServer(state: State, event: EventOf<'server.registered' | 'server.updated'>): readonly string[] {
+export function evolveServer(state: MutableState, event: EventOf<'server.registered' | 'server.updated'>): readonly string[] {
   const { service, address, port, agent } = event.data;
   const before = serverOf(state.registry, service, address, port);
   const family = familyOf(address);
@@ -34,7 +34,7 @@ export function evolveServer(state: State, event: EventOf<'server.registered' | 
   return [service];
 }
 
-export function evolveDeregistered(state: State, event: EventOf<'server.deregistered'>): readonly string[] {
+export function evolveDeregistered(state: MutableState, event: EventOf<'server.deregistered'>): readonly string[] {
   const { service, address, port } = event.data;
   const removed = serverOf(state.registry, service, address, port);
   if (removed === undefined || !evolveRegistry(state.registry, event)) return none;

@@ -13,12 +13,12 @@ import { candidatesWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
-import type { FailoverMemory, State } from '../state.ts';
+import type { FailoverMemory, MutableState, State } from '../state.ts';
 import { endpointText } from './endpoint.ts';
 import { type Server, serversOf } from './registry.ts';
 
 /** Must be called after the server was removed from the registry, and before the failover state is updated. */
-export function replaceInFailoverState(state: State, removed: Server): void {
+export function replaceInFailoverState(state: MutableState, removed: Server): void {
   const { service } = removed;
   const before = state.failoverStates.get(service);
   if (before === undefined) return;
@@ -67,7 +67,7 @@ export function healthyServerOfName(state: State, { service, dnsName, port }: Pi
  * Applies the successful check of a new address of a DNS name, which is recorded just before its server is registered. The server is then
  * never unknown, and continues the record of the name: it has been healthy as long, for slow start and failback, and has its latency.
  */
-export function evolveFirstCheck(state: State, event: EventOf<'validation.recorded'>): void {
+export function evolveFirstCheck(state: MutableState, event: EventOf<'validation.recorded'>): void {
   const { service, address, port, ok } = event.data;
   const named = state.configuration?.named
     .get(service)

@@ -10,6 +10,7 @@
  */
 
 import { createMemo } from '../../base/memoize.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { type Endpoint, endpointText } from './endpoint.ts';
@@ -37,11 +38,11 @@ type Terms = Omit<Server, keyof Endpoint | 'service' | 'position'>;
 
 /** Never changed in place. A new list is made by `concat`, which allocates no spare capacity. */
 type Few = readonly (string | number | Terms)[];
-type Many = Map<string, Server>;
+type Many = ReadonlyMap<string, Server>;
 export type ServersOfService = Few | Many;
 
 /** service -> its servers, in the order of registration. */
-export type Registry = Map<string, ServersOfService>;
+export type Registry = ReadonlyMap<string, ServersOfService>;
 
 type RegistryEvent = EventOf<'server.registered' | 'server.updated' | 'server.deregistered'>;
 
@@ -52,7 +53,7 @@ const fewMax = 16;
  * Returns whether the event changed the registry; an event about a missing server does not. `name`: a stored string of
  * the service's name, if there is one.
  */
-export function evolveRegistry(registry: Registry, event: RegistryEvent, name: string = event.data.service): boolean {
+export function evolveRegistry(registry: Mutable<Registry>, event: RegistryEvent, name: string = event.data.service): boolean {
   const { service, address, port } = event.data;
   if (event.type === 'server.deregistered') return removeServer(registry, service, address, port);
   const known = serverOf(registry, service, address, port);
@@ -77,7 +78,7 @@ export function evolveRegistry(registry: Registry, event: RegistryEvent, name: s
 }
 
 /** Replaces the server with the same endpoint, or appends a new one to its service. */
-export function putServer(registry: Registry, server: Server): void {
+export function putServer(registry: Mutable<Registry>, server: Server): void {
   const { service, address, port } = server;
   const servers = registry.get(service) ?? [];
   if (!isFew(servers)) {
@@ -94,7 +95,7 @@ export function putServer(registry: Registry, server: Server): void {
 }
 
 /** Returns whether the server existed. */
-function removeServer(registry: Registry, service: string, address: string, port: number): boolean {
+function removeServer(registry: Mutable<Registry>, service: string, address: string, port: number): boolean {
   const servers = registry.get(service);
   if (servers === undefined) return false;
   if (!isFew(servers)) {
@@ -144,13 +145,13 @@ export function serversIn(registry: Registry): number {
 
 /** A registry of these servers, in their order. */
 export function registryOf(servers: Iterable<Server>): Registry {
-  const registry: Registry = new Map();
+  const registry: Mutable<Registry> = new Map();
   for (const server of servers) putServer(registry, server);
   return registry;
 }
 
 /** A copy that shares no data that projections change in place. */
-export function copyOfServers(servers: ServersOfService): ServersOfService {
+export function copyOfServers(servers: ServersOfService): Mutable<ServersOfService> {
   return isFew(servers) ? servers : new Map(servers);
 }
 

@@ -4,8 +4,9 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf } from '../../events/event.ts';
-import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { type Deadlines, type MutableDeadlines, setDeadline } from '../deadlines.ts';
 import { targetOfName } from '../intent/intent-subjects.ts';
 import { targetText } from '../servers/endpoint.ts';
 import { type Registry, type Server, servicesAt } from '../servers/registry.ts';
@@ -21,7 +22,7 @@ export interface AddressDrain extends Readonly<DataOf<'address.drained'>> {
 export type AddressDrainSubject = Pick<AddressDrain, 'address' | 'port' | 'service' | 'authority'>;
 
 /** address -> `addressDrainName` -> drain. */
-export type AddressDrains = Map<string, Map<string, AddressDrain>>;
+export type AddressDrains = ReadonlyMap<string, ReadonlyMap<string, AddressDrain>>;
 
 /** The part of the state that drains of addresses use. */
 interface DrainState {
@@ -30,6 +31,11 @@ interface DrainState {
   readonly replacedServers: ReadonlyMap<string, readonly Server[]>;
   readonly deadlines: Deadlines;
   readonly addressDrains: AddressDrains;
+}
+
+interface MutableDrainState extends DrainState {
+  readonly deadlines: MutableDeadlines;
+  readonly addressDrains: Mutable<AddressDrains>;
 }
 
 const none: readonly AddressDrain[] = [];
@@ -90,7 +96,7 @@ export function servicesOfAddressDrain(
   return [...new Set([...servicesAt(registry, address), ...replaced.map((server) => server.service)])];
 }
 
-export function evolveAddressDrains(state: DrainState, event: EventOf<'address.drained' | 'address.undrained'>): readonly string[] {
+export function evolveAddressDrains(state: MutableDrainState, event: EventOf<'address.drained' | 'address.undrained'>): readonly string[] {
   const name = addressDrainName(event.data);
   if (event.type === 'address.undrained') return endAddressDrain(state, name);
   const { data, actor, at, position } = event;
@@ -102,7 +108,7 @@ export function evolveAddressDrains(state: DrainState, event: EventOf<'address.d
 }
 
 /** Also for the deadline of its expiry. */
-export function endAddressDrain(state: DrainState, name: string): readonly string[] {
+export function endAddressDrain(state: MutableDrainState, name: string): readonly string[] {
   const subject = addressDrainSubjectIn(name);
   const ofAddress = state.addressDrains.get(subject.address);
   if (ofAddress?.delete(name) && ofAddress.size === 0) state.addressDrains.delete(subject.address);

@@ -2,6 +2,8 @@
  * How long clients took to leave drained servers, from the last few measured drains of each service. Each figure is the longest of those
  * drains, because it is used to plan for a failover.
  */
+
+import type { Mutable } from '../../base/mutable.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 
@@ -10,7 +12,7 @@ export const drainsKeptMax = 5;
 export type MeasuredDrain = DataOf<'drain.measured'> & { readonly at: number };
 
 /** service -> its last drains, oldest first. */
-export type MeasuredDrains = Map<string, readonly MeasuredDrain[]>;
+export type MeasuredDrains = ReadonlyMap<string, readonly MeasuredDrain[]>;
 
 export interface Decay {
   readonly drains: number;
@@ -23,11 +25,11 @@ export interface Decay {
   readonly lastAt: number;
 }
 
-export function evolveMeasuredDrains(drains: MeasuredDrains, { data, at }: EventOf<'drain.measured'>): void {
+export function evolveMeasuredDrains(drains: Mutable<MeasuredDrains>, { data, at }: EventOf<'drain.measured'>): void {
   drains.set(data.service, [...(drains.get(data.service) ?? []), { ...data, at }].slice(-drainsKeptMax));
 }
 
-export function removeDrainsOfRemoved(drains: MeasuredDrains, configuration: ActiveConfiguration): void {
+export function removeDrainsOfRemoved(drains: Mutable<MeasuredDrains>, configuration: ActiveConfiguration): void {
   for (const service of drains.keys()) if (!configuration.domains.has(service)) drains.delete(service);
 }
 

@@ -22,7 +22,7 @@ import { isWeak } from '../routing/region-health.ts';
 import { effectiveStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import type { Server } from '../servers/registry.ts';
-import type { State, StoppedAddress } from '../state.ts';
+import type { MutableState, State, StoppedAddress } from '../state.ts';
 import { drainOn, isTarget, keptShare, resolvedTarget, serversInUse, type TrafficShift } from './traffic-moves.ts';
 
 /** The servers of the target's healthy addresses, without those that only a freeze keeps healthy. */
@@ -57,7 +57,7 @@ function stoppedTargets(state: State, { service, to, stopped }: TrafficShift): r
 }
 
 /** Must be called when a drain, an override or an agent of the service changes, so that the end of a drain is remembered. */
-export function updateStoppedTargets(state: State, service: string): void {
+export function updateStoppedTargets(state: MutableState, service: string): void {
   const known = state.shifts.get(service);
   if (known === undefined) return;
   const { stopped: _before, ...shift } = known;

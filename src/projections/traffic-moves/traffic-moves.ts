@@ -11,10 +11,11 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import type { Mutable } from '../../base/mutable.ts';
 import type { Actor, DataOf, EventOf, EventType, NewEvent } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { type Deadlines, type MutableDeadlines, setDeadline } from '../deadlines.ts';
 import { type Registry, type Server, serversOf } from '../servers/registry.ts';
 
 interface Recorded {
@@ -26,7 +27,7 @@ interface Recorded {
 export type RegionDrain = Readonly<DataOf<'region.drained'>> & Recorded & { readonly to: 0 | 1; readonly outSince?: number | undefined };
 
 /** region -> service, or `allServices` -> its drain or return. */
-export type RegionDrains = Map<string, Map<string, RegionDrain>>;
+export type RegionDrains = ReadonlyMap<string, ReadonlyMap<string, RegionDrain>>;
 
 export interface ShiftAbort {
   readonly node: string;
@@ -56,7 +57,7 @@ interface ShiftProgress {
 export type TrafficShift = Readonly<Omit<DataOf<'shift.started'>, 'aborted'>> & Recorded & ShiftProgress;
 
 /** service -> its shift. */
-export type Shifts = Map<string, TrafficShift>;
+export type Shifts = ReadonlyMap<string, TrafficShift>;
 
 /** The part of the state that drains and shifts use. */
 interface MoveState {
@@ -66,6 +67,12 @@ interface MoveState {
   readonly deadlines: Deadlines;
   readonly regionDrains: RegionDrains;
   readonly shifts: Shifts;
+}
+
+interface MutableMoveState extends MoveState {
+  readonly deadlines: MutableDeadlines;
+  readonly regionDrains: Mutable<RegionDrains>;
+  readonly shifts: Mutable<Shifts>;
 }
 
 export interface ActiveShift {
@@ -245,7 +252,7 @@ export const drainDueAt = (drain: RegionDrain, at: number): number | null => ear
 export const shiftDueAt = (shift: TrafficShift, at: number): number | null =>
   earlier(isPaused(shift) ? null : nextShiftStepAt(shift, at), shift.until);
 
-export function evolveRegionDrains(state: MoveState, event: EventOf<'region.drained' | 'region.undrained'>): readonly string[] {
+export function evolveRegionDrains(state: MutableMoveState, event: EventOf<'region.drained' | 'region.undrained'>): readonly string[] {
   const { type, data, actor, position } = event;
   const to = type === 'region.drained' ? 0 : 1;
   const known = drainOn(state, data.region, data.service ?? allServices);
@@ -254,13 +261,13 @@ export function evolveRegionDrains(state: MoveState, event: EventOf<'region.drai
 }
 
 /** For the deadline of a step or of the end. */
-export function stepDrain(state: MoveState, name: string): readonly string[] {
+export function stepDrain(state: MutableMoveState, name: string): readonly string[] {
   const { region, service = allServices } = drainSubjectIn(name);
   const drain = state.regionDrains.get(region)?.get(service);
   return drain === undefined ? [] : putDrain(state, drain);
 }
 
-function putDrain(state: MoveState, drain: RegionDrain): readonly string[] {
+function putDrain(state: MutableMoveState, drain: RegionDrain): readonly string[] {
   const { region, service = allServices } = drain;
   const ofRegion = getOrCreate(state.regionDrains, region, () => new Map<string, RegionDrain>());
   const isOver = hasEnded(drain, state.at);
@@ -271,7 +278,7 @@ function putDrain(state: MoveState, drain: RegionDrain): readonly string[] {
   return servicesOfDrain(state, drain);
 }
 
-export function evolveShifts(state: MoveState, event: EventOf<Extract<EventType, `shift.${string}`>>): readonly string[] {
+export function evolveShifts(state: MutableMoveState, event: EventOf<Extract<EventType, `shift.${string}`>>): readonly string[] {
   const { type, data, actor, position, at } = event;
   const shift = state.shifts.get(data.service);
   if (type === 'shift.started') {
@@ -297,11 +304,11 @@ export function evolveShifts(state: MoveState, event: EventOf<Extract<EventType,
 }
 
 /** For the deadline of a step or of the expiry. */
-export function stepShift(state: MoveState, service: string): readonly string[] {
+export function stepShift(state: MutableMoveState, service: string): readonly string[] {
   return putShift(state, service, state.shifts.get(service));
 }
 
-function putShift(state: MoveState, service: string, shift: TrafficShift | undefined): readonly string[] {
+function putShift(state: MutableMoveState, service: string, shift: TrafficShift | undefined): readonly string[] {
   const isOver = shift === undefined || hasEnded(shift, state.at);
   if (isOver) state.shifts.delete(service);
   else state.shifts.set(service, shift);

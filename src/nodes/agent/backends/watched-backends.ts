@@ -15,7 +15,7 @@ import type { ScheduledCheck, ServerCheckResult } from '../../../inputs/health/s
 import type { Clock } from '../../../platform/clock.ts';
 import { type ActiveConfiguration, activeConfigurationOf } from '../../../projections/configuration/configuration.ts';
 import { type CheckedServer, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../../projections/health/check-settings.ts';
-import { evolveHealth, forgetHealth, type Health, healthOf } from '../../../projections/health/health.ts';
+import { evolveHealth, forgetHealth, type Health, healthOf, type MutableHealth } from '../../../projections/health/health.ts';
 import type { Thresholds } from '../../../projections/health/hysteresis.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 
@@ -70,7 +70,7 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
   const settings = activeConfigurationOf({ configuration: { ...configuration, regions: [] }, digest: '', position: 0, at: 0 });
   let backends: readonly BackendSettings[] = [];
   let thresholds: ReadonlyMap<string, Thresholds> = new Map();
-  const health: Health = new Map();
+  const health: MutableHealth = new Map();
   let position = 0;
 
   const record = (result: ServerCheckResult) => {
