@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { availabilityIn } from '../../src/history/availability/availability.ts';
+import { storedChangeDifferences } from '../../src/history/changes/change-differences.ts';
 import type { Explanation } from '../../src/history/explanation.ts';
 import type { Moment } from '../../src/history/moments/moment.ts';
 import { type RecordingNode, recordingNode } from '../support/recording-node.ts';
@@ -70,6 +71,9 @@ test('timeline and availability equal those of a replay, also after torn, damage
           }) as [Moment, Moment];
           assert.deepEqual(await node.stored().timeline(from, to, filter), await node.replayed.timeline(from, to, filter));
         }
+        await node.record();
+        const { compared, differences } = await storedChangeDifferences(node.folder, node.log);
+        assert.deepEqual([compared > 0, differences], [true, []]);
         const range = { from: node.log.oldest.at, to: node.log.end.at + 1_000 };
         const whole = [{ at: 0 }, { at: range.to }, { entriesMax: 1_000 }] as const;
         assert.deepEqual(await node.stored().timeline(...whole), await node.replayed.timeline(...whole));

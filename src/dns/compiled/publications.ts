@@ -20,15 +20,17 @@ export interface Publications {
 export function createPublications(control: Control, counters: Pick<VariantCounters, 'reclaim'>): Publications {
   let last: Publication = { number: 0, position: 0, at: 0 };
   let needsActivation = false;
+  const checkOrder = (position: number): void => {
+    if (position < last.position) assert.fail(`I6: a publication of position ${position} came after one of ${last.position}`);
+  };
   return {
     last: () => last,
-    checkOrder(position) {
-      assert.ok(position >= last.position, `I6: a publication of position ${position} came after one of ${last.position}`);
-    },
+    checkOrder,
     requireActivation() {
       needsActivation = true;
     },
     finish(served, at = last.at, position = last.position) {
+      checkOrder(position);
       if (needsActivation) served.activate();
       needsActivation = false;
       last = { number: last.number + 1, position, at };

@@ -8,6 +8,7 @@
  * | yes                | no more than it may add   | they join it                                                   |
  * | yes                | more                      | they wait for its end, so that every build ends                |
  */
+import assert from 'node:assert/strict';
 import type { Steps } from '../../base/steps.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
@@ -111,9 +112,11 @@ export function createZoneBuilds(source: AnswerTable, options: ZoneBuildsOptions
       first,
       stage: 'new',
     });
+    assert(requests.length <= 2, 'I9: only the zones that have begun and the newest ones wait');
   }
 
   function takeUp(next: Request): void {
+    assert(next === requests[0], 'I6: zones are built in the order of their requests');
     const difference = (pending?.contents ?? served).differenceTo(next.view);
     const { cost, removedServices } = difference;
     if (pending !== undefined && cost > pending.allowance) {
@@ -139,6 +142,7 @@ export function createZoneBuilds(source: AnswerTable, options: ZoneBuildsOptions
 
   /** The build is complete: switches readers to it. */
   function finish({ view, contents, removedServices, at, position, callers }: Build): void {
+    assert(pending === undefined || pending.contents === contents, 'I6: no zones overtake a pending build');
     const moved = Array.from(new Set([...removedServices, ...kept.keys()]), (service) => [service, view.answerOf(service)] as const);
     source.replaceZones(view.zones, removedServices);
     kept.clear();

@@ -2,6 +2,7 @@
  * Publishes changed answers and SOA serials to the DNS answer table after each change of state, before any other work.
  */
 
+import assert from 'node:assert/strict';
 import type { Steps } from '../../base/steps.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
@@ -18,11 +19,12 @@ import { type AnswerTable, createAnswerTable } from '../compiled/answer-table.ts
 import type { TableWriter } from '../compiled/table-writer.ts';
 import { createGeography, type Geography } from '../geography/geography.ts';
 import { nameOf } from '../protocol/names.ts';
+import { withChallenges } from '../zones/challenge-records.ts';
 import type { ZoneSet } from '../zones/zone.ts';
 import { type AnsweredNames, createAnsweredNames } from './answered-names.ts';
 import type { Presigner } from './presigner.ts';
 import { createSlicedPublisher } from './sliced-publisher.ts';
-import { createZonePublisher } from './zone-publisher.ts';
+import { createZonePublisher, withCopiedAnswers } from './zone-publisher.ts';
 
 type Withheld = ZoneSet['withheld'];
 
@@ -41,12 +43,14 @@ interface TableSources {
   readonly signed: ZoneSigningSource;
   readonly geography: Geography;
   readonly withheld: Withheld;
+  readonly challenges?: readonly Challenge[];
 }
 
-function tableOf(state: State, names: AnsweredNames, { signed, geography, withheld }: TableSources): AnswerTable {
-  const table = createAnswerTable({ ...names.buildZones(), withheld }, signed, (zone) => serialOf(state.intent, zone.name));
+function tableOf(state: State, names: AnsweredNames, { signed, geography, withheld, challenges = [] }: TableSources): AnswerTable {
+  const { zones, copies } = withChallenges({ ...names.buildZones(), withheld }, challenges);
+  const table = createAnswerTable(zones, signed, (zone) => serialOf(state.intent, zone.name));
   table.setClients(geography.clients());
-  table.publish(names.answersFor(servicesOf(state.configuration)));
+  table.publish(withCopiedAnswers(names.answersFor(servicesOf(state.configuration)), copies));
   return table;
 }
 
@@ -54,6 +58,8 @@ export interface AnswerPublisher {
   readonly listener: Listener;
   /** Builds the table that this publisher keeps current. */
   firstTable(signed: ZoneSigningSource): AnswerTable;
+  /** What that table must equal now. It is built from the state and the challenges, and uses nothing that was published. */
+  tableFromNothing(signed: ZoneSigningSource): AnswerTable;
   /** Publishes all changes so far, and each later one immediately. `table`: the writer of the first table. */
   begin(table: TableWriter): void;
   /** The country database changed. */
@@ -173,8 +179,17 @@ export function answerPublisher(
       for (const service of change.services) slices.discardPresigned(service);
       if (!isEmpty(changed)) publishSoon();
     },
-    firstTable: (signed) => tableOf(state, names, { signed, geography, withheld: withheld() }),
+    firstTable(signed) {
+      assert(table === undefined, 'I6: the copies of answers are those of the published zones');
+      return tableOf(state, names, { signed, geography, withheld: withheld() });
+    },
+    tableFromNothing(signed) {
+      const places = Object.assign(createGeography(state), { databases: geography.databases });
+      const sources = { signed, geography: places, withheld: withheld(), challenges: zones.challenges() };
+      return tableOf(state, createAnsweredNames(state, incomplete), sources);
+    },
     begin(target) {
+      assert(table === undefined, 'I6: a publisher has one table');
       table = target;
       zones.begin(target.zones);
       publish();

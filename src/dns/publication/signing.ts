@@ -23,7 +23,7 @@ import type { Keys } from '../dnssec/keys/keys.ts';
 import { createServedKeyChanges } from '../dnssec/keys/served-key-changes.ts';
 import { type Membership, openKeys } from '../dnssec/keys/zone-keys.ts';
 import { signMany } from '../dnssec/sign-many.ts';
-import { createSignatureStore, signatureTimes } from '../dnssec/signatures.ts';
+import { createSignatureStore, type SignatureStore, signatureTimes } from '../dnssec/signatures.ts';
 import type { Name } from '../protocol/names.ts';
 import { createPresigner, type Presigner } from './presigner.ts';
 
@@ -40,7 +40,7 @@ export interface SigningParts {
 
 export interface Signing {
   readonly keys: Keys;
-  readonly signed: ZoneSigningSource;
+  readonly signed: ZoneSigningSource & { readonly signatures: SignatureStore };
   readonly presigner: Presigner;
   /** Listener for the engine, after the one that publishes answers. */
   readonly listener: Listener;

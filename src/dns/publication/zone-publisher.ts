@@ -16,6 +16,7 @@ export interface ZonePublisher {
   setChallenges(challenges: readonly Challenge[]): void;
   /** The same if the challenges changed. */
   publishChallenges(table: TableWriter, first: Steps<void>): void;
+  challenges(): readonly Challenge[];
   /** Resolves when DNS answers with the current challenges; to false if it stops before. */
   challengesServed(): Promise<boolean>;
   /** Adds a copy of a wildcard's answer for each name that a challenge hides from the wildcard. */
@@ -72,20 +73,23 @@ export function createZonePublisher(state: Pick<State, 'at' | 'position'>): Zone
     publishChallenges(table, first) {
       if (challengesChanged) build(table, first);
     },
+    challenges: () => challenges,
     async challengesServed() {
       if (challengesChanged && !isStopped) await new Promise<void>((resolve) => waitingForBuild.push(resolve));
       return (await lastBuild) === 'answered' && !isStopped;
     },
-    *withCopies(answers) {
-      for (const answer of answers) {
-        yield answer;
-        for (const service of copies.get(answer.service) ?? []) yield { ...answer, service };
-      }
-    },
+    withCopies: (answers) => withCopiedAnswers(answers, copies),
     isCurrent: () => !challengesChanged && runningBuilds === 0,
     stop() {
       isStopped = true;
       for (const started of waitingForBuild.splice(0)) started();
     },
   };
+}
+
+export function* withCopiedAnswers(answers: Iterable<ServiceAnswer>, copies: ChallengedZones['copies']): Generator<ServiceAnswer> {
+  for (const answer of answers) {
+    yield answer;
+    for (const service of copies.get(answer.service) ?? []) yield { ...answer, service };
+  }
 }

@@ -1,4 +1,5 @@
 /** Applies events to a state, and records what they change as one block. It is a replay, so a running node and a rebuild share it. */
+import assert from 'node:assert/strict';
 import type { Place } from '../../engine/backup/change-file-names.ts';
 import type { Event } from '../../events/event.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
@@ -36,6 +37,7 @@ export interface BlockStart {
 }
 
 export function recordBlock(state: MutableState, { from, previous, isFirstOfFile, views }: BlockStart): BlockRecorder {
+  assert(previous === undefined || previous.head.to.position === from.position, 'I11: a block begins where the previous one ends');
   const timeline = followAnswers(state, from, views);
   const explanations = writeExplanations(state, from.at, isFirstOfFile);
   const comparison = previous === undefined ? beginComparison(state) : continued(previous.head.comparison);
@@ -52,6 +54,8 @@ export function recordBlock(state: MutableState, { from, previous, isFirstOfFile
     finish(head) {
       settle(state.at);
       const { position, at, livedAt } = state;
+      assert(position >= from.position, 'I11: a block does not end before it begins');
+      assertInOrder([...timeline.changes, state]);
       const [availability, explained] = [availabilityOf(recorder, knownGrades), explanations.finish()];
       return {
         head: { ...head, from, to: { position, at }, livedAt, comparison },
@@ -61,6 +65,14 @@ export function recordBlock(state: MutableState, { from, previous, isFirstOfFile
       };
     },
   };
+}
+
+/** Readers search the changes by time and by position. */
+function assertInOrder(places: readonly Place[]): void {
+  for (const [index, { position, at }] of places.entries()) {
+    const before = places[index - 1];
+    assert(before === undefined || (before.position <= position && before.at <= at), 'I11: changes are in the order of the log');
+  }
 }
 
 function continued({ periods, ...comparison }: DigestComparison): DigestComparison {

@@ -115,7 +115,7 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
         const blocks = consecutiveBlocks(source);
         const last = blocks.at(-1);
         if (last === undefined || last.head.hash === verifiedHash) return blocks;
-        if (last.head.hash !== (await hashAt(source.log, last.head.to.position))) files.cut(last.path, 0);
+        if (last.head.hash !== (await batchHashAt(source.log, last.head.to.position))) files.cut(last.path, 0);
         else if (isIntact(last)) verifiedHash = last.head.hash;
         else store.discard(last);
       }
@@ -140,7 +140,7 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
       const { state, ...start } = await startAfter(source, last);
       const recorder = recordBlock(state, start);
       const endsFile = await applyEvents(source, state, recorder, { until, checkpoint: last?.head.endsFile ? state.position + 1 : 0 });
-      const hash = await hashAt(log, state.position);
+      const hash = await batchHashAt(log, state.position);
       files.append(recorder.finish({ node: log.node, version, foldVersion, hash, endsFile }), start.isFirstOfFile ? undefined : last);
       [verifiedHash, kept] = [hash, state];
       // A checkpoint can replace the state without naming the affected services.
@@ -198,13 +198,13 @@ async function applyEvents(
   return false;
 }
 
-async function beginsWithCheckpoint(log: EventLog): Promise<boolean> {
+export async function beginsWithCheckpoint(log: EventLog): Promise<boolean> {
   for await (const { events } of log.read()) return events[0]?.type === 'log.checkpoint';
   return false;
 }
 
 /** Of the batch that contains a position; empty if the log does not. */
-async function hashAt(log: EventLog, position: number): Promise<string> {
+export async function batchHashAt(log: EventLog, position: number): Promise<string> {
   if (position < log.oldest.position || position > log.end.position) return '';
   for await (const { hash } of log.read({ from: position })) return Buffer.from(hash).toString('hex');
   return '';

@@ -10,6 +10,7 @@ import { awaitFirstHeartbeats } from '../../../dns/publication/first-heartbeats.
 import type { AnswerPublisher } from '../../../dns/publication/published-answers.ts';
 import { answerPublisher } from '../../../dns/publication/published-answers.ts';
 import type { Signing } from '../../../dns/publication/signing.ts';
+import { tableDifferences } from '../../../dns/publication/table-differences.ts';
 import type { SpareThreads } from '../../../dns/server/spare-threads.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { createTableReaders } from '../../../dns/server/table-readers.ts';
@@ -26,6 +27,8 @@ import { trafficRoutes } from './routes.ts';
 export interface Answers {
   readonly readers: TableReaders;
   readonly publisher: AnswerPublisher;
+  /** How the table differs from one that is compiled from nothing: `table-differences.ts`. */
+  differences(): readonly string[] | undefined;
 }
 
 interface AnswerSources {
@@ -70,7 +73,7 @@ export async function setupAnswers(node: Node, { countries, dnssec, recovery, in
   };
   applySettings();
   node.onReload(applySettings);
-  return { readers, publisher };
+  return { readers, publisher, differences: () => tableDifferences({ state, publisher, writer: readers.writer, signed: dnssec.signed }) };
 }
 
 /** Returns the port. */
