@@ -256,6 +256,12 @@ describe('agent with a stolen token', () => {
   });
 });
 
+it('still selects by the client after it has limited a share, and otherwise at random', () => {
+  const variants = [a, b].map((address) => ({ addresses: [address], weight: 1 }));
+  const limited = (selection: 'client' | 'sequence') => withinShare({ selection, variants }, is(a), 10, []).selection;
+  assert.deepEqual([limited('client'), limited('sequence')], ['client', 'random']);
+});
+
 it('keeps a weight of at least 1 for each variant, however small the share is', () => {
   const variants = [1, 1_000_000, 1, 1_000_000].map((weight, index) => ({ addresses: [`192.0.2.${index}`], weight }));
   const bounded = withinShare({ selection: 'random', variants }, (address) => address < '192.0.2.2', 1, []);

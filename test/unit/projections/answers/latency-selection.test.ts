@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import type { Event, NewEvent } from '../../../../src/events/event.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
+import { latencyOfAddress } from '../../../../src/projections/answers/latency-selection.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import type { State } from '../../../../src/projections/state.ts';
@@ -148,4 +149,9 @@ describe('selection by latency', () => {
       tries(100),
     );
   });
+});
+
+it('takes the slowest port with enough measurements as the latency of an address', () => {
+  const port = (averageUs: number, samples = 3) => ({ latency: { averageUs, samples } });
+  assert.equal(latencyOfAddress({ servers: [port(10), port(30), port(20), port(90, 2)] }, 3)?.averageUs, 30);
 });

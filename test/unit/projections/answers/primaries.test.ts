@@ -4,14 +4,17 @@ import { recordPrimaries, stopNode } from '../../../../src/commands/node/node.ts
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { policyEvents } from '../../../../src/history/what-if/other-policy.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
-import { primariesOf } from '../../../../src/projections/answers/primaries.ts';
+import { arePrimariesApart, failoverTarget, leadingAddress, primariesOf } from '../../../../src/projections/answers/primaries.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import type { State } from '../../../../src/projections/state.ts';
 import {
   a,
+  a6,
   app,
   at,
   b,
+  b6,
+  c,
   checked,
   configurationOf,
   configured,
@@ -80,4 +83,24 @@ test('omits recorded primaries from a what-if', () => {
 test('keeps the version in a checkpoint, and across one that has none', () => {
   assert.equal(stateOf(at(2, restated(stateOf(at(1, ...healthy, started()))))).version, '1.2.3');
   assert.equal(stateOf(at(1, ...healthy, started(), restated(stateOf(at(1, ...healthy))))).version, '1.2.3');
+});
+
+const inRegions = (domain: object = {}) =>
+  stateOf(at(1, ...configured(oneDomain([a, a6, c, ...[b, b6].map((address) => ({ address, region: 'us' }))], { ...manual, ...domain }))));
+
+test('compares primaries that share no family by their regions, and none that is missing', () => {
+  const isApart = (AAAA: string | null) => arePrimariesApart(inRegions(), app, { A: a, AAAA: null }, { A: null, AAAA });
+  assert.deepEqual([a6, b6, null].map(isApart), [false, true, false]);
+  assert.deepEqual([leadingAddress({ A: a, AAAA: b6 }), leadingAddress({ A: null, AAAA: b6 })], [a, b6]);
+});
+
+test('names the region as the target of a failover, unless it has a choice of servers that clients notice', () => {
+  assert.deepEqual(
+    [
+      failoverTarget(inRegions(), app, b),
+      failoverTarget(inRegions(), app, a),
+      failoverTarget(inRegions({ failover_between: 'regions' }), app, a),
+    ],
+    ['us', a, 'eu'],
+  );
 });

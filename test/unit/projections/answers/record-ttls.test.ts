@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NewEvent } from '../../../../src/events/event.ts';
-import { dnskeyKeptSeconds, longestTtlSecondsOf, recordsKeptSeconds } from '../../../../src/projections/answers/record-ttls.ts';
+import {
+  answerKeptSeconds,
+  dnskeyKeptSeconds,
+  longestTtlSecondsOf,
+  recordsKeptSeconds,
+} from '../../../../src/projections/answers/record-ttls.ts';
 import { checkpointOf } from '../../../../src/projections/checkpoint.ts';
 import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
 import type { State } from '../../../../src/projections/state.ts';
@@ -126,4 +131,9 @@ it('longestTtlSecondsOf returns the longest TTL of a zone, or of all zones witho
     ['a.test', 'b.test', 'c.test', 'd.test', undefined].map((zone) => longestTtlSecondsOf(configuration, zone)),
     [45, 50, 60, 3, 70],
   );
+});
+
+it('caches may keep the answers of a service for its earlier TTL, and those of others for their own', () => {
+  const state = stateOf(at(1_000, ...under(600, '1s')), at(2_000, ...under(5, '1s')), at(102_000, nothing));
+  assert.deepEqual([answerKeptSeconds(state, app, 5), answerKeptSeconds(state, 'other.example.com', 5)], [500, 5]);
 });
