@@ -25,7 +25,7 @@ const program = {
       return { contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', url), loader: 'ts' };
     });
     // Loaded before the bundle by `main.ts`, and has state.
-    onResolve({ filter: /\/node-signals\.ts$/ }, () => ({ path: '../cli/terminal/node-signals.js', external: true }));
+    onResolve({ filter: /\/machine-signals\.ts$/ }, () => ({ path: '../cli/machine-signals.js', external: true }));
     // Messages of validation in forty languages.
     onLoad({ filter: /[\\/]zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({ contents: "export { default as en } from './en.js';" }));
   },
@@ -49,7 +49,7 @@ const shared = {
   target: 'node20.6',
 };
 
-const commandLine = join(source, 'cli', 'command-line.ts');
+const commandLine = join(source, 'cli', 'machine-command-line.ts');
 const threads = readdirSync(source, { recursive: true })
   .filter((path) => path.endsWith('.ts'))
   .flatMap((path) => {

@@ -24,12 +24,13 @@ import { servers, service } from '../src/cli/demo/servers.ts';
 import { exportLines } from '../src/engine/log/export.ts';
 import { openLevelLog } from '../src/engine/log/level-log.ts';
 import { systemClock } from '../src/platform/clock.ts';
+import { machine as realMachine } from '../src/platform/host/machine.ts';
 import { buildNetwork, type Cable, machine, type Network, ownNetwork, type Traffic } from '../test/e2e/network-namespaces.ts';
 import { summarizeObservations } from '../test/support/observations.ts';
 
 type Played = Observable & Pick<DemoEnvironment, 'client' | 'dataFolder' | 'stopOverwatch' | 'close'>;
 
-const clock = systemClock();
+const clock = systemClock(realMachine.time);
 /** Each machine of the partition has an address of its own. */
 const agentPorts: AgentPorts = { web: 80, dns: 53, api: 8080, gossip: 7946 };
 const { signal } = new AbortController();
@@ -168,7 +169,7 @@ async function write(environment: Played): Promise<void> {
 async function wholeLog(dataFolder: string): Promise<string> {
   const log = await openLevelLog({ directory: join(dataFolder, 'log'), createIfMissing: false });
   const lines: string[] = [];
-  for await (const batch of exportLines(log, {})) lines.push(...batch);
+  for await (const batch of exportLines(realMachine.randomness, log, {})) lines.push(...batch);
   await log.close();
   return asLines(lines);
 }

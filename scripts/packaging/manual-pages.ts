@@ -1,5 +1,6 @@
 /** Man pages from the help: `opengslb(1)`, and one for each command with its subcommands, such as `opengslb-drain(1)`. */
 import type { Command } from 'commander';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { program } from '../../src/cli/program.ts';
 import { manifest } from './release.ts';
 
@@ -56,7 +57,7 @@ function sectionsBelow(command: Command, path: string): readonly string[] {
 
 /** By the name of the page. */
 export async function manualPages(date: Date): Promise<ReadonlyMap<string, string>> {
-  const root = await program();
+  const root = await program(machineIo);
   const nameOf = (command: Command): string => (command === root ? 'opengslb' : `opengslb-${command.name()}`);
   const summaryOf = (command: Command): string => command.createHelp().subcommandDescription(command).split('\n')[0] ?? '';
 

@@ -47,7 +47,7 @@ export function createApi(options: ApiOptions): Api {
     connectionsCheckingInterval: apiLimits.timeoutCheckMs,
     IncomingMessage: requestsUpgradedOn(`${prefix}${streamPath}`),
   };
-  const tls = options.tls && readTls(options.tls);
+  const tls = options.tls && readTls(options.host.files, options.tls);
   const api = fastify({
     ...((tls === undefined ? { http } : { https: { ...http, ...tls, handshakeTimeout: apiLimits.requestMsMax } }) as { http: typeof http }),
     bodyLimit: apiLimits.bodyBytesMax,
@@ -55,6 +55,8 @@ export function createApi(options: ApiOptions): Api {
     keepAliveTimeout: apiLimits.idleMs,
     connectionTimeout: apiLimits.idleMs,
     routerOptions: { maxParamLength: apiLimits.pathPartCharactersMax },
+    // No plugin waits for anything, and the timer would not be that of the host.
+    pluginTimeout: 0,
     // A request on an open connection during shutdown gets a normal response with the API's own error body.
     return503OnClosing: false,
     clientErrorHandler(error, socket) {
@@ -65,7 +67,8 @@ export function createApi(options: ApiOptions): Api {
       return sendError(reply as FastifyReply, errorOf(error));
     },
   }).withTypeProvider<ZodTypeProvider>();
-  if (options.tls && tls) followRenewals(api, options.tls, tls, { path: options.issuedCertificatePath, clock, logger });
+  options.host.network.adopt(api.server, 'api');
+  if (options.tls && tls) followRenewals(options.host, api, options.tls, tls, { path: options.issuedCertificatePath, clock, logger });
   limitConnections(api.server, apiLimits.connectionsMax);
   // An unknown expectation may be ignored (RFC 9110 section 10.1.1); Node would answer it without a body.
   api.server.on('checkExpectation', (request, response) => api.server.emit('request', request, response));
@@ -78,16 +81,21 @@ export function createApi(options: ApiOptions): Api {
   closeAfterIgnoredUpgrades(api);
   const { engine, sharing, isUnconfirmed = () => false } = options;
   const tokens = { intent: () => engine.state.intent, now: () => clock.now(), caughtUp: sharing?.caughtUp, isUnconfirmed };
-  authenticateRequests(api, access, clock, logger, tokens);
-  encodeLongLists(api, hasOldWords(options.compatibility) ? oldResponseTo : () => undefined);
-  limitReadTime(api);
-  handleErrors(api, logger);
+  authenticateRequests(options.host, api, access, clock, logger, tokens);
+  encodeLongLists(options.host.time, api, hasOldWords(options.compatibility) ? oldResponseTo : () => undefined);
+  limitReadTime(options.host.time, api);
+  handleErrors(options.host.time, api, logger);
   limitCloseTime(api, clock);
   acceptOldParameters(api);
   if (hasOldWords(options.compatibility)) returnOldWords(api);
   // Before routes are collected for the OpenAPI document, because pages are not part of the API.
   if (options.dashboard !== undefined) dashboardPages(api, options.dashboard);
-  const context = { ...options, routes: collectRoutes(api), scans: createLogScans(), generatedAt: () => formatTime(clock.now()) };
+  const context = {
+    ...options,
+    routes: collectRoutes(api),
+    scans: createLogScans(options.host.time),
+    generatedAt: () => formatTime(clock.now()),
+  };
   void api.register(
     (scope, _options, done) => {
       for (const routes of [openapiRoutes, ...options.routes]) routes(scope.withTypeProvider<ZodTypeProvider>(), context);

@@ -9,12 +9,13 @@ import type { Geography } from '../dns/geography/geography.ts';
 import type { NameResolver } from '../dns/resolution/name-resolver.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EventLog } from '../engine/log/log.ts';
+import type { HostWithLogs } from '../engine/log/log-storage.ts';
 import type { NewEvent } from '../events/event.ts';
 import type { LiveAvailability } from '../history/availability/live-availability.ts';
 import type { HistoryQueries } from '../history/history-queries.ts';
 import type { PastStateOptions } from '../history/past-state.ts';
 import type { Agents } from '../inputs/agents/agents.ts';
-import type { Reload } from '../inputs/configuration/reload.ts';
+import type { Reload } from '../inputs/configuration/reload/reload.ts';
 import type { Check } from '../inputs/health/check.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
@@ -36,13 +37,14 @@ export interface Readiness {
 }
 
 export interface RouteContext {
+  readonly host: HostWithLogs;
   readonly engine: Engine;
   /** Undefined: changes stay on this node. */
   readonly sharing?: Sharing | undefined;
   /** Whether the node has lost data that no peer has sent again. Undefined: never. */
   readonly isUnconfirmed?: (() => boolean) | undefined;
-  /** Runs a probe. Undefined: the main thread does. */
-  readonly check?: Check | undefined;
+  /** Runs a probe. */
+  readonly check: Check;
   /** Read-only. */
   readonly log: EventLog;
   /** Finds the nearest snapshot, for states of the past; undefined: there are none. */

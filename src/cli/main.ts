@@ -1,23 +1,24 @@
 #!/usr/bin/env node
 /**
  * `opengslb`: the entry point. `--mode overwatch --config F`, the original's syntax, is equivalent to `overwatch
- * --config F`. The original also accepts its options with one dash.
+ * --config F`.
  *
  * This file and its static imports use no syntax after Node 12, such as `?.` or top-level `await`, so that an old Node reaches the check.
  */
 import '../platform/sequential-imports.ts';
 import { isSupportedNode, minimumNode } from '../platform/version.ts';
-import { catchNodeSignals, startsNode } from './terminal/node-signals.ts';
+import { machineSignals } from './machine-signals.ts';
+import { startsNode } from './signals.ts';
 
 if (!isSupportedNode(process.versions.node)) {
   console.error(`opengslb: Node ${minimumNode} or newer is required, but ${process.execPath} is Node ${process.versions.node}.`);
   process.exit(1);
 }
 
-const args = process.argv.slice(2).map((word) => word.replace(/^-(?=(?:config|mode|version)(?:=|$))/, '--'));
+const args = process.argv.slice(2);
 // Logs, exports and configurations are for their owner only. LevelDB creates its files itself, with the mode that this leaves.
 process.umask(0o077);
-if (startsNode(args)) catchNodeSignals();
+if (startsNode(args)) machineSignals.catchAsNode();
 
 /** A command that never ends is no success. The code is that of Node for an unsettled top-level `await`. */
 function failUnfinished(): void {
@@ -25,7 +26,7 @@ function failUnfinished(): void {
 }
 process.once('beforeExit', failUnfinished);
 // Loaded after the signal handlers are installed, because it takes much longer and a signal may arrive meanwhile.
-void import('./command-line.ts').then(async ({ runCommandLine }) => {
-  await runCommandLine(args);
+void import('./machine-command-line.ts').then(async ({ runOnMachine }) => {
+  await runOnMachine(args);
   process.off('beforeExit', failUnfinished);
 });

@@ -4,9 +4,11 @@
  * unknown commands load all of them.
  */
 
-import { Command, Option } from 'commander';
+import { Command, Option, type OutputConfiguration } from 'commander';
 import { ignoreFileModes } from '../platform/file-modes.ts';
+import type { Time } from '../platform/host/time.ts';
 import { version } from '../platform/version.ts';
+import type { Io } from './io.ts';
 import { relatedLine } from './related-commands.ts';
 import { addCompatibility, pathOf } from './terminal/compatibility.ts';
 
@@ -16,75 +18,77 @@ const example = '\nExample:\n  opengslb demo\n  opengslb status --api http://127
 
 type Load = () => Promise<Command>;
 
-const groups: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
+type Groups = Readonly<Record<string, Readonly<Record<string, Load>>>>;
+
+const commandGroups = (io: Io): Groups => ({
   'Everyday work:': {
-    status: async () => (await import('./commands/inspect/status.ts')).statusCommand(),
-    explain: async () => (await import('./commands/inspect/explain.ts')).explainCommand(),
-    traffic: async () => (await import('./commands/inspect/traffic.ts')).trafficCommand(),
-    readiness: async () => (await import('./commands/inspect/readiness.ts')).readinessCommand(),
-    drain: async () => (await import('./commands/change/drain.ts')).drainCommand(),
-    undrain: async () => (await import('./commands/change/drain.ts')).undrainCommand(),
-    shift: async () => (await import('./commands/change/shift.ts')).shiftCommand(),
-    failover: async () => (await import('./commands/change/failover.ts')).failoverCommand(),
-    freeze: async () => (await import('./commands/change/freeze.ts')).freezeCommand(),
-    apply: async () => (await import('./commands/change/apply.ts')).applyCommand(),
-    changes: async () => (await import('./commands/inspect/changes.ts')).changesCommand(),
-    undo: async () => (await import('./commands/inspect/changes.ts')).undoCommand(),
+    status: async () => (await import('./commands/inspect/status.ts')).statusCommand(io),
+    explain: async () => (await import('./commands/inspect/explain.ts')).explainCommand(io),
+    traffic: async () => (await import('./commands/inspect/traffic.ts')).trafficCommand(io),
+    readiness: async () => (await import('./commands/inspect/readiness.ts')).readinessCommand(io),
+    drain: async () => (await import('./commands/change/drain.ts')).drainCommand(io),
+    undrain: async () => (await import('./commands/change/drain.ts')).undrainCommand(io),
+    shift: async () => (await import('./commands/change/shift.ts')).shiftCommand(io),
+    failover: async () => (await import('./commands/change/failover.ts')).failoverCommand(io),
+    freeze: async () => (await import('./commands/change/freeze.ts')).freezeCommand(io),
+    apply: async () => (await import('./commands/change/apply.ts')).applyCommand(io),
+    changes: async () => (await import('./commands/inspect/changes.ts')).changesCommand(io),
+    undo: async () => (await import('./commands/inspect/changes.ts')).undoCommand(io),
   },
   'Set up:': {
-    init: async () => (await import('./commands/set-up/init.ts')).initCommand(),
-    invite: async () => (await import('./commands/set-up/invite.ts')).inviteCommand(),
-    join: async () => (await import('./commands/set-up/join.ts')).joinCommand(),
-    peers: async () => (await import('./commands/set-up/peers.ts')).peersCommand(),
-    tokens: async () => (await import('./commands/set-up/tokens.ts')).tokensCommand(),
+    init: async () => (await import('./commands/set-up/init.ts')).initCommand(io),
+    invite: async () => (await import('./commands/set-up/invite.ts')).inviteCommand(io),
+    join: async () => (await import('./commands/set-up/join.ts')).joinCommand(io),
+    peers: async () => (await import('./commands/set-up/peers.ts')).peersCommand(io),
+    tokens: async () => (await import('./commands/set-up/tokens.ts')).tokensCommand(io),
   },
   'Run:': {
-    overwatch: async () => (await import('./commands/run/overwatch.ts')).overwatchCommand(),
-    agent: async () => (await import('./commands/run/agent.ts')).agentCommand(),
-    monitor: async () => (await import('./commands/run/monitor.ts')).monitorCommand(),
+    overwatch: async () => (await import('./commands/run/overwatch.ts')).overwatchCommand(io),
+    agent: async () => (await import('./commands/run/agent.ts')).agentCommand(io),
+    monitor: async () => (await import('./commands/run/monitor.ts')).monitorCommand(io),
     demo: async () => (await import('./commands/demo/demo.ts')).demoCommand(),
-    config: async () => (await import('./commands/set-up/config.ts')).configCommand(),
+    config: async () => (await import('./commands/set-up/config.ts')).configCommand(io),
   },
   'Inspect running nodes:': {
-    zones: async () => (await import('./commands/inspect/zones.ts')).zonesCommand(),
-    state: async () => (await import('./commands/inspect/state.ts')).stateCommand(),
-    diff: async () => (await import('./commands/inspect/diff.ts')).diffCommand(),
-    monitors: async () => (await import('./commands/inspect/monitors.ts')).monitorsCommand(),
-    publishers: async () => (await import('./commands/inspect/publishers.ts')).publishersCommand(),
-    events: async () => (await import('./commands/inspect/events.ts')).eventsCommand(),
-    notify: async () => (await import('./commands/inspect/notify.ts')).notifyCommand(),
+    zones: async () => (await import('./commands/inspect/zones.ts')).zonesCommand(io),
+    state: async () => (await import('./commands/inspect/state.ts')).stateCommand(io),
+    diff: async () => (await import('./commands/inspect/diff.ts')).diffCommand(io),
+    monitors: async () => (await import('./commands/inspect/monitors.ts')).monitorsCommand(io),
+    publishers: async () => (await import('./commands/inspect/publishers.ts')).publishersCommand(io),
+    events: async () => (await import('./commands/inspect/events.ts')).eventsCommand(io),
+    notify: async () => (await import('./commands/inspect/notify.ts')).notifyCommand(io),
   },
   'Change running nodes:': {
-    agents: async () => (await import('./commands/change/agents.ts')).agentsCommand(),
-    overrides: async () => (await import('./commands/change/overrides.ts')).overridesCommand(),
-    servers: async () => (await import('./commands/change/servers.ts')).serversCommand(),
-    domains: async () => (await import('./commands/change/domains.ts')).domainsCommand(),
-    regions: async () => (await import('./commands/change/domains.ts')).regionsCommand(),
-    records: async () => (await import('./commands/change/records.ts')).recordsCommand(),
-    acme: async () => (await import('./commands/change/acme.ts')).acmeCommand(),
-    geo: async () => (await import('./commands/change/geo.ts')).geoCommand(),
-    sync: async () => (await import('./commands/change/sync.ts')).syncCommand(),
-    dnssec: async () => (await import('./commands/change/dnssec.ts')).dnssecCommand(),
-    'gossip-key': async () => (await import('./commands/change/gossip-key.ts')).gossipKeyCommand(),
+    agents: async () => (await import('./commands/change/agents.ts')).agentsCommand(io),
+    overrides: async () => (await import('./commands/change/overrides.ts')).overridesCommand(io),
+    servers: async () => (await import('./commands/change/servers.ts')).serversCommand(io),
+    domains: async () => (await import('./commands/change/domains.ts')).domainsCommand(io),
+    regions: async () => (await import('./commands/change/domains.ts')).regionsCommand(io),
+    records: async () => (await import('./commands/change/records.ts')).recordsCommand(io),
+    acme: async () => (await import('./commands/change/acme.ts')).acmeCommand(io),
+    geo: async () => (await import('./commands/change/geo.ts')).geoCommand(io),
+    sync: async () => (await import('./commands/change/sync.ts')).syncCommand(io),
+    dnssec: async () => (await import('./commands/change/dnssec.ts')).dnssecCommand(io),
+    'gossip-key': async () => (await import('./commands/change/gossip-key.ts')).gossipKeyCommand(io),
   },
   'This host:': {
-    backup: async () => (await import('./commands/logs/backup.ts')).backupCommand(),
-    restore: async () => (await import('./commands/logs/backup.ts')).restoreCommand(),
+    backup: async () => (await import('./commands/logs/backup.ts')).backupCommand(io),
+    restore: async () => (await import('./commands/logs/backup.ts')).restoreCommand(io),
     deploy: async () => (await import('./commands/run/deploy.ts')).deployCommand(),
     service: async () => (await import('./commands/set-up/service.ts')).serviceCommand(),
   },
   'Analyze logs:': {
-    bundle: async () => (await import('./commands/logs/bundle.ts')).bundleCommand(),
-    replay: async () => (await import('./commands/logs/replay.ts')).replayCommand(),
-    log: async () => (await import('./commands/logs/log.ts')).logCommand(),
-    simulate: async () => (await import('./commands/logs/simulate.ts')).simulateCommand(),
+    bundle: async () => (await import('./commands/logs/bundle.ts')).bundleCommand(io),
+    replay: async () => (await import('./commands/logs/replay.ts')).replayCommand(io),
+    log: async () => (await import('./commands/logs/log.ts')).logCommand(io),
+    simulate: async () => (await import('./commands/logs/simulate.ts')).simulateCommand(io),
   },
   'This client:': {
-    context: async () => (await import('./terminal/context.ts')).contextCommand(),
-    completion: async () => (await import('./commands/completion.ts')).completionCommand(),
-    version: async () => (await import('./commands/version.ts')).versionCommand(),
+    context: async () => (await import('./terminal/context.ts')).contextCommand(io),
+    completion: async () => (await import('./commands/completion.ts')).completionCommand(io),
+    version: async () => (await import('./commands/version.ts')).versionCommand(io),
   },
-};
+});
 
 /** For the help of commands with moments. */
 const momentsHelp = `Moments, in UTC unless they have a zone:
@@ -93,7 +97,7 @@ const momentsHelp = `Moments, in UTC unless they have a zone:
   Times from date, journalctl, git and server logs can be pasted in quotes.`;
 
 /** The command tree needed for a command line; without words, the complete tree. */
-export async function program(args: readonly string[] = []): Promise<Command> {
+export async function program(io: Io, args: readonly string[] = []): Promise<Command> {
   const root = new Command('opengslb')
     .description('Global server load balancer: authoritative DNS that answers with healthy servers')
     .version(`opengslb ${version}`, '-v, --version')
@@ -104,22 +108,36 @@ export async function program(args: readonly string[] = []): Promise<Command> {
     .addHelpText('after', `${example}${exitCodesHelp}`)
     .action(async (options: { readonly mode?: string; readonly config?: string }) => {
       if (options.mode === undefined && options.config === undefined) root.help({ error: true });
-      const { runConfiguredNode, defaultConfiguration } = await import('./commands/run/run-node.ts');
-      await runConfiguredNode({ config: options.config ?? defaultConfiguration, mode: options.mode });
+      const { runConfiguredNode, defaultConfiguration } = await io.time.waitFor(import('./commands/run/run-node.ts'));
+      await runConfiguredNode(io, { config: options.config ?? defaultConfiguration(io.env), mode: options.mode });
     });
-  const isNeeded = neededFor(args);
+  const groups = commandGroups(io);
+  const isNeeded = neededFor(args, groups);
   for (const [heading, commands] of Object.entries(groups)) {
     const needed = Object.entries(commands).filter(([name]) => isNeeded(name));
-    for (const command of await Promise.all(needed.map(([, load]) => load()))) root.addCommand(command.helpGroup(heading));
+    if (needed.length === 0) continue;
+    const loaded = await io.time.waitFor(Promise.all(needed.map(([, load]) => load())));
+    for (const command of loaded) root.addCommand(command.helpGroup(heading));
   }
-  for (const command of withAllBelow(root)) if (command.commands.length > 0) rejectUnknownCommands(command);
+  for (const command of withAllBelow(root)) if (command.commands.length > 0) rejectUnknownCommands(io.time, command);
   for (const command of withAllBelow(root))
     if (command.options.some(({ flags }) => flags.endsWith('<moment>'))) command.addHelpText('after', momentsHelp);
   for (const command of withAllBelow(root)) addRelatedCommands(command);
-  addCompatibility(root, withAllBelow(root));
-  for (const command of withAllBelow(root)) command.exitOverride().showHelpAfterError('(use --help for usage)');
-  for (const command of withAllBelow(root)) addFileModesOption(command);
+  addCompatibility(io, root, withAllBelow(root));
+  for (const command of withAllBelow(root))
+    command.exitOverride().configureOutput(commanderOutput(io)).showHelpAfterError('(use --help for usage)');
+  for (const command of withAllBelow(root)) addFileModesOption(io.env, command);
   return root;
+}
+
+/** Without a terminal, help has the width that commander selects for a pipe. */
+function commanderOutput(io: Io): OutputConfiguration {
+  return {
+    writeOut: (text) => io.stdout.write(text),
+    writeErr: (text) => io.stderr.write(text),
+    getOutHelpWidth: () => io.stdout.columns ?? 80,
+    getErrHelpWidth: () => io.stderr.columns ?? 80,
+  };
 }
 
 function addRelatedCommands(command: Command): void {
@@ -128,11 +146,11 @@ function addRelatedCommands(command: Command): void {
 }
 
 /** Any command may read a file with a mode check, such as `cli.yaml`. The help lists the option where a configuration is read. */
-function addFileModesOption(command: Command): void {
+function addFileModesOption(env: NodeJS.ProcessEnv, command: Command): void {
   const isListed = command.parent?.name() === 'config' || command.options.some(({ long }) => long === '--config');
   const option = new Option(ignoreFileModes.flag, 'no checks of file permissions, for mounts without modes').hideHelp(!isListed);
   command.addOption(option).on(`option:${option.name()}`, () => {
-    process.env[ignoreFileModes.variable] = 'true';
+    env[ignoreFileModes.variable] = 'true';
   });
 }
 
@@ -145,7 +163,7 @@ function addFileModesOption(command: Command): void {
  *     any other command            that one
  *     anything else, or nothing    all: for the help, or to suggest the closest one
  */
-function neededFor([first = '']: readonly string[]): (name: string) => boolean {
+function neededFor([first = '']: readonly string[], groups: Groups): (name: string) => boolean {
   if (first === '-v' || first === '--version') return () => false;
   const isAlone = first !== 'completion' && Object.values(groups).some((commands) => Object.hasOwn(commands, first));
   return (name) => !isAlone || name === first;
@@ -155,12 +173,12 @@ function neededFor([first = '']: readonly string[]): (name: string) => boolean {
  * Suggests the nearest subcommand to a misspelled one. Commander does this only for commands without an action of their
  * own; for others, such as `opengslb` itself, it reports too many arguments.
  */
-function rejectUnknownCommands(command: Command): void {
+function rejectUnknownCommands(time: Time, command: Command): void {
   if (command.registeredArguments.length > 0) return;
   command.allowExcessArguments().hook('preAction', async (parent, current) => {
     const [word] = current.args;
     if (current !== parent || word === undefined) return;
-    const { closestMatch } = await import('../base/closest-match.ts');
+    const { closestMatch } = await time.waitFor(import('../base/closest-match.ts'));
     const closest = closestMatch(
       word,
       parent.commands.map((child) => child.name()),

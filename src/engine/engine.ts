@@ -19,6 +19,7 @@ import { runSteps, type Steps } from '../base/steps.ts';
 import type { Command, CommandEnvelope, Rejection } from '../commands/command.ts';
 import type { TriedEnvelope, Untried } from '../commands/trial/trial.ts';
 import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
+import type { Time } from '../platform/host/time.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { changesNothing } from '../projections/health/repetition.ts';
 import { initialState, type MutableState, type State } from '../projections/state.ts';
@@ -86,6 +87,7 @@ export interface EngineOptions {
 }
 
 export function createEngine(
+  time: Time,
   world: World,
   listeners: readonly Listener[],
   onError: (error: unknown) => void,
@@ -97,7 +99,7 @@ export function createEngine(
     trials.notice(events);
     published.foldEvents(events);
   };
-  const parts = connectParts(world, { ...published, foldEvents }, onError, { state, onRecovery, beforeTimePasses });
+  const parts = connectParts(time, world, { ...published, foldEvents }, onError, { state, onRecovery, beforeTimePasses });
   const { observations, commands, commit, disk, loop, flush } = parts;
   let stopped = false;
 
@@ -122,7 +124,7 @@ export function createEngine(
     loop.wake();
     if (!loop.isRunning() || !isLarge(command, state)) return runSteps(steps);
     if (loop.queuedTasks() >= queuedCommandsMax) return tooMany(queuedCommandsMax);
-    return new Promise((resolve, reject) => loop.runBetweenTurns(() => runInSlices(steps, 1).then(resolve, reject)));
+    return new Promise((resolve, reject) => loop.runBetweenTurns(() => runInSlices(time, steps, 1).then(resolve, reject)));
   }
 
   return {
@@ -184,6 +186,7 @@ interface EngineParts extends Pick<Engine, 'flush'> {
 
 /** Three parts have a timer that wakes the loop: for the sync, for reopening the log, and for held results. */
 function connectParts(
+  time: Time,
   world: World,
   { passTime, foldEvents }: PublishedFold,
   onError: (error: unknown) => void,
@@ -210,7 +213,7 @@ function connectParts(
     onDropped: (event) => disk.drop(event, 'lost'),
   });
   const commands = createCommandQueue();
-  const turns = createTurns(world, { state, observations, commands, commit, disk, passTime, checkForStall, onError });
+  const turns = createTurns(time, world, { state, observations, commands, commit, disk, passTime, checkForStall, onError });
   const loop = createTurnLoop(world.clock, state, turns);
 
   function flush(): void {

@@ -11,10 +11,11 @@
  *
  * Catching up would cut short an override or a traffic move that began meanwhile, so it waits for their end.
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatTime } from '../base/format-time.ts';
 import { type Clock, type ClockTrust, earliestRightTime, type SystemClockOptions, systemClock } from '../platform/clock.ts';
+import type { Files } from '../platform/host/files.ts';
+import type { Host } from '../platform/host/host.ts';
 import type { Logger } from '../platform/logger.ts';
 import { replaceSynced } from '../platform/synced-files.ts';
 import { membersOf } from '../projections/intent/peers.ts';
@@ -55,11 +56,14 @@ export interface GuardedClock {
   stop(): void;
 }
 
-export function createGuardedClock({ lastEventAt, downtimeMsMax, folder, logger, onStep, ...sources }: GuardedClockOptions): GuardedClock {
-  const { wall = Date.now, monotonic = (): number => performance.now() } = sources;
+export function createGuardedClock(
+  host: Host,
+  { lastEventAt, downtimeMsMax, folder, logger, onStep, ...sources }: GuardedClockOptions,
+): GuardedClock {
+  const { wall = host.time.wall, monotonic = host.time.monotonic } = sources;
   const leapMsMax = downtimeMsMax ?? limits.downtimeMsDefault;
   const isHeld = lastEventAt >= earliestRightTime && wall() - lastEventAt > leapMsMax;
-  const resumption = openResumption(join(folder, 'resumed'), logger);
+  const resumption = openResumption(host.files, join(folder, 'resumed'), logger);
   let isConfirmed = false;
   /** Since then, neither a step nor another machine has contradicted the system time. */
   let doubtedAt = 0;
@@ -71,7 +75,7 @@ export function createGuardedClock({ lastEventAt, downtimeMsMax, folder, logger,
   const listeners: (() => void)[] = [];
   const notify = (): void => listeners.forEach((listener) => void listener());
 
-  const { catchUp, ...clock } = systemClock({
+  const { catchUp, ...clock } = systemClock(host.time, {
     ...sources,
     notBefore: lastEventAt,
     isHeld,
@@ -161,10 +165,10 @@ function periodsOf({ deadlines }: Pick<State, 'deadlines'>): readonly string[] {
 }
 
 /** In a file, because the next start sees no downtime any more. Without the file, the downtime is believed. */
-function openResumption(path: string, logger: Pick<Logger, 'warn'>): { get(): number; set(at: number): void } {
+function openResumption(files: Files, path: string, logger: Pick<Logger, 'warn'>): { get(): number; set(at: number): void } {
   let resumedAt = 0;
   try {
-    resumedAt = Number(readFileSync(path, 'utf8')) || 0;
+    resumedAt = Number(files.readFileSync(path, 'utf8')) || 0;
   } catch {
     // The node has never been down for long.
   }
@@ -173,7 +177,7 @@ function openResumption(path: string, logger: Pick<Logger, 'warn'>): { get(): nu
     set(at) {
       resumedAt = at;
       try {
-        replaceSynced(path, `${at}\n`, 0o600);
+        replaceSynced(files, path, `${at}\n`, 0o600);
       } catch (error) {
         logger.warn({ path, reason: (error as Error).message }, 'cannot store end of downtime');
       }

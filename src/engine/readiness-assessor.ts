@@ -1,8 +1,9 @@
 /** Computes readiness in slices, for the route, the metrics and previews. They share the results of services that have not changed. */
-import { setTimeout } from 'node:timers/promises';
 import type { Steps } from '../base/steps.ts';
 import type { NewEvent } from '../events/event.ts';
 import type { Clock } from '../platform/clock.ts';
+import { deadlineSignal } from '../platform/deadline-signal.ts';
+import type { Time } from '../platform/host/time.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { affectedServices } from '../projections/preview.ts';
 import type { Demand } from '../projections/readiness/demand.ts';
@@ -29,7 +30,7 @@ const demandAgeMsMax = 300_000;
 const previewLimits = { servicesMax: 10_000, demandMsMax: 300, computeMsMax: 2_000 } as const;
 const notCompared = 'Readiness was not compared, because this would take too long. Run "opengslb readiness" after the change.';
 
-export function createAssessor(state: State, clock: Clock, busiestDemand: BusiestDemand): Assessor {
+export function createAssessor(time: Time, state: State, clock: Clock, busiestDemand: BusiestDemand): Assessor {
   const lossesOf = cachedLosses(state);
   let known: Demand | undefined;
   let validUntil = 0;
@@ -48,7 +49,7 @@ export function createAssessor(state: State, clock: Clock, busiestDemand: Busies
     busiestDemand,
     recentDemand,
     assess(demand, options, signal) {
-      const assessed = previous.then(() => runInSlices(until(signal, readinessOf(state, lossesOf, demand, options)), 1));
+      const assessed = previous.then(() => runInSlices(time, until(signal, readinessOf(state, lossesOf, demand, options)), 1));
       previous = assessed.catch(() => {}).then(() => {});
       return assessed;
     },
@@ -57,9 +58,9 @@ export function createAssessor(state: State, clock: Clock, busiestDemand: Busies
       if (length === 0) return [];
       if (length > previewLimits.servicesMax) return [notCompared];
       // Without a response of the peers in time, the previous demand is used.
-      await Promise.race([recentDemand().catch(() => {}), setTimeout(previewLimits.demandMsMax, undefined, { ref: false })]);
-      const steps = until(AbortSignal.timeout(previewLimits.computeMsMax), worsening(state, lossesOf, known, events));
-      return (await runInSlices(steps, 1)) ?? [notCompared];
+      await Promise.race([recentDemand().catch(() => {}), time.sleep(previewLimits.demandMsMax, { ref: false })]);
+      const steps = until(deadlineSignal(time, previewLimits.computeMsMax), worsening(state, lossesOf, known, events));
+      return (await runInSlices(time, steps, 1)) ?? [notCompared];
     },
   };
 }

@@ -3,9 +3,11 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import type { Closer } from '../platform/close-all.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Engine, Listener } from './engine.ts';
+import type { HostWithLogs } from './log/log-storage.ts';
 import type { World } from './world.ts';
 
 export interface Runtime {
+  readonly host: HostWithLogs;
   /** As it was at the start, with secrets, and without regions and domains. The active one is in the state. */
   readonly configuration: Configuration;
   readonly version: string;

@@ -9,12 +9,12 @@
  */
 import assert from 'node:assert/strict';
 import { createHmac, type Hmac, timingSafeEqual } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import { bytesOf } from '../base/values/byte-size.ts';
 import { sha256, timestamp } from '../base/values/scalars.ts';
+import type { Files } from '../platform/host/files.ts';
 import type { Warn } from '../platform/logger.ts';
 import { foldVersion } from '../projections/fold-version.ts';
 import { decodeState, encodeInPieces } from '../projections/snapshot.ts';
@@ -62,9 +62,9 @@ export interface SnapshotFolder {
 }
 
 /** `key`: a secret of this node. `warn` receives each skipped snapshot and the reason. */
-export function openSnapshotFolder(folder: string, key: Uint8Array, warn: Warn): SnapshotFolder {
+export function openSnapshotFolder(files: Files, folder: string, key: Uint8Array, warn: Warn): SnapshotFolder {
   const names = async () =>
-    (await readdir(folder).catch(() => []))
+    (await files.promises.readdir(folder).catch(() => []))
       .filter((name) => /^\d{16}\.snapshot$/.test(name))
       .sort()
       .reverse();
@@ -76,8 +76,8 @@ export function openSnapshotFolder(folder: string, key: Uint8Array, warn: Warn):
       const reasons: string[] = [];
       let restored: MutableState | undefined;
       const all = await names();
-      for (const name of all.slice(await countExcluded(folder, all, isIncluded))) {
-        const outcome = await restoreFrom(join(folder, name), key, log, isIncluded);
+      for (const name of all.slice(await countExcluded(files, folder, all, isIncluded))) {
+        const outcome = await restoreFrom(files, join(folder, name), key, log, isIncluded);
         if (outcome === undefined) continue;
         if (typeof outcome !== 'string') {
           restored = outcome;
@@ -94,61 +94,67 @@ export function openSnapshotFolder(folder: string, key: Uint8Array, warn: Warn):
     },
 
     async removeBefore(position) {
-      for (const name of await names()) if (Number.parseInt(name, 10) < position) await rm(join(folder, name), { force: true });
+      for (const name of await names())
+        if (Number.parseInt(name, 10) < position) await files.promises.rm(join(folder, name), { force: true });
     },
 
     async write(state, node, end) {
       const { position, at } = state;
       const pieces = encodeInPieces(state);
       const batchHash = Buffer.from(end.hash).toString('hex');
-      await mkdir(folder, { recursive: true, mode: 0o700 });
+      await files.promises.mkdir(folder, { recursive: true, mode: 0o700 });
       const writing = join(folder, 'writing');
-      await writeSynced(writing, pieces, key, { snapshot: 1, node, position, at, batchHash, foldVersion });
-      await rename(writing, join(folder, `${String(position).padStart(16, '0')}.snapshot`));
-      await syncFolder(folder);
+      await writeSynced(files, writing, pieces, key, { snapshot: 1, node, position, at, batchHash, foldVersion });
+      await files.promises.rename(writing, join(folder, `${String(position).padStart(16, '0')}.snapshot`));
+      await syncFolder(files, folder);
       const kept: SnapshotFile[] = [];
       for (const name of await names()) {
         const path = join(folder, name);
-        if (!(await isOfKnownVersion(path))) continue;
-        if (unusable.has(name)) await rm(path, { force: true });
-        else kept.push({ name, bytes: await sizeOf(path) });
+        if (!(await isOfKnownVersion(files, path))) continue;
+        if (unusable.has(name)) await files.promises.rm(path, { force: true });
+        else kept.push({ name, bytes: await sizeOf(files, path) });
       }
       unusable.clear();
-      for (const name of surplusOf(kept, bytesMaxOf(state))) await rm(join(folder, name), { force: true });
+      for (const name of surplusOf(kept, bytesMaxOf(state))) await files.promises.rm(join(folder, name), { force: true });
     },
   };
 }
 
 /** How many of the newest snapshots are not included, at least. A month has thousands, so they are searched by bisection. */
-async function countExcluded(folder: string, names: readonly string[], isIncluded: (place: Place) => boolean): Promise<number> {
+async function countExcluded(
+  files: Files,
+  folder: string,
+  names: readonly string[],
+  isIncluded: (place: Place) => boolean,
+): Promise<number> {
   let [low, high] = [0, names.length];
   while (low < high) {
     // Most readers need the newest one.
     const middle = low === 0 ? 0 : Math.floor((low + high) / 2);
-    const header = await headerIn(join(folder, names[middle] as string));
+    const header = await headerIn(files, join(folder, names[middle] as string));
     if (header === undefined || isIncluded(header)) high = middle;
     else low = middle + 1;
   }
   return low;
 }
 
-async function headerIn(path: string): Promise<Header | undefined> {
+async function headerIn(files: Files, path: string): Promise<Header | undefined> {
   try {
-    return snapshotHeader.parse(JSON.parse((await readStart(path)).toString().split('\n', 1).join()));
+    return snapshotHeader.parse(JSON.parse((await readStart(files, path)).toString().split('\n', 1).join()));
   } catch {
     return undefined;
   }
 }
 
 /** Only these are removed to make room: a newer program may be able to use the others. */
-async function isOfKnownVersion(path: string): Promise<boolean> {
-  const header = await headerIn(path);
+async function isOfKnownVersion(files: Files, path: string): Promise<boolean> {
+  const header = await headerIn(files, path);
   return header !== undefined && header.foldVersion <= foldVersion;
 }
 
 /** Retention may have removed it meanwhile. */
-async function sizeOf(path: string): Promise<number> {
-  return (await stat(path).catch(() => undefined))?.size ?? 0;
+async function sizeOf(files: Files, path: string): Promise<number> {
+  return (await files.promises.stat(path).catch(() => undefined))?.size ?? 0;
 }
 
 function bytesMaxOf({ configuration }: State): number {
@@ -182,19 +188,20 @@ export function surplusOf(files: readonly SnapshotFile[], bytesMax: number): rea
 
 /** The state, or why it cannot be used; undefined if it is not included. */
 async function restoreFrom(
+  files: Files,
   path: string,
   key: Uint8Array,
   log: EventLog,
   isIncluded: (place: Place) => boolean,
 ): Promise<MutableState | string | undefined> {
   try {
-    const start = await readStart(path);
+    const start = await readStart(files, path);
     const lineEnd = start.indexOf('\n');
     const header = snapshotHeader.safeParse(JSON.parse(start.toString('utf8', 0, Math.max(lineEnd, 0))));
     if (!header.success) return 'it is not a snapshot';
     if (!isIncluded({ position: header.data.position, at: header.data.at })) return undefined;
     if (header.data.foldVersion !== foldVersion) return `it has fold version ${header.data.foldVersion}, not ${foldVersion}`;
-    const body = (await readFile(path)).subarray(lineEnd + 1);
+    const body = (await files.promises.readFile(path)).subarray(lineEnd + 1);
     const problem = await mismatchOf(header.data, body, key, log);
     return problem ?? decodeState(body);
   } catch (error) {
@@ -203,8 +210,8 @@ async function restoreFrom(
 }
 
 /** The header, without the rest of the file. */
-async function readStart(path: string): Promise<Buffer> {
-  const file = await open(path, 'r');
+async function readStart(files: Files, path: string): Promise<Buffer> {
+  const file = await files.promises.open(path, 'r');
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(headerBytesMax), 0, headerBytesMax, 0);
     return buffer.subarray(0, bytesRead);
@@ -247,8 +254,8 @@ function macOf(ofBody: Hmac, fields: HeaderFields): Buffer {
 }
 
 /** The header contains the MAC of the body and is written last, so only a few chunks are in memory at a time. */
-async function writeSynced(path: string, pieces: Iterable<Uint8Array>, key: Uint8Array, fields: HeaderFields): Promise<void> {
-  const file = await open(path, 'w', 0o600);
+async function writeSynced(files: Files, path: string, pieces: Iterable<Uint8Array>, key: Uint8Array, fields: HeaderFields): Promise<void> {
+  const file = await files.promises.open(path, 'w', 0o600);
   try {
     const hash = createHmac('sha256', key);
     let at = headerBytes;
@@ -279,8 +286,8 @@ async function writeSynced(path: string, pieces: Iterable<Uint8Array>, key: Uint
 }
 
 /** A renamed file is durable when its folder is synced. */
-async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, 'r');
+async function syncFolder(files: Files, folder: string): Promise<void> {
+  const handle = await files.promises.open(folder, 'r');
   try {
     await handle.sync();
   } finally {

@@ -13,6 +13,7 @@ import { isRejection } from '../commands/command.ts';
 import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
 import { TooLargeError } from '../events/encoded-value.ts';
 import type { Event, NewEvent } from '../events/event.ts';
+import type { Time } from '../platform/host/time.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import type { State } from '../projections/state.ts';
 import { repeatOf, tooLarge, unavailableRejection } from './command-outcomes.ts';
@@ -46,7 +47,7 @@ export interface TurnsOptions {
   readonly onError: (error: LogError) => void;
 }
 
-export function createTurns(world: World, options: TurnsOptions): Turns {
+export function createTurns(time: Time, world: World, options: TurnsOptions): Turns {
   const { clock, log } = world;
   const { observations, commands, commit, disk, passTime, checkForStall, onError } = options;
   let batchWasLast = false;
@@ -78,7 +79,7 @@ export function createTurns(world: World, options: TurnsOptions): Turns {
     }
     if (next !== undefined) {
       batchWasLast = false;
-      await execute(next, world, options);
+      await execute(time, next, world, options);
       commands.take();
       return true;
     }
@@ -129,9 +130,14 @@ async function takeWithoutDisk({ observations, commands, disk }: TurnsOptions): 
   return true;
 }
 
-async function execute({ envelope, settle }: QueuedCommand, { log, recentQueries }: World, { state, commit }: TurnsOptions): Promise<void> {
+async function execute(
+  time: Time,
+  { envelope, settle }: QueuedCommand,
+  { log, recentQueries }: World,
+  { state, commit }: TurnsOptions,
+): Promise<void> {
   const decision = isLarge(envelope.command, state)
-    ? await runInSlices(decideInSteps(envelope, state, recentQueries), 1)
+    ? await runInSlices(time, decideInSteps(envelope, state, recentQueries), 1)
     : decide(envelope, state, recentQueries);
   if (isRejection(decision) || 'plan' in decision) return settle(decision);
   if ('executed' in decision) return settle(await repeatOf(log, decision.executed));

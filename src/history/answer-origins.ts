@@ -15,6 +15,7 @@ import { durationText } from '../base/values/duration.ts';
 import type { Origin } from '../dns/delegation/findings.ts';
 import { staticAnswersOf } from '../dns/delegation/own-zones.ts';
 import type { EventLog } from '../engine/log/log.ts';
+import type { Network } from '../platform/host/network.ts';
 import { hostNamesOf } from '../projections/agents/host-names.ts';
 import { answerOf } from '../projections/answers/answers.ts';
 import { longestTtlSecondsOf } from '../projections/answers/record-ttls.ts';
@@ -58,10 +59,10 @@ function contentsOf(families: Families | null): readonly string[] {
 }
 
 /** `zone`: the served one that contains the name. `node`: the name of this one. */
-export function currentAnswersOf(state: State, node: string, zone: string, name: string): CurrentAnswers {
+export function currentAnswersOf(network: Network, state: State, node: string, zone: string, name: string): CurrentAnswers {
   const { domains, aliases, configuration } = state.configuration as ActiveConfiguration;
   const isKnown = (candidate: string): boolean => domains.has(candidate) || aliases.has(candidate);
-  const written = isKnown(name) ? [] : staticAnswersOf(state, zone, name);
+  const written = isKnown(name) ? [] : staticAnswersOf(network, state, zone, name);
   const fixed =
     written.length > 0 || isKnown(name) ? written : (hostNamesOf(state).find((host) => isBelow(name, host.name))?.addresses ?? []);
   const owner = (fixed.length > 0 ? undefined : [name, ...wildcardsAbove(name)].find(isKnown)) ?? name;

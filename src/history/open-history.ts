@@ -8,46 +8,27 @@
  *     PackedRecord      ->
  *                       <-  result, or error
  *
- * The thread answers one question at a time, so that it needs memory for few states. It ends when it is not used.
+ * The thread answers one question at a time, so that it needs memory for few states. It ends when it is not used. A host without
+ * threads answers in the process.
  */
 
 import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
 import type { Databases } from '../dns/geography/databases.ts';
-import { deletedEvents, type EventLog, LogError, type LogErrorCode, type StoredLog } from '../engine/log/log.ts';
+import { closedLog, deletedEvents, type EventLog, LogError, type LogErrorCode, type StoredLog } from '../engine/log/log.ts';
 import { type PackedRecord, pack } from '../engine/log/packed-records.ts';
+import type { Host } from '../platform/host/host.ts';
+import type { Timer } from '../platform/host/time.ts';
 import { WatchedThread } from '../platform/threads/watched-thread.ts';
 import { workerUrl } from '../platform/worker-url.ts';
 import type { ChangeQueries } from './changes/change-queries.ts';
-import type { ChangeSource } from './changes/change-store.ts';
+import type { Answerer } from './history-answerer.ts';
+import type { ChangeSettings, HistoryRequest, SnapshotPlace, ThreadData } from './history-request.ts';
 import { SettingError } from './what-if/policy-settings.ts';
 
 /** A state of 100,000 names takes some hundred megabytes. */
 const memoryMebibytes = 2_048;
 const idleMs = 60_000;
-
-export interface SnapshotPlace {
-  readonly folder: string;
-  /** The key of the node that authenticates them. */
-  readonly key: Uint8Array;
-}
-
-export interface ThreadData {
-  readonly snapshots: SnapshotPlace | undefined;
-  /** The data directory, for the stored changes. */
-  readonly folder: string | undefined;
-}
-
-export type ChangeSettings = Pick<ChangeSource, 'routine' | 'expiresBefore' | 'bytesMax'>;
-
-export interface HistoryRequest {
-  readonly query: keyof ChangeQueries;
-  readonly parameters: readonly unknown[];
-  readonly log: Omit<StoredLog, 'read'>;
-  readonly changes: ChangeSettings | undefined;
-  /** Only if it is another one than before; null: none. */
-  readonly countryDatabase?: Databases | null;
-}
 
 export type ThreadMessage =
   | { readonly kind: 'read'; readonly from: number }
@@ -58,9 +39,11 @@ export type ThreadMessage =
 /** The reply to `read` and `next`. `end`: there are no more batches, or the question is no longer of interest. */
 export type ThreadReply = PackedRecord | 'end' | 'cancel';
 
+type Pause = () => Promise<void> | undefined;
+
 export interface History {
   /** `pause` is awaited before the question and before each read of the log; if it rejects, the question is cancelled. */
-  queries(pause: () => Promise<void> | undefined): ChangeQueries;
+  queries(pause: Pause): ChangeQueries;
   close(): Promise<void>;
 }
 
@@ -80,16 +63,18 @@ interface Thread {
 }
 
 export function openHistory(
+  host: Host,
   log: Pick<EventLog, 'stored' | 'oldest'>,
   { snapshots, countryDatabase, changes }: OpenHistoryOptions,
 ): History {
+  const workerData: ThreadData = { snapshots, folder: changes?.folder };
   let thread: Thread | undefined;
+  let answerer: Answerer | undefined;
   let last: Promise<unknown> = Promise.resolve();
-  let idle: NodeJS.Timeout | undefined;
+  let idle: Timer | undefined;
 
   function start(): Thread {
     const resourceLimits = { maxOldGenerationSizeMb: memoryMebibytes };
-    const workerData: ThreadData = { snapshots, folder: changes?.folder };
     const worker = new WatchedThread('history', workerUrl(import.meta.url, 'history-thread'), { workerData, resourceLimits });
     const ended = new AbortController();
     const end = (reason: unknown) => {
@@ -105,18 +90,46 @@ export function openHistory(
     const stopped = thread;
     // The next question starts another thread, also while this one ends.
     thread = undefined;
+    answerer = undefined;
     await stopped?.worker.terminate();
   }
 
-  async function execute(query: HistoryRequest['query'], parameters: readonly unknown[], pause: () => Promise<void> | undefined) {
+  async function execute(query: HistoryRequest['query'], parameters: readonly unknown[], pause: Pause) {
     // The client may have disconnected before it is its turn.
     await pause();
-    clearTimeout(idle);
+    host.time.clear(idle);
+    const { read, ...place } = log.stored();
+    const request: HistoryRequest = { query, parameters, log: place, changes: changes?.current() };
+    try {
+      return await (host.hasThreads ? askThread : askHere)(request, read, pause);
+    } catch (error) {
+      // Retention deleted batches while they were read.
+      const wasDeleted = error instanceof LogError && error.code === 'log-broken' && log.oldest.position > place.start.position;
+      throw wasDeleted ? deletedEvents('this moment', log.oldest) : error;
+    } finally {
+      idle = host.time.setTimeout(stop, idleMs).unref();
+    }
+  }
+
+  /** The question and its result are copied, as between threads. */
+  async function askHere(request: HistoryRequest, read: StoredLog['read'], pause: Pause): Promise<unknown> {
+    // The main thread of the machine never needs this code.
+    const { createAnswerer } = await host.time.waitFor(import('./history-answerer.ts'));
+    const answer = (answerer ??= createAnswerer(host.files, workerData));
+    async function* readPausing(from: number): ReturnType<StoredLog['read']> {
+      for await (const records of read(from)) {
+        await pause();
+        if (answerer !== answer) throw closedLog();
+        yield records;
+      }
+    }
+    return structuredClone(await answer({ ...structuredClone(request), countryDatabase: countryDatabase() ?? null }, readPausing));
+  }
+
+  async function askThread(request: HistoryRequest, read: StoredLog['read'], pause: Pause): Promise<unknown> {
     thread ??= start();
     const { worker, ended } = thread;
-    const { read, ...place } = log.stored();
     const database = countryDatabase();
-    const request: HistoryRequest = { query, parameters, log: place, changes: changes?.current() };
     worker.postMessage(database === thread.countryDatabase ? request : { ...request, countryDatabase: database ?? null });
     thread.countryDatabase = database;
     let records: AsyncIterator<Parameters<typeof pack>[0]> | undefined;
@@ -127,7 +140,7 @@ export function openHistory(
           throw ended.reason;
         })) as [ThreadMessage];
         if (message.kind === 'result') return message.result;
-        if (message.kind === 'error') throw cancelled?.reason ?? errorOf(message, place);
+        if (message.kind === 'error') throw cancelled?.reason ?? errorOf(message);
         if (message.kind === 'read') {
           await records?.return?.();
           records = read(message.from)[Symbol.asyncIterator]();
@@ -143,15 +156,7 @@ export function openHistory(
       }
     } finally {
       await records?.return?.();
-      idle = setTimeout(stop, idleMs).unref();
     }
-  }
-
-  function errorOf({ error, code, remedy = '' }: ThreadMessage & { kind: 'error' }, { start }: HistoryRequest['log']): Error {
-    // Retention deleted batches while they were read.
-    if (code === 'log-broken' && log.oldest.position > start.position) return deletedEvents('this moment', log.oldest);
-    if (code === 'setting') return new SettingError(error.message, remedy);
-    return code === undefined ? error : new LogError(code, error.message, remedy);
   }
 
   return {
@@ -177,10 +182,15 @@ export function openHistory(
       };
     },
     async close() {
-      clearTimeout(idle);
+      host.time.clear(idle);
       await stop();
     },
   };
+}
+
+function errorOf({ error, code, remedy = '' }: ThreadMessage & { kind: 'error' }): Error {
+  if (code === 'setting') return new SettingError(error.message, remedy);
+  return code === undefined ? error : new LogError(code, error.message, remedy);
 }
 
 function send(worker: Worker, reply: ThreadReply): void {

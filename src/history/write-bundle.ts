@@ -13,6 +13,7 @@ import { createRedactor } from '../engine/log/redact.ts';
 import { logCheckpoint } from '../events/checkpoint.ts';
 import type { Envelope, Event, EventOf } from '../events/event.ts';
 import { batchLine, eventToLine, readStoredLine, upcast } from '../events/ndjson.ts';
+import type { Randomness } from '../platform/host/randomness.ts';
 import { checkpointOf } from '../projections/checkpoint.ts';
 import { digestInSteps } from '../projections/digest.ts';
 import { evolve } from '../projections/evolve.ts';
@@ -43,9 +44,9 @@ const charactersAtOnce = 64 * 1024;
 const entriesInStep = 64;
 
 /** Yields the text of the bundle. Rejects with `log-dropped` if events were deleted, and with `BundleError` if there are none. */
-export async function* bundleText(source: BundleSource, options: BundleOptions): AsyncGenerator<string> {
+export async function* bundleText(randomness: Randomness, source: BundleSource, options: BundleOptions): AsyncGenerator<string> {
   let waiting = '';
-  for await (const text of textInSteps(source, options)) {
+  for await (const text of textInSteps(randomness, source, options)) {
     waiting += text;
     await options.pause?.();
     if (waiting.length < charactersAtOnce) continue;
@@ -55,9 +56,9 @@ export async function* bundleText(source: BundleSource, options: BundleOptions):
   yield waiting;
 }
 
-async function* textInSteps(source: BundleSource, options: BundleOptions): AsyncGenerator<string> {
+async function* textInSteps(randomness: Randomness, source: BundleSource, options: BundleOptions): AsyncGenerator<string> {
   const { version, pause } = options;
-  const redact: Redact = options.redact ? createRedactor() : (event) => event;
+  const redact: Redact = options.redact ? createRedactor(randomness) : (event) => event;
   let state = await stateBefore(source, options);
   const begin = state.position;
   const joiner = createCheckpointJoiner({ isBeginning: begin === 0 });

@@ -48,7 +48,7 @@ export async function selectSocketWatch(): Promise<OpenSocketWatch> {
   }
 }
 
-function noTcpInfo(reason: string): TcpInfo {
+export function noTcpInfo(reason: string): TcpInfo {
   let status: TcpInfoStatus = { state: 'unsupported', reason, remedy: 'disable agent.latency_learning on this host' };
   return {
     kind: 'none',

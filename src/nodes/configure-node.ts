@@ -1,4 +1,4 @@
-/** The first commands of every start, also in a simulation. */
+/** The first commands of every start. */
 
 import { CodedError } from '../base/program-error.ts';
 import type { CommandEnvelope, Origin } from '../commands/command.ts';
@@ -6,7 +6,7 @@ import { isRejection } from '../commands/command.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import { logReplaced, replacedIn } from '../inputs/configuration/reload.ts';
+import { logReplaced, replacedIn } from '../inputs/configuration/reload/reload.ts';
 import type { Logger } from '../platform/logger.ts';
 import { allServers } from '../projections/servers/registry.ts';
 import { reportExcludedServers } from './upgrade.ts';

@@ -19,10 +19,10 @@
  * Too few open files for the checks are a warning. What this user may not read is a warning: the node may run as another user.
  */
 
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
-import { hostname } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { constants } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { readTls } from '../api/http/server.ts';
+import { assertNever } from '../base/assert-never.ts';
 import { describeError } from '../base/program-error.ts';
 import { openStoredKeys } from '../cluster/gossip/host/gossip-keys.ts';
 import { detectedAddress } from '../cluster/gossip/host/start-gossip.ts';
@@ -32,12 +32,14 @@ import { type ConfigurationPath, type ConfigurationProblem, error, warning } fro
 import { configurationProblems } from '../commands/settings/validate.ts';
 import { zoneSet } from '../dns/zones/zones.ts';
 import { LogError } from '../engine/log/log.ts';
+import type { HostWithLogs } from '../engine/log/log-storage.ts';
 import { nodeOfLog } from '../engine/log/offline-log.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { countryDatabaseProblems } from '../inputs/configuration/country-database-problems.ts';
 import { tlsFileProblems } from '../inputs/configuration/tls-file-problems.ts';
 import { capacityProblems } from '../inputs/health/scheduling/capacity.ts';
-import { openFilesLimit } from '../platform/file-limit.ts';
+import type { Files } from '../platform/host/files.ts';
+import type { Host } from '../platform/host/host.ts';
 import { parseListenAddress } from '../platform/listen.ts';
 import { checkSecretsFolder } from '../platform/secrets-folder.ts';
 import { peerSettings } from '../projections/intent/peers.ts';
@@ -45,65 +47,74 @@ import { openDrains } from './agent/backends/drains.ts';
 import { checkControlPath, controlPath } from './agent/control/control-socket.ts';
 import { existingStateFolder, openPins } from './agent/state-folder.ts';
 
-export function hostProblems(configuration: Configuration): readonly ConfigurationProblem[] {
+export function hostProblems(host: Host, configuration: Configuration): readonly ConfigurationProblem[] {
   return [
-    ...tlsFileProblems(configuration),
-    ...countryDatabaseProblems(configuration),
-    ...capacityProblems(configuration, openFilesLimit()),
-    ...problemsOfMode[configuration.mode](configuration),
+    ...tlsFileProblems(host, configuration),
+    ...countryDatabaseProblems(host, configuration),
+    ...capacityProblems(configuration, host.system.openFilesLimit()),
+    ...problemsOfMode(host, configuration),
   ];
 }
 
-const problemsOfMode: Readonly<Record<Configuration['mode'], (configuration: Configuration) => Iterable<ConfigurationProblem>>> = {
-  overwatch: overwatchProblems,
-  agent: agentProblems,
-  *monitor(configuration) {
-    if (configuration.monitor !== undefined) yield* dataFolderProblems(['monitor', 'data_dir'], configuration.monitor.data_dir);
-    yield* apiProblems(configuration);
-  },
-};
-
-function* dataFolderProblems(path: ConfigurationPath, dataDir: string): Iterable<ConfigurationProblem> {
-  const folder = resolve(dataDir);
-  yield* folderProblems(path, folder);
-  yield* problemOf(path, () => checkSecretsFolder(join(folder, 'secrets')));
+function problemsOfMode(host: Host, configuration: Configuration): Iterable<ConfigurationProblem> {
+  switch (configuration.mode) {
+    case 'overwatch':
+      return overwatchProblems(host, configuration);
+    case 'agent':
+      return agentProblems(host, configuration);
+    case 'monitor':
+      return monitorProblems(host, configuration);
+    default:
+      return assertNever(configuration.mode);
+  }
 }
 
-function* apiProblems({ api: { enabled, tls } }: Configuration): Iterable<ConfigurationProblem> {
-  if (enabled && tls !== undefined) yield* problemOf(['api', 'tls'], () => readTls(tls));
+function* monitorProblems(host: Host, configuration: Configuration): Iterable<ConfigurationProblem> {
+  if (configuration.monitor !== undefined) yield* dataFolderProblems(host, ['monitor', 'data_dir'], configuration.monitor.data_dir);
+  yield* apiProblems(host.files, configuration);
 }
 
-function* overwatchProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
+function* dataFolderProblems(host: Host, path: ConfigurationPath, dataDir: string): Iterable<ConfigurationProblem> {
+  const folder = host.system.resolve(dataDir);
+  yield* folderProblems(host.files, path, folder);
+  yield* problemOf(path, () => checkSecretsFolder(host, join(folder, 'secrets')));
+}
+
+function* apiProblems(files: Files, { api: { enabled, tls } }: Configuration): Iterable<ConfigurationProblem> {
+  if (enabled && tls !== undefined) yield* problemOf(['api', 'tls'], () => readTls(files, tls));
+}
+
+function* overwatchProblems(host: Host, configuration: Configuration): Iterable<ConfigurationProblem> {
   const { overwatch } = configuration;
-  const secrets = join(resolve(overwatch.data_dir), 'secrets');
-  yield* dataFolderProblems(['overwatch', 'data_dir'], overwatch.data_dir);
+  const secrets = join(host.system.resolve(overwatch.data_dir), 'secrets');
+  yield* dataFolderProblems(host, ['overwatch', 'data_dir'], overwatch.data_dir);
   yield* unservableZones(configuration);
-  yield* apiProblems(configuration);
+  yield* apiProblems(host.files, configuration);
   if (peerSettings(overwatch).peers.length > 0) {
-    const paths = overwatchPaths(secrets, overwatch.identity.node_id ?? hostname());
+    const paths = overwatchPaths(secrets, overwatch.identity.node_id ?? host.name);
     yield* problemOf(overwatch.peers === undefined ? ['overwatch', 'dnssec', 'key_sync'] : ['overwatch', 'peers'], () =>
-      checkIdentity(paths),
+      checkIdentity(host, paths),
     );
   }
-  yield* gossipProblems(['overwatch', 'gossip'], join(secrets, 'gossip.keys'), overwatch.gossip);
+  yield* gossipProblems(host, ['overwatch', 'gossip'], join(secrets, 'gossip.keys'), overwatch.gossip);
 }
 
-function* agentProblems({ agent }: Configuration): Iterable<ConfigurationProblem> {
+function* agentProblems(host: Host, { agent }: Configuration): Iterable<ConfigurationProblem> {
   if (agent === undefined) return;
   const stateDir = ['agent', 'state_dir'];
   const { cert_path: certPath, key_path: keyPath } = agent.identity;
-  yield* folderProblems(stateDir, resolve(agent.state_dir));
+  yield* folderProblems(host.files, stateDir, host.system.resolve(agent.state_dir));
   yield* problemOf(stateDir, () => {
-    const folder = existingStateFolder(agent.state_dir);
+    const folder = existingStateFolder(host, agent.state_dir);
     if (folder === undefined) return;
     openPins(folder);
     openDrains({ folder, changed: () => {} });
   });
   for (const [name, path] of [['cert_path', certPath] as const, ['key_path', keyPath] as const])
-    yield* folderProblems(['agent', 'identity', name], dirname(resolve(path)));
-  yield* problemOf(['agent', 'identity', 'key_path'], () => checkIdentity(agentPaths(agent)));
-  yield* problemOf(['agent', 'control_socket'], () => checkControlPath(controlPath(agent)));
-  yield* gossipProblems(['agent', 'gossip'], join(resolve(agent.state_dir), 'gossip.keys'), agent.gossip);
+    yield* folderProblems(host.files, ['agent', 'identity', name], dirname(host.system.resolve(path)));
+  yield* problemOf(['agent', 'identity', 'key_path'], () => checkIdentity(host, agentPaths(host, agent)));
+  yield* problemOf(['agent', 'control_socket'], () => checkControlPath(host.system, controlPath(agent)));
+  yield* gossipProblems(host, ['agent', 'gossip'], join(host.system.resolve(agent.state_dir), 'gossip.keys'), agent.gossip);
 }
 
 /** The server builds its zones by rules of its own; most of them are also rules for the file. */
@@ -117,24 +128,24 @@ function* unservableZones(configuration: Configuration): Iterable<ConfigurationP
 
 type GossipSettings = Configuration['overwatch']['gossip'] | NonNullable<Configuration['agent']>['gossip'];
 
-function* gossipProblems(path: ConfigurationPath, keyFile: string, gossip: GossipSettings): Iterable<ConfigurationProblem> {
+function* gossipProblems(host: Host, path: ConfigurationPath, keyFile: string, gossip: GossipSettings): Iterable<ConfigurationProblem> {
   if (gossip?.encryption_key === undefined) return;
   const { encryption_key: key, bind_address: address = '0.0.0.0:7946', advertise_address: advertised } = gossip;
-  yield* problemOf([...path, 'encryption_key'], () => openStoredKeys(keyFile, key));
+  yield* problemOf([...path, 'encryption_key'], () => openStoredKeys(host.files, keyFile, key));
   const bind = parseListenAddress(address);
   if (bind === undefined) yield error([...path, 'bind_address'], `${address} has no IP address`, 'use an address such as 0.0.0.0:7946');
-  else if (advertised === undefined) yield* problemOf([...path, 'advertise_address'], () => detectedAddress(bind));
+  else if (advertised === undefined) yield* problemOf([...path, 'advertise_address'], () => detectedAddress(host.network, bind));
 }
 
 /** The start creates missing folders, so the innermost existing one must allow it. */
-function* folderProblems(path: ConfigurationPath, folder: string): Iterable<ConfigurationProblem> {
+function* folderProblems(files: Files, path: ConfigurationPath, folder: string): Iterable<ConfigurationProblem> {
   yield* problemOf(
     path,
     () => {
       let existing = folder;
-      while (!existsSync(existing) && dirname(existing) !== existing) existing = dirname(existing);
-      if (!statSync(existing).isDirectory()) throw new Error(`${existing} is not a folder`);
-      accessSync(existing, constants.W_OK | constants.X_OK);
+      while (!files.existsSync(existing) && dirname(existing) !== existing) existing = dirname(existing);
+      if (!files.statSync(existing).isDirectory()) throw new Error(`${existing} is not a folder`);
+      files.accessSync(existing, constants.W_OK | constants.X_OK);
     },
     'use a folder that the node can write to',
   );
@@ -157,11 +168,11 @@ function isForbidden(thrown: unknown): boolean {
 }
 
 /** Whether the log belongs to another node, which needs the log to be opened. A running node's log is not checked. */
-export async function logProblems({ mode, overwatch }: Configuration): Promise<readonly ConfigurationProblem[]> {
+export async function logProblems(host: HostWithLogs, { mode, overwatch }: Configuration): Promise<readonly ConfigurationProblem[]> {
   const { node_id: node } = overwatch.identity;
   if (mode !== 'overwatch' || node === undefined) return [];
   try {
-    const owner = await nodeOfLog(join(overwatch.data_dir, 'log'));
+    const owner = await nodeOfLog(host, join(overwatch.data_dir, 'log'));
     if (owner === undefined || owner === node) return [];
     const remedy = `use ${owner}, or set another overwatch.data_dir`;
     return [error(['overwatch', 'identity', 'node_id'], `the log in ${overwatch.data_dir} belongs to node ${owner}`, remedy)];

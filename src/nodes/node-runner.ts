@@ -9,15 +9,13 @@
  */
 
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Readiness, RouteContext, Routes } from '../api/route-context.ts';
 import { hasOldWords } from '../base/compatibility/mode.ts';
 import { durationMs } from '../base/values/duration.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import { createReload, type Reload, type ReloadGuard, type ReloadOutcome } from '../inputs/configuration/reload.ts';
+import { createReload, type Reload, type ReloadGuard, type ReloadOutcome } from '../inputs/configuration/reload/reload.ts';
 import { redactSecrets } from '../inputs/configuration/secrets.ts';
 import { createTrialChecks } from '../inputs/health/servers/trial-checks.ts';
 import { limitRetainedMemory } from '../native/free-memory.ts';
@@ -29,13 +27,14 @@ import type { Logger } from '../platform/logger.ts';
 import { openSecretsFolder } from '../platform/secrets-folder.ts';
 import { openSupervisor, type SupervisorOptions } from '../platform/supervisor.ts';
 import { logThreadHangs } from '../platform/threads/watched-thread.ts';
+import { closeToOtherUsers } from './close-to-other-users.ts';
 import { configureNode } from './configure-node.ts';
 import type { Node } from './node.ts';
-import { checkAfterCrash, closeToOtherUsers, openOwnLog } from './own-log.ts';
-import { recoverEngine } from './recovered-engine.ts';
+import type { NodeHost } from './node-host.ts';
+import { type EngineParts, recoverEngine } from './recovered-engine.ts';
 import { restoreReason } from './restores.ts';
 
-export interface NodeOptions {
+export interface NodeOptions extends Pick<EngineParts, 'onRestored'> {
   /** Validated configuration with secrets. */
   readonly configuration: Configuration;
   /** Path of the configuration file, which a reload reads again. Undefined: the configuration is from the environment. */
@@ -75,8 +74,8 @@ interface OpenNode {
   readonly node: Node;
   readiness(): Readiness;
   configure(): Promise<void>;
-  /** `ofOverwatch`: what its changes, dry runs and probes need. */
-  serve(ofOverwatch?: Pick<RouteContext, 'sharing' | 'previewReadiness' | 'isUnconfirmed' | 'check'>): Promise<RunningNode>;
+  /** `parts`: what its changes, dry runs and probes need. */
+  serve(parts: Pick<RouteContext, 'sharing' | 'previewReadiness' | 'isUnconfirmed' | 'check'>): Promise<RunningNode>;
   /** Notifies the service supervisor. */
   reportReady(status: string): void;
 }
@@ -92,49 +91,63 @@ interface Closers {
 }
 
 /** Rejects with an error that has a sentence and a remedy; everything is closed then. */
-export async function runNode<T>(options: NodeOptions, start: (runner: NodeRunner) => Promise<T>): Promise<T> {
+export async function runNode<T>(options: NodeOptions, host: NodeHost, start: (runner: NodeRunner) => Promise<T>): Promise<T> {
   const closers: Closers = { features: [], engine: [] };
   try {
-    return await start({ onStop: (stop) => void closers.features.push(stop), open: (data) => openNode(options, data, closers) });
+    return await start({ onStop: (stop) => void closers.features.push(stop), open: (data) => openNode(options, host, data, closers) });
   } catch (error) {
     await closeAll([...closers.engine, ...closers.features], options.logger);
     throw error;
   }
 }
 
-async function openNode(options: NodeOptions, { folder, nodeId, ...retention }: DataFolder, closers: Closers): Promise<OpenNode> {
-  const { path, version, logger, lostLines, environment = {} } = options;
+async function openNode(
+  options: NodeOptions,
+  host: NodeHost,
+  { folder, nodeId, ...retention }: DataFolder,
+  closers: Closers,
+): Promise<OpenNode> {
+  const { path, version, logger, lostLines, onRestored, environment = {} } = options;
   // Regions and domains take most of the memory and are part of the state, so no function below keeps them.
   const configuration = { ...options.configuration, regions: [], domains: [] };
-  const { redactionKey } = openSecretsFolder(join(folder, 'secrets'));
+  const { redactionKey } = openSecretsFolder(host, join(folder, 'secrets'));
   const redacted = redactSecrets(options.configuration, redactionKey);
   let first: Configuration | undefined = redacted.configuration;
   const checkedDigest = redacted.digest;
   const secrets = { current: redacted.secrets };
 
   // Uses its own clock, so that watchdog pings do not wait for the log to open.
-  const supervisor = await openSupervisor({ environment, clock: systemClock(), logger });
-  closers.engine.push(() => supervisor.close(), logThreadHangs(logger));
-  await limitRetainedMemory();
-  closeToOtherUsers(join(folder, 'log'), logger);
-  await checkAfterCrash(join(folder, 'log'), logger);
-  const log = await openOwnLog({
-    directory: join(folder, 'log'),
-    node: nodeId ?? hostname(),
-    nodeIsExplicit: nodeId !== undefined,
-    onBlockFailure: (position, { message }) => logger.warn({ position, reason: message }, 'cannot store check results by columns'),
-  });
+  const supervisor = await openSupervisor(host.system, { environment, clock: systemClock(host.time), logger });
+  closers.engine.push(() => supervisor.close());
+  if (host.hasThreads) closers.engine.push(logThreadHangs(logger));
+  await host.time.waitFor(limitRetainedMemory());
+  closeToOtherUsers(host, join(folder, 'log'), logger);
+  const log = await host.logs.openOwn(join(folder, 'log'), { node: nodeId ?? host.name, nodeIsExplicit: nodeId !== undefined, logger });
   closers.engine.push(() => log.close());
   const isCompatible = hasOldWords(configuration.compatibility);
-  const parts = { folder, redactionKey, version, isCompatible, logger, supervisor, ...retention, engineClosers: closers.engine };
+  const parts = {
+    onRestored,
+    folder,
+    redactionKey,
+    version,
+    isCompatible,
+    logger,
+    supervisor,
+    ...retention,
+    engineClosers: closers.engine,
+  };
   const { max_downtime: downtime } = configuration.log;
   const downtimeMsMax = downtime === undefined ? undefined : durationMs(downtime);
-  const tryChecks = createTrialChecks(secrets);
-  const { engine, world, listeners, snapshots, recentQueries, atRest } = await recoverEngine(log, { ...parts, downtimeMsMax, tryChecks });
+  const tryChecks = createTrialChecks(host.time, secrets, host.probes.checks);
+  const { engine, world, listeners, snapshots, recentQueries, atRest } = await recoverEngine(host, log, {
+    ...parts,
+    downtimeMsMax,
+    tryChecks,
+  });
 
   // For a monitor node, the mode only has other defaults.
   const compatibility = configuration.mode === 'overwatch' ? configuration.compatibility : undefined;
-  const metrics = configuration.metrics.enabled ? createMetrics({ engine, log, version, lostLines, compatibility }) : undefined;
+  const metrics = configuration.metrics.enabled ? createMetrics(host, { engine, log, version, lostLines, compatibility }) : undefined;
   const routes: Routes[] = [];
   const conditions: Record<keyof Readiness, (() => boolean)[]> = { dns: [], health: [] };
   const preparers: Parameters<Node['beforeReload']>[0][] = [];
@@ -142,7 +155,8 @@ async function openNode(options: NodeOptions, { folder, nodeId, ...retention }: 
   const reloaders: Parameters<Node['onReload']>[0][] = [];
   const starters: Parameters<Node['onStart']>[] = [];
   const node: Node = {
-    origin: { node: world.log.node, id: randomBytes(6).toString('hex') },
+    origin: { node: world.log.node, id: host.randomness.bytes(6).toString('hex') },
+    host,
     configuration,
     version,
     engine,
@@ -172,7 +186,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, ...retention }: 
   const reloadFile: Reload =
     path === undefined
       ? async () => ({ applied: true, position: null, replaced: [], needRestart: [], variables: [] })
-      : createReload({
+      : createReload(host, {
           path,
           engine,
           redactionKey,
@@ -206,14 +220,14 @@ async function openNode(options: NodeOptions, { folder, nodeId, ...retention }: 
       first = undefined;
       if (metrics !== undefined) node.onChange(metrics.listener);
     },
-    async serve(ofOverwatch) {
-      const metricsListener = metrics && (await serveMetrics(metrics, configuration.metrics, logger));
+    async serve(parts) {
+      const metricsListener = metrics && (await serveMetrics(host.network, metrics, configuration.metrics, logger));
       node.onStop(() => metricsListener?.close());
       let apiPort: number | null = null;
       if (configuration.api.enabled) {
         // Loaded only now, so that DNS does not wait for the HTTP framework.
-        const { serveApi } = await import('./serve-api.ts');
-        apiPort = await serveApi(node, { routes, reload, readiness, compatibility, ...ofOverwatch });
+        const { serveApi } = await host.time.waitFor(import('./serve-api.ts'));
+        apiPort = await serveApi(node, { routes, reload, readiness, compatibility, ...parts });
       }
       for (const [start, stop] of starters) {
         if (stop !== undefined) node.onStop(stop);

@@ -8,11 +8,13 @@ import type { Readiness, Routes } from '../api/route-context.ts';
 import type { Origin } from '../commands/command.ts';
 import type { RecentQueries } from '../dns/server/recent-queries.ts';
 import type { Runtime } from '../engine/runtime.ts';
-import type { SnapshotPlace } from '../history/open-history.ts';
-import type { ActiveSecrets, ReloadGuard } from '../inputs/configuration/reload.ts';
+import type { SnapshotPlace } from '../history/history-request.ts';
+import type { ActiveSecrets, ReloadGuard } from '../inputs/configuration/reload/reload.ts';
 import type { RegisterMetrics } from '../outputs/metrics/metrics.ts';
+import type { NodeHost } from './node-host.ts';
 
 export interface Node extends Runtime {
+  readonly host: NodeHost;
   /** Of the changes that this process makes. */
   readonly origin: Origin;
   /** The secrets that digests replace in the state. */

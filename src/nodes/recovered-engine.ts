@@ -13,11 +13,13 @@ import { createSnapshotKeeper } from '../engine/snapshot-keeper.ts';
 import { openSnapshotFolder } from '../engine/snapshots.ts';
 import type { TryChecks } from '../engine/tried-commands.ts';
 import type { World } from '../engine/world.ts';
-import type { SnapshotPlace } from '../history/open-history.ts';
-import { type ClockStep, detectStalls } from '../platform/clock.ts';
+import type { SnapshotPlace } from '../history/history-request.ts';
+import { type Clock, type ClockStep, detectStalls } from '../platform/clock.ts';
 import type { Closer } from '../platform/close-all.ts';
+import type { Host } from '../platform/host/host.ts';
 import type { Logger, Warn } from '../platform/logger.ts';
 import type { Supervisor } from '../platform/supervisor.ts';
+import type { State } from '../projections/state.ts';
 import { inspectUpgrade, type UpgradeOptions } from './upgrade.ts';
 
 export interface EngineParts extends UpgradeOptions {
@@ -35,6 +37,8 @@ export interface EngineParts extends UpgradeOptions {
   /** Functions that close the engine and its parts, in the order of opening. */
   readonly engineClosers: Closer[];
   readonly tryChecks: TryChecks;
+  /** Receives the state of the log before any time has passed for it, and returns a listener for all changes from then on. */
+  readonly onRestored?: ((state: State, clock: Clock) => Listener) | undefined;
 }
 
 export interface RecoveredEngine {
@@ -50,6 +54,7 @@ export interface RecoveredEngine {
 }
 
 export async function recoverEngine(
+  host: Host,
   log: EventLog,
   {
     folder,
@@ -61,6 +66,7 @@ export async function recoverEngine(
     downtimeMsMax,
     engineClosers,
     tryChecks,
+    onRestored,
     ...upgrade
   }: EngineParts,
 ): Promise<RecoveredEngine> {
@@ -69,13 +75,13 @@ export async function recoverEngine(
     logger.warn({ expected, found }, 'system clock stepped; event timestamps stay monotonic');
     engine.observe({ type: 'clock.stepped', data: step });
   };
-  const guarded = createGuardedClock({ lastEventAt: log.end.at, downtimeMsMax, folder, logger, onStep });
+  const guarded = createGuardedClock(host, { lastEventAt: log.end.at, downtimeMsMax, folder, logger, onStep });
   const { clock } = guarded;
   const recentQueries = createRecentQueries(clock);
-  const world: World = { clock, random: Math.random, log, recentQueries: recentQueries.mix };
+  const world: World = { clock, random: host.randomness.number, log, recentQueries: recentQueries.mix };
   const warn: Warn = (details, message) => logger.warn(details, message);
   const snapshotPlace = { folder: join(folder, 'snapshots'), key: redactionKey };
-  const snapshots = openSnapshotFolder(snapshotPlace.folder, redactionKey, warn);
+  const snapshots = openSnapshotFolder(host.files, snapshotPlace.folder, redactionKey, warn);
   const restored = await snapshots.restore(log);
   const keeper = createSnapshotKeeper({ folder: snapshots, log, from: restored?.position ?? 0, warn });
   const retention = createRetention({
@@ -97,15 +103,16 @@ export async function recoverEngine(
     logger.info({ position: log.synced.position }, 'log writable again');
     supervisor.reportProblem(undefined);
   };
-  const engine = createEngine(world, listeners, onTrouble, {
+  const engine = createEngine(host.time, world, listeners, onTrouble, {
     onRecovery,
     tryChecks,
     beforeTimePasses: () => stallDetector.check(),
     ...(restored && { state: restored }),
   });
   await engine.fold(log);
+  if (onRestored !== undefined) listeners.push(onRestored(engine.state, clock));
   for (const event of await inspectUpgrade(log, engine.state, { ...upgrade, logger })) engine.observe(event);
-  const stallDetector = detectStalls(world.clock, (forMs) => {
+  const stallDetector = detectStalls(host.time, world.clock, (forMs) => {
     logger.warn({ forMs }, 'process stalled');
     engine.observe({ type: 'node.stalled', data: { forMs } });
   });

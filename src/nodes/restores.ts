@@ -1,6 +1,5 @@
 /** Lets a running node take over a backup that `opengslb restore` has staged: it stops, exchanges its data, and starts in the same process. */
-import { mkdirSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describeError } from '../base/program-error.ts';
 import {
   applyRestore,
@@ -14,6 +13,8 @@ import {
   type StagedRestore,
 } from '../engine/backup/staged-restore.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
+import type { Host } from '../platform/host/host.ts';
+import type { System } from '../platform/host/system.ts';
 import type { Logger } from '../platform/logger.ts';
 
 /** The reason of the stop. The service supervisor is not notified of it, because it would end the process. */
@@ -22,28 +23,30 @@ export const restoreReason = 'restore';
 const pollMs = 500;
 
 /** The data directory of an overwatch or a monitor node. */
-export function dataFolderOf({ mode, overwatch, monitor }: Configuration): string {
-  return resolve((mode === 'monitor' && monitor !== undefined ? monitor : overwatch).data_dir);
+export function dataFolderOf(system: System, { mode, overwatch, monitor }: Configuration): string {
+  return system.resolve((mode === 'monitor' && monitor !== undefined ? monitor : overwatch).data_dir);
 }
 
 /** Call this before anything in the data directory is opened. */
-export function completeInterruptedRestore(folder: string, logger: Pick<Logger, 'warn'>): void {
-  for (const previousData of completeRestores(folder)) logger.warn({ previousData }, 'interrupted restore completed');
+export function completeInterruptedRestore(host: Host, folder: string, logger: Pick<Logger, 'warn'>): void {
+  for (const previousData of completeRestores(host, folder)) logger.warn({ previousData }, 'interrupted restore completed');
 }
 
 /** Resolves when this node has claimed a staged restore; never after `signal` was aborted. */
-export function nextRestore(folder: string, signal: AbortSignal, logger: Pick<Logger, 'warn'>): Promise<StagedRestore> {
+export function nextRestore(host: Host, folder: string, signal: AbortSignal, logger: Pick<Logger, 'warn'>): Promise<StagedRestore> {
   return new Promise((claim) => {
-    const timer = setInterval(() => {
-      const [staged] = restoresIn(folder, 'ready');
-      try {
-        if (signal.aborted || staged === undefined || !changeState(staged, 'ready', 'applying')) return;
-        clearInterval(timer);
-        claim(staged);
-      } catch (error) {
-        logger.warn({ err: error }, 'cannot take over backup');
-      }
-    }, pollMs).unref();
+    const timer = host.time
+      .setInterval(() => {
+        const [staged] = restoresIn(host.files, folder, 'ready');
+        try {
+          if (signal.aborted || staged === undefined || !changeState(host.files, staged, 'ready', 'applying')) return;
+          host.time.clear(timer);
+          claim(staged);
+        } catch (error) {
+          logger.warn({ err: error }, 'cannot take over backup');
+        }
+      }, pollMs)
+      .unref();
   });
 }
 
@@ -57,27 +60,28 @@ export interface Restart<Node> {
 
 /** Returns the new node; undefined: the old one still runs. Rejects if the node starts neither with the backup nor with its previous data. */
 export async function restartWith<Node>(
+  host: Host,
   staged: StagedRestore,
   { readAgain, stop, startWith, logger }: Restart<Node>,
 ): Promise<Node | undefined> {
   let stoppedFor: Configuration | undefined;
   try {
     const configuration = readAgain();
-    if (dataFolderOf(configuration) !== dirname(staged)) throw new Error('its configuration names another data_dir now');
+    if (dataFolderOf(host.system, configuration) !== dirname(staged)) throw new Error('its configuration names another data_dir now');
     logger.info({ previousData: previousDataOf(staged) }, 'restarting with backup');
     // A folder that did not exist could not replace that of the backup again.
-    for (const name of restoredFolders) mkdirSync(join(dirname(staged), name), { recursive: true, mode: 0o700 });
+    for (const name of restoredFolders) host.files.mkdirSync(join(dirname(staged), name), { recursive: true, mode: 0o700 });
     stoppedFor = configuration;
     await stop(restoreReason);
-    applyRestore(staged);
+    applyRestore(host, staged);
     const restored = await startWith(configuration);
-    endRestore(staged, 'applying');
+    endRestore(host.files, staged, 'applying');
     logger.info('backup restored');
     return restored;
   } catch (error) {
     logger.error({ err: error }, 'restore failed, previous data kept');
     const { message, remedy } = describeError(error);
-    revertRestore(staged, remedy === undefined ? message : `${message} (${remedy})`);
+    revertRestore(host, staged, remedy === undefined ? message : `${message} (${remedy})`);
     return stoppedFor && startWith(stoppedFor);
   }
 }

@@ -10,7 +10,7 @@ import { listenApi } from '../api/http/server.ts';
 import { createRecentChanges } from '../api/stream/changes.ts';
 import { openSnapshotFolder } from '../engine/snapshots.ts';
 import { nearestSnapshot } from '../history/nearest-snapshot.ts';
-import type { ActiveSecrets } from '../inputs/configuration/reload.ts';
+import type { ActiveSecrets } from '../inputs/configuration/reload/reload.ts';
 import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
 import type { State } from '../projections/state.ts';
 import type { Node } from './node.ts';
@@ -31,11 +31,13 @@ export function serveApi(
   });
   const { api: settings } = configuration;
   const mode = configuration.mode === 'monitor' ? 'monitor' : 'overwatch';
-  const recentChanges = mode === 'overwatch' ? createRecentChanges(engine.state, { isPublished: options.sharing?.isPublished }) : undefined;
+  const recentChanges =
+    mode === 'overwatch' ? createRecentChanges(node.host.time, engine.state, { isPublished: options.sharing?.isPublished }) : undefined;
   if (recentChanges !== undefined) node.onChange(recentChanges.listener);
   const api = createApi({
     ...options,
     routes: [...sharedRoutes, ...options.routes],
+    host: node.host,
     mode,
     engine,
     log: world.log,
@@ -46,7 +48,7 @@ export function serveApi(
     version,
     recentChanges,
     restore: nearestSnapshot(
-      openSnapshotFolder(snapshots.folder, snapshots.key, () => {}),
+      openSnapshotFolder(node.host.files, snapshots.folder, snapshots.key, () => {}),
       world.log,
     ),
     dashboard: builtDashboard,

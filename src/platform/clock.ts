@@ -1,4 +1,5 @@
 /** Two clocks: the system clock, and a manual one for tests and simulations. Neither ever goes back. */
+import type { Time } from './host/time.ts';
 
 export interface Clock {
   /** Whole milliseconds since 1970; never goes back. */
@@ -58,11 +59,11 @@ export interface SystemClockOptions {
   readonly notBefore?: number;
   /** Begins at `notBefore` although the wall clock is ahead, which does not count as a step. Default: false. */
   readonly isHeld?: boolean;
-  /** Milliseconds since 1970. Default: the machine's. */
+  /** Milliseconds since 1970. Default: the host's. */
   readonly wall?: () => number;
-  /** Milliseconds that never jump, with fractions. Default: the machine's. */
+  /** Milliseconds that never jump, with fractions. Default: the host's. */
   readonly monotonic?: () => number;
-  /** Calls back once after a delay in milliseconds; returns a function that cancels the timer. Default: the machine's timers. */
+  /** Calls back once after a delay in milliseconds; returns a function that cancels the timer. Default: the host's timers. */
   readonly startTimer?: (callback: () => void, delayMs: number) => () => void;
 }
 
@@ -71,9 +72,9 @@ interface SystemClock extends Clock {
   catchUp(): number;
 }
 
-function machineTimer(callback: () => void, delayMs: number): () => void {
-  const timer = setTimeout(callback, Math.min(delayMs, longestTimeout));
-  return () => clearTimeout(timer);
+function hostTimer(time: Time, callback: () => void, delayMs: number): () => void {
+  const timer = time.setTimeout(callback, Math.min(delayMs, longestTimeout));
+  return () => time.clear(timer);
 }
 
 /**
@@ -84,8 +85,14 @@ function machineTimer(callback: () => void, delayMs: number): () => void {
  *     slightly off  approach it, by at most 10 ms a second
  *     stepped       continue unchanged, and the step is reported; timers keep their duration
  */
-export function systemClock(options: SystemClockOptions = {}): SystemClock {
-  const { onStep = () => {}, notBefore = 0, wall = Date.now, monotonic = () => performance.now(), startTimer = machineTimer } = options;
+export function systemClock(time: Time, options: SystemClockOptions = {}): SystemClock {
+  const {
+    onStep = () => {},
+    notBefore = 0,
+    wall = time.wall,
+    monotonic = time.monotonic,
+    startTimer = (callback, delayMs) => hostTimer(time, callback, delayMs),
+  } = options;
   let current = options.isHeld ? notBefore : Math.max(wall(), notBefore);
   let readAt = monotonic();
   let offset = options.isHeld ? wall() - current : 0;
@@ -134,6 +141,19 @@ export function clockOffsetSeconds(clock: Pick<Clock, 'now' | 'systemNow'>): num
   return Math.round((clock.now() - clock.systemNow()) / 1_000) + 0;
 }
 
+/** Repeats the work until the returned function is called. */
+export function every(clock: Clock, everyMs: number, work: () => void): () => void {
+  let cancel = () => {};
+  const scheduleNext = () => {
+    cancel = clock.schedule(clock.now() + everyMs, () => {
+      work();
+      scheduleNext();
+    });
+  };
+  scheduleNext();
+  return () => cancel();
+}
+
 export interface StallDetector {
   /** Checks immediately: after a stall, other timers may fire first. */
   check(): void;
@@ -144,7 +164,8 @@ export interface StallDetector {
  * Detects stalls: reports for how long the process did not run although a timer was due. Also reads the clock regularly, so that
  * clock steps are detected in time.
  */
-export function detectStalls(clock: Clock, onStall: (forMs: number) => void, monotonic = () => performance.now()): StallDetector {
+export function detectStalls(time: Time, clock: Clock, onStall: (forMs: number) => void): StallDetector {
+  const { monotonic } = time;
   let due = monotonic() + checkIntervalMs;
   const check = () => {
     const lateMs = monotonic() - due;
@@ -152,18 +173,20 @@ export function detectStalls(clock: Clock, onStall: (forMs: number) => void, mon
     due += lateMs;
     onStall(Math.round(lateMs));
   };
-  const timer = setInterval(() => {
+  const timer = time.setInterval(() => {
     check();
     due = monotonic() + checkIntervalMs;
     clock.now();
   }, checkIntervalMs);
   timer.unref();
-  return { check, stop: () => clearInterval(timer) };
+  return { check, stop: () => time.clear(timer) };
 }
 
 export interface VirtualClock extends Clock {
   /** Advances to `to` and fires all timers on the way, each at its own time. */
   moveTo(to: number): Promise<void>;
+  /** Advances to the first timer and fires it. If none is due by `to`, advances to `to` and returns false. */
+  fireNext(to: number): boolean;
 }
 
 /** A clock that advances only when it is moved. Timers of the same time fire in the order in which they were scheduled. */
@@ -171,7 +194,17 @@ export function virtualClock(start: number): VirtualClock {
   let current = start;
   /** Ordered by time, the last one first. */
   const waiting: { readonly at: number; readonly callback: () => void }[] = [];
+
+  function fireNext(to: number): boolean {
+    const next = waiting.at(-1);
+    const isDue = next !== undefined && next.at <= to;
+    current = Math.max(current, isDue ? next.at : to);
+    if (isDue) waiting.pop()?.callback();
+    return isDue;
+  }
+
   return {
+    fireNext,
     now: () => current,
     systemNow: () => current,
     schedule(at, callback) {
@@ -183,13 +216,7 @@ export function virtualClock(start: number): VirtualClock {
       };
     },
     async moveTo(to) {
-      for (let next = waiting.at(-1); next !== undefined && next.at <= to; next = waiting.at(-1)) {
-        waiting.pop();
-        current = Math.max(current, next.at);
-        next.callback();
-        await new Promise((resolve) => setImmediate(resolve));
-      }
-      current = Math.max(current, to);
+      while (fireNext(to)) await new Promise((resolve) => setImmediate(resolve));
     },
   };
 }

@@ -1,14 +1,8 @@
 /** Keeps checks within the limit of open files, so that hanging servers leave descriptors for the log, the API, peers and DNS over TCP. */
-import { type ReadText, readControlFile } from './control-groups.ts';
 import type { Logger } from './logger.ts';
 
 /** Left to the rest of the node: half of the limit, and at most this. */
 const reservedMax = 1_024;
-
-/** Only Linux has a limit that can be read; elsewhere it is infinite. */
-export function openFilesLimit(read: ReadText = readControlFile): number {
-  return Number(/^Max open files +(\d+)/m.exec(read('/proc/self/limits') ?? '')?.[1] ?? Number.POSITIVE_INFINITY);
-}
 
 /** The lowest limit of open files that allows so many concurrent checks. */
 export function openFilesFor(checks: number): number {
@@ -16,12 +10,7 @@ export function openFilesFor(checks: number): number {
 }
 
 /** Returns the configured number of concurrent checks, or fewer with a warning; for 0, all that fit. */
-export function concurrentChecksWithinFileLimit(
-  configured: number,
-  logger: Pick<Logger, 'warn'>,
-  read: ReadText = readControlFile,
-): number {
-  const openFilesMax = openFilesLimit(read);
+export function concurrentChecksWithinFileLimit(configured: number, openFilesMax: number, logger: Pick<Logger, 'warn'>): number {
   const possible = Math.max(Math.floor(openFilesMax / 2), openFilesMax - reservedMax);
   if (configured === 0) return possible;
   if (configured <= possible) return configured;

@@ -7,8 +7,8 @@
 export const ignoreFileModes = { flag: '--ignore-file-modes', variable: 'OPENGSLB_IGNORE_FILE_MODES' } as const;
 
 /** The permission bits that count: none if modes are not checked. */
-export function checkedMode(mode: number): number {
-  const isIgnored = process.platform === 'win32' || /^(?:1|true|yes|on)$/i.test(process.env[ignoreFileModes.variable] ?? '');
+export function checkedMode(env: NodeJS.ProcessEnv, mode: number): number {
+  const isIgnored = process.platform === 'win32' || /^(?:1|true|yes|on)$/i.test(env[ignoreFileModes.variable] ?? '');
   return isIgnored ? 0 : mode & 0o777;
 }
 

@@ -5,6 +5,8 @@
 import { setMaxListeners } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
+import type { Host } from './host/host.ts';
+import type { Network } from './host/network.ts';
 import { parseJson } from './parse-json.ts';
 import { readLimited } from './read-limited.ts';
 
@@ -27,6 +29,7 @@ export interface JsonResponse {
 
 /** Rejects with a `TimeoutError` if the complete response takes longer than `timeoutMs`, else with the error of the connection. */
 export async function requestJson(
+  host: Host,
   url: string | URL,
   { timeoutMs, bytesMax, signal, ...request }: HttpRequest & { readonly timeoutMs: number; readonly bytesMax: number },
 ): Promise<JsonResponse> {
@@ -36,12 +39,12 @@ export async function requestJson(
   if (signal?.aborted) abort();
   if (signal !== undefined) setMaxListeners(0, signal);
   signal?.addEventListener('abort', abort);
-  const timer = setTimeout(() => ending.abort(timeoutError()), timeoutMs);
+  const timer = host.time.setTimeout(() => ending.abort(timeoutError()), timeoutMs);
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       // Node reports no abort while an agent is still creating the connection.
       ending.signal.addEventListener('abort', () => isTimeout(ending.signal.reason) && reject(ending.signal.reason));
-      openResponse(url, { ...request, signal: ending.signal }).then(resolve, reject);
+      openResponse(host.network, url, { ...request, signal: ending.signal }).then(resolve, reject);
     });
     const bytes = await readLimited(response, bytesMax);
     // A body that ends with its connection looks complete when it is aborted.
@@ -50,19 +53,22 @@ export async function requestJson(
   } catch (error) {
     throw isTimeout(ending.signal.reason) ? ending.signal.reason : error;
   } finally {
-    clearTimeout(timer);
+    host.time.clear(timer);
     signal?.removeEventListener('abort', abort);
   }
 }
 
 /** For streams: resolves as soon as the header of the response has arrived. */
-export async function openResponse(url: string | URL, { body, onResponse, ...options }: HttpRequest): Promise<IncomingMessage> {
-  // The command line starts faster without TLS, and `fetch` would take longer to load than all its other modules together.
-  const { request } = new URL(url).protocol === 'https:' ? await import('node:https') : await import('node:http');
+export async function openResponse(
+  network: Network,
+  url: string | URL,
+  { body, onResponse, ...options }: HttpRequest,
+): Promise<IncomingMessage> {
   const content = body === undefined || Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body));
   const headers = { ...options.headers, ...(content && { 'content-type': 'application/json', 'content-length': content.length }) };
   return new Promise((resolve, reject) => {
-    const sent = request(url, { ...options, headers }, (response) => {
+    // Not `fetch`, which would take longer to load than all other modules of the command line together.
+    const sent = network.request(new URL(url), { ...options, headers }, (response) => {
       try {
         onResponse?.(response);
         resolve(response);

@@ -5,8 +5,8 @@
  *
  * Stored histories have this layout, so it must not change.
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import type { Files } from './host/files.ts';
 
 const keysPerBucket = 64;
 /** Consecutive contents are one valid gzip stream. */
@@ -44,14 +44,14 @@ export function* encodeKeyedFile(parts: readonly ReadonlyMap<string, unknown>[])
 }
 
 /** The value of `key` in a part, or all of its values. Throws if the file is missing or damaged, possibly after some values. */
-export function* readKeyedFile<T>(path: string, part: number, key?: string): Generator<readonly [key: string, value: T]> {
-  const file = openSync(path, 'r');
+export function* readKeyedFile<T>(files: Files, path: string, part: number, key?: string): Generator<readonly [key: string, value: T]> {
+  const file = files.openSync(path, 'r');
   try {
-    const { size } = fstatSync(file);
+    const { size } = files.fstatSync(file);
     const bytesAt = (offset: number, length: number): Buffer => {
       if (length <= 0 || offset + length > size) throw new Error('the file is incomplete');
       const bytes = Buffer.allocUnsafe(length);
-      readSync(file, bytes, 0, length, offset);
+      files.readSync(file, bytes, 0, length, offset);
       return bytes;
     };
     const buckets = bytesAt(0, 4).readUInt32BE();
@@ -68,7 +68,7 @@ export function* readKeyedFile<T>(path: string, part: number, key?: string): Gen
       }
     }
   } finally {
-    closeSync(file);
+    files.closeSync(file);
   }
 }
 

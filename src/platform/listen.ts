@@ -5,11 +5,12 @@
 
 import type { Server as HttpServer } from 'node:http';
 import { isIP, type Server } from 'node:net';
-import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
+import type { NetworkInterfaceInfo } from 'node:os';
 import ipaddr from 'ipaddr.js';
 import { CodedError } from '../base/program-error.ts';
 import { joinHostPort, splitHostPort } from '../base/values/host-port.ts';
 import { errorCode } from './error-code.ts';
+import type { Network } from './host/network.ts';
 
 export interface ListenAddress {
   /** IP address without brackets; empty: every IPv4 and IPv6 address of the machine. */
@@ -53,10 +54,10 @@ type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | unde
  *
  * Without duplicates, in the order of the interfaces.
  */
-export function listenAddressesOf(host: string, interfaces: Interfaces = networkInterfaces()): readonly string[] {
+export function listenAddressesOf(network: Network, host: string, interfaces?: Interfaces): readonly string[] {
   const both = host === '' || host === '::';
   if (!both && host !== '0.0.0.0') return [host];
-  const addresses = Object.entries(interfaces).flatMap(([name, entries]) =>
+  const addresses = Object.entries(interfaces ?? network.interfaces()).flatMap(([name, entries]) =>
     (entries ?? []).filter(({ family }) => both || family === 'IPv4').map((entry) => addressOf(name, entry)),
   );
   // Each start of a container adds an interface with such an address, which no client uses.
@@ -71,11 +72,12 @@ const reachability: readonly (readonly string[])[] = [['unicast'], ['private', '
  * The listen addresses with each wildcard replaced by the addresses at which others most likely reach this machine: one of each
  * family. Public addresses are preferred to private ones, and loopback is used only if there is nothing else.
  */
-export function reachableListenAddresses(setting: ListenSetting, interfaces: Interfaces = networkInterfaces()): readonly string[] {
-  const external = Object.fromEntries(Object.entries(interfaces).filter(([name]) => !internalInterface.test(name)));
+export function reachableListenAddresses(network: Network, setting: ListenSetting, interfaces?: Interfaces): readonly string[] {
+  const entries = Object.entries(interfaces ?? network.interfaces());
+  const external = Object.fromEntries(entries.filter(([name]) => !internalInterface.test(name)));
   return listenSettings(setting).flatMap((text) => {
     const { host, port } = parseListenAddress(text) ?? { host: text, port: 0 };
-    const all = listenAddressesOf(host, external).filter((address) => !address.includes('%'));
+    const all = listenAddressesOf(network, host, external).filter((address) => !address.includes('%'));
     if (all[0] === host) return [text];
     const ofRange = (ranges: readonly string[]) => all.filter((address) => ranges.includes(ipaddr.parse(address).range()));
     const local = reachability.map(ofRange);
@@ -128,6 +130,7 @@ export interface HttpListener {
 
 /** Starts an HTTP or HTTPS server on `host:port`. Port 0 selects a free port. Rejects with a `ListenError`. */
 export async function openHttpListener(
+  network: Network,
   server: Pick<HttpServer, 'closeAllConnections'> & Server,
   listener: 'metrics' | 'key-sync' | 'traefik' | 'status-page',
   listenAddress: string,
@@ -135,7 +138,7 @@ export async function openHttpListener(
   const address = parseListenAddress(listenAddress);
   if (address === undefined) throw listenAddressInvalid(listener, listenAddress);
   try {
-    await listen(server, address);
+    await listen(network.adopt(server, listener), address);
   } catch (error) {
     throw listenError(listener, address, error);
   }

@@ -37,17 +37,22 @@ export function openLog(settings: Configuration['logging']): NodeLog {
   });
   process.on('exit', output.flush);
   process.on('exit', replaceClosedTerminals());
+  const logger = createLogger(settings, Date.now, output.write);
+  return { logger, lostLines: () => output.lost };
+}
+
+/** `wall`: the time of a line, in milliseconds since 1970. */
+export function createLogger(settings: Configuration['logging'], wall: () => number, write: (line: string) => void): Logger {
   const isJson = settings.format === 'json';
-  const logger = pino(
+  return pino(
     {
       level: settings.level,
       base: null,
-      timestamp: pino.stdTimeFunctions.isoTime,
+      timestamp: () => `,"time":"${new Date(wall()).toISOString()}"`,
       ...(isJson && { formatters: { level: (level) => ({ level }) } }),
     },
-    { write: (line) => output.write(isJson ? line : textLine(line)) },
+    { write: (line) => write(isJson ? line : textLine(line)) },
   );
-  return { logger, lostLines: () => output.lost };
 }
 
 const levelNames: Readonly<Record<number, string>> = { 20: 'DEBUG', 30: 'INFO ', 40: 'WARN ', 50: 'ERROR', 60: 'FATAL' };

@@ -2,6 +2,7 @@
  * Runs long work in slices of a few milliseconds, so that the event loop can do other work between them. Work is a generator
  * that yields after each small step.
  */
+import type { Time } from './host/time.ts';
 
 /** Maximum duration of a slice; one step may exceed it. */
 const sliceMs = 5;
@@ -10,6 +11,7 @@ const firstSteps = 256;
 
 /** Runs the first slice immediately. Returns a function that cancels the remaining ones. Errors are thrown unless `onError` is set. */
 export function startInSlices<T>(
+  time: Time,
   steps: Generator<undefined, T>,
   onDone: (result: T) => void,
   onError: (error: unknown) => void = (error) => {
@@ -21,10 +23,10 @@ export function startInSlices<T>(
   const runSlice = (stepsMin: number): void => {
     let step: IteratorResult<undefined, T>;
     try {
-      const until = performance.now() + sliceMs;
+      const until = time.working() + sliceMs;
       let count = 0;
       do step = steps.next();
-      while (!step.done && (++count < stepsMin || performance.now() < until));
+      while (!step.done && (++count < stepsMin || time.working() < until));
     } catch (error) {
       onError(error);
       return;
@@ -37,6 +39,6 @@ export function startInSlices<T>(
 }
 
 /** The same as a promise of the result. `firstStepsMin`: 1 for steps that take a millisecond. */
-export function runInSlices<T>(steps: Generator<undefined, T>, firstStepsMin = firstSteps): Promise<T> {
-  return new Promise((resolve, reject) => startInSlices(steps, resolve, reject, firstStepsMin));
+export function runInSlices<T>(time: Time, steps: Generator<undefined, T>, firstStepsMin = firstSteps): Promise<T> {
+  return new Promise((resolve, reject) => startInSlices(time, steps, resolve, reject, firstStepsMin));
 }

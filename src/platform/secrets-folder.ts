@@ -3,11 +3,11 @@
  * stores the key for the digests that replace secrets. Files that other users can read or write are rejected and not
  * repaired, because they may already have been read. A key is synced to disk before it is used.
  */
-import { randomBytes } from 'node:crypto';
-import { closeSync, constants, existsSync, fstatSync, lstatSync, openSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { constants } from 'node:fs';
+import { join } from 'node:path';
 import { CodedError } from '../base/program-error.ts';
 import { checkedMode, modeRemedy } from './file-modes.ts';
+import type { Host } from './host/host.ts';
 import { makeSyncedFolder, replaceSynced } from './synced-files.ts';
 
 /** One stable code for each cause; programs match on the code. */
@@ -33,17 +33,17 @@ const keyBytes = 32;
 const redactionKeyRemedy = 'restore it from a backup, or delete it; then every secret counts as changed once';
 
 /** Opens the folder at `folder`, or creates it and its parents. Throws `SecretsError`. */
-export function openSecretsFolder(folder: string): SecretsFolder {
-  return withSecretsErrors(resolve(folder), (path) => {
-    makeSyncedFolder(path);
-    inspectFolder(path);
-    return { path, redactionKey: openKeyFile(join(path, 'redaction.key'), redactionKeyRemedy) };
+export function openSecretsFolder(host: Host, folder: string): SecretsFolder {
+  return withSecretsErrors(host.system.resolve(folder), (path) => {
+    makeSyncedFolder(host.files, path);
+    inspectFolder(host, path);
+    return { path, redactionKey: openKeyFile(host, join(path, 'redaction.key'), redactionKeyRemedy) };
   });
 }
 
 /** Throws the `SecretsError` that `openSecretsFolder` would throw for an existing folder, and changes nothing. */
-export function checkSecretsFolder(folder: string): void {
-  withSecretsErrors(resolve(folder), (path) => (existsSync(path) ? inspectFolder(path) : undefined));
+export function checkSecretsFolder(host: Host, folder: string): void {
+  withSecretsErrors(host.system.resolve(folder), (path) => (host.files.existsSync(path) ? inspectFolder(host, path) : undefined));
 }
 
 export function withSecretsErrors<T>(path: string, work: (path: string) => T): T {
@@ -62,15 +62,15 @@ export function withSecretsErrors<T>(path: string, work: (path: string) => T): T
 }
 
 /** Checks an existing folder and the key in it, if there is one. */
-function inspectFolder(path: string): void {
-  const status = lstatSync(path);
+function inspectFolder(host: Host, path: string): void {
+  const status = host.files.lstatSync(path);
   if (!status.isDirectory()) throw new SecretsError('secrets-damaged', `${path} is not a folder`, 'move it away');
-  checkPermissions(path, status.mode, '700');
-  readKeyFile(join(path, 'redaction.key'), redactionKeyRemedy);
+  checkPermissions(host.env, path, status.mode, '700');
+  readKeyFile(host, join(path, 'redaction.key'), redactionKeyRemedy);
 }
 
-export function checkPermissions(path: string, mode: number, expectedMode: string): void {
-  if ((checkedMode(mode) & 0o077) === 0) return;
+export function checkPermissions(env: NodeJS.ProcessEnv, path: string, mode: number, expectedMode: string): void {
+  if ((checkedMode(env, mode) & 0o077) === 0) return;
   throw new SecretsError(
     'secrets-exposed',
     `${path} is accessible to other users (mode ${(mode & 0o777).toString(8)})`,
@@ -82,34 +82,34 @@ export function checkPermissions(path: string, mode: number, expectedMode: strin
  * A regular file that only this user can read; undefined if there is none. `not-valid`: another kind of file, or longer than
  * `bytesMax`. Throws `SecretsError` if other users can read or write it.
  */
-export function readPrivateFile(file: string, bytesMax: number): Buffer | 'not-valid' | undefined {
+export function readPrivateFile(host: Host, file: string, bytesMax: number): Buffer | 'not-valid' | undefined {
   let descriptor: number;
   try {
-    descriptor = openSync(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0) | (constants.O_NOFOLLOW ?? 0));
+    descriptor = host.files.openSync(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0) | (constants.O_NOFOLLOW ?? 0));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
   try {
-    const status = fstatSync(descriptor);
-    checkPermissions(file, status.mode, '600');
-    return status.isFile() && status.size <= bytesMax ? readFileSync(descriptor) : 'not-valid';
+    const status = host.files.fstatSync(descriptor);
+    checkPermissions(host.env, file, status.mode, '600');
+    return status.isFile() && status.size <= bytesMax ? host.files.readFileSync(descriptor) : 'not-valid';
   } finally {
-    closeSync(descriptor);
+    host.files.closeSync(descriptor);
   }
 }
 
 /** The 32 bytes of the file; random ones are stored in it if it does not exist. `remedy`: for a file of another length. */
-export function openKeyFile(file: string, remedy: string): Uint8Array {
-  const stored = readKeyFile(file, remedy);
+export function openKeyFile(host: Host, file: string, remedy: string): Uint8Array {
+  const stored = readKeyFile(host, file, remedy);
   if (stored !== undefined) return stored;
-  const key = new Uint8Array(randomBytes(keyBytes));
-  replaceSynced(file, key, 0o600);
+  const key = new Uint8Array(host.randomness.bytes(keyBytes));
+  replaceSynced(host.files, file, key, 0o600);
   return key;
 }
 
-function readKeyFile(file: string, remedy: string): Uint8Array | undefined {
-  const stored = readPrivateFile(file, keyBytes);
+function readKeyFile(host: Host, file: string, remedy: string): Uint8Array | undefined {
+  const stored = readPrivateFile(host, file, keyBytes);
   if (stored === undefined) return undefined;
   if (stored.length === keyBytes && stored !== 'not-valid') return new Uint8Array(stored);
   throw new SecretsError('secrets-damaged', `${file} does not contain ${keyBytes} bytes`, remedy);

@@ -12,11 +12,11 @@
  * Watchdog pings are sent from the event loop of the engine, so a blocked loop stops them. A stalled disk does not stop
  * them, although turns wait for the disk: DNS continues without the disk, and a restart would interrupt it.
  */
-import { hasKoffi } from '../native/load-koffi.ts';
-import { type NotifySocket, noNotifySocket, openNotifySocket } from '../native/notify-socket.ts';
+
+import { noNotifySocket } from '../native/notify-socket.ts';
 import type { Clock } from './clock.ts';
+import type { System } from './host/system.ts';
 import type { Logger } from './logger.ts';
-import { runCommand } from './run-command.ts';
 import { truncateWithEllipsis } from './truncate-text.ts';
 
 export interface Supervisor {
@@ -44,24 +44,18 @@ export interface SupervisorOptions {
 }
 
 const statusCharactersMax = 200;
-const programTimeoutMs = 10_000;
-const waitingMessagesMax = 100;
 const remedy = 'check NOTIFY_SOCKET, and NotifyAccess= of the unit';
 
-export async function openSupervisor(options: SupervisorOptions): Promise<Supervisor> {
-  const {
-    environment,
-    clock,
-    startupStatus = 'Replaying the log',
-    pid = process.pid,
-    monotonicUs = () => process.hrtime.bigint() / 1_000n,
-  } = options;
+export async function openSupervisor(system: System, options: SupervisorOptions): Promise<Supervisor> {
+  const { environment, clock, startupStatus = 'Replaying the log' } = options;
+  const pid = options.pid ?? system.processId;
+  const monotonicUs = options.monotonicUs ?? system.monotonicUs;
   let hasWarned = false;
   const warnOnce = (reason: string) => {
     if (!hasWarned) options.logger.warn({ reason, remedy }, 'cannot notify service supervisor');
     hasWarned = true;
   };
-  const socket = await openSocket(environment.NOTIFY_SOCKET, warnOnce);
+  const socket = environment.NOTIFY_SOCKET ? await system.connectSupervisor(environment.NOTIFY_SOCKET, warnOnce) : noNotifySocket;
   let normalStatus = '';
   let problem: string | undefined;
   let reloads = 0;
@@ -107,39 +101,6 @@ export async function openSupervisor(options: SupervisorOptions): Promise<Superv
     close() {
       cancelPing?.();
       socket.close();
-    },
-  };
-}
-
-async function openSocket(address: string | undefined, warn: (reason: string) => void): Promise<NotifySocket> {
-  if (address === undefined || address === '') return noNotifySocket;
-  if (!hasKoffi()) return notifyByProgram(address, warn);
-  try {
-    return await openNotifySocket(address);
-  } catch (error) {
-    warn((error as Error).message);
-    return noNotifySocket;
-  }
-}
-
-/** Sends each message with systemd-notify(1), in order. systemd accepts that only with `NotifyAccess=all`. */
-function notifyByProgram(address: string, warn: (reason: string) => void): NotifySocket {
-  let last = Promise.resolve();
-  let waiting = 0;
-  let isOpen = true;
-  async function run(message: string): Promise<void> {
-    const { problem } = await runCommand(['systemd-notify', ...message.split('\n')], programTimeoutMs, { NOTIFY_SOCKET: address });
-    if (problem !== undefined) warn(`systemd-notify failed: ${problem}`);
-    waiting -= 1;
-  }
-  return {
-    send(message) {
-      if (!isOpen || waiting >= waitingMessagesMax) return;
-      waiting += 1;
-      last = last.then(() => run(message));
-    },
-    close() {
-      isOpen = false;
     },
   };
 }

@@ -2,69 +2,69 @@
  * Writes files atomically and durably: write to a temporary file, sync, rename, sync the folder. After a crash the
  * file has either the old or the new content.
  */
-import {
-  closeSync,
-  constants,
-  copyFileSync,
-  fsyncSync,
-  linkSync,
-  mkdirSync,
-  openSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeSync,
-} from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { constants } from 'node:fs';
+import { dirname, join, normalize } from 'node:path';
+import type { Files } from './host/files.ts';
 
 /** Whether a write failed because the disk is full or read-only, and not because of this user or this file. */
 export function isDiskUnwritable(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT', 'EROFS'].includes((error as NodeJS.ErrnoException).code ?? '');
 }
 
-/** Creates the folder and its parents with permissions for this user only, and syncs each new one. */
-export function makeSyncedFolder(folder: string): void {
-  const path = resolve(folder);
-  const outermost = mkdirSync(path, { recursive: true, mode: 0o700 });
-  if (outermost === undefined) return;
+/** Creates the folder and its parents, and syncs each new one. By default, only this user has access. */
+export function makeSyncedFolder(files: Files, folder: string, mode = 0o700): void {
+  const missing: string[] = [];
+  for (let each = normalize(folder); !files.existsSync(each) && each !== dirname(each); each = dirname(each)) missing.push(each);
+  files.mkdirSync(folder, { recursive: true, mode });
   // Each new folder is an entry in its parent, which must be synced as well.
-  for (let created = path; created.length >= outermost.length; created = dirname(created)) {
-    syncFolder(created);
-    syncFolder(dirname(created));
+  for (const created of missing) {
+    syncFolder(files, created);
+    syncFolder(files, dirname(created));
   }
 }
 
 /** Replaces the file at `path` by `content`, or throws and leaves it unchanged. */
-export function replaceSynced(path: string, content: Uint8Array | string, mode: number): void {
-  writeSynced(`${path}.new`, content, mode);
-  renameSynced(`${path}.new`, path);
+export function replaceSynced(files: Files, path: string, content: Uint8Array | string, mode: number): void {
+  writeSynced(files, `${path}.new`, content, mode);
+  renameSynced(files, `${path}.new`, path);
 }
 
 /** The same for many new files of one folder, which is synced once for all of them. */
-export function addAllSynced(folder: string, files: ReadonlyMap<string, Uint8Array | string>, mode: number): void {
-  for (const [name, content] of files) writeFile(join(folder, `${name}.new`), content, mode);
-  syncFolder(folder);
-  for (const name of files.keys()) renameSync(join(folder, `${name}.new`), join(folder, name));
-  syncFolder(folder);
+export function addAllSynced(files: Files, folder: string, contents: ReadonlyMap<string, Uint8Array | string>, mode: number): void {
+  for (const [name, content] of contents) writeFile(files, join(folder, `${name}.new`), content, mode);
+  syncFolder(files, folder);
+  for (const name of contents.keys()) files.renameSync(join(folder, `${name}.new`), join(folder, name));
+  syncFolder(files, folder);
 }
 
 /** Writes and syncs the complete file under a temporary name, where no reader finds it incomplete. */
-export function writeSynced(path: string, content: Uint8Array | string, mode: number): void {
-  writeFile(path, content, mode);
-  syncFolder(dirname(resolve(path)));
+export function writeSynced(files: Files, path: string, content: Uint8Array | string, mode: number): void {
+  writeFile(files, path, content, mode);
+  syncFolder(files, dirname(path));
 }
 
-function writeFile(path: string, content: Uint8Array | string, mode: number): void {
+/** Gives a new, empty file its content and a mode that the umask does not limit, and syncs both. */
+export function fillSynced(files: Files, path: string, content: string, mode: number): void {
+  const descriptor = files.openSync(path, 'r+');
+  try {
+    files.chmodSync(path, mode);
+    files.writeFileSync(descriptor, content);
+    files.fsyncSync(descriptor);
+  } finally {
+    files.closeSync(descriptor);
+  }
+}
+
+function writeFile(files: Files, path: string, content: Uint8Array | string, mode: number): void {
   // A file left by a crash may have another mode, which opening would keep.
-  rmSync(path, { force: true });
-  const descriptor = openSync(path, 'wx', mode);
+  files.rmSync(path, { force: true });
+  const descriptor = files.openSync(path, 'wx', mode);
   try {
     const bytes = typeof content === 'string' ? Buffer.from(content) : content;
-    for (let written = 0; written < bytes.length; ) written += writeSync(descriptor, bytes, written);
-    fsyncSync(descriptor);
+    for (let written = 0; written < bytes.length; ) written += files.writeSync(descriptor, bytes, written);
+    files.fsyncSync(descriptor);
   } finally {
-    closeSync(descriptor);
+    files.closeSync(descriptor);
   }
 }
 
@@ -72,13 +72,13 @@ function writeFile(path: string, content: Uint8Array | string, mode: number): vo
  * Keeps a file that cannot be read under a second name, before it is replaced or deleted. Returns that name; undefined: the disk rejects
  * it, which must not prevent a start.
  */
-export function keepDamaged(path: string): string | undefined {
+export function keepDamaged(files: Files, path: string): string | undefined {
   try {
-    const kept = `${path}.damaged-${timeInName(statSync(path).mtime)}`;
+    const kept = `${path}.damaged-${timeInName(files.statSync(path).mtime)}`;
     try {
-      linkSync(path, kept);
+      files.linkSync(path, kept);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') copyFileSync(path, kept, constants.COPYFILE_EXCL);
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') files.copyFileSync(path, kept, constants.COPYFILE_EXCL);
     }
     return kept;
   } catch {
@@ -91,35 +91,35 @@ export function timeInName(time: Date): string {
   return time.toISOString().replace(/[-:]|\.\d+/g, '');
 }
 
-export function renameSynced(from: string, to: string): void {
-  renameSync(from, to);
-  syncFolder(dirname(resolve(to)));
+export function renameSynced(files: Files, from: string, to: string): void {
+  files.renameSync(from, to);
+  syncFolder(files, dirname(to));
 }
 
 /** Syncs the entries of a folder. Windows has no such call; the journal of the file system preserves the entry. */
-export function syncFolder(path: string): void {
+export function syncFolder(files: Files, path: string): void {
   if (process.platform === 'win32') return;
-  const descriptor = openSync(path, 'r');
+  const descriptor = files.openSync(path, 'r');
   try {
-    fsyncSync(descriptor);
+    files.fsyncSync(descriptor);
   } finally {
-    closeSync(descriptor);
+    files.closeSync(descriptor);
   }
 }
 
 /** Replaces a private file atomically and creates its folder. Does not block the event loop while the disk syncs the content. */
-export async function replaceInBackground(path: string, bytes: Uint8Array): Promise<void> {
-  makeSyncedFolder(dirname(path));
+export async function replaceInBackground(files: Files, path: string, bytes: Uint8Array): Promise<void> {
+  makeSyncedFolder(files, dirname(path));
   try {
-    const file = await open(`${path}.new`, 'w', 0o600);
+    const file = await files.promises.open(`${path}.new`, 'w', 0o600);
     await file
       .writeFile(bytes)
       .then(() => file.sync())
       .finally(() => file.close());
-    await rename(`${path}.new`, path);
+    await files.promises.rename(`${path}.new`, path);
   } catch (error) {
-    await rm(`${path}.new`, { force: true }).catch(() => {});
+    await files.promises.rm(`${path}.new`, { force: true }).catch(() => {});
     throw error;
   }
-  syncFolder(dirname(path));
+  syncFolder(files, dirname(path));
 }

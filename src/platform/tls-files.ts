@@ -3,9 +3,10 @@
  * together, so that an error names the file.
  */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { CodedError, describeError } from '../base/program-error.ts';
+import type { Files } from './host/files.ts';
+import type { Host } from './host/host.ts';
 
 export interface TlsFilePaths {
   readonly caPath?: string;
@@ -50,8 +51,8 @@ export class TlsFileError extends CodedError<TlsFileErrorCode, undefined> {
 }
 
 /** Without `caPath` and `systemCa`, the authorities of `options.ca` or the built-in ones apply. Throws a TlsFileError. */
-export function createClientContext(paths: TlsFiles, options: SecureContextOptions = {}): SecureContext {
-  return readClientContext(paths, options).secureContext;
+export function createClientContext(host: Host, paths: TlsFiles, options: SecureContextOptions = {}): SecureContext {
+  return readClientContext(host, paths, options).secureContext;
 }
 
 export interface ClientContext {
@@ -61,10 +62,12 @@ export interface ClientContext {
 }
 
 /** As `createClientContext`. */
-export function readClientContext(paths: TlsFiles, options: SecureContextOptions): ClientContext {
-  const ca = readAuthorities(paths) ?? options.ca;
-  const cert = readPart(paths.clientCertPath, 'clientCertPath', (pem) => createSecureContext({ cert: pem }));
-  const key = readPart(paths.clientKeyPath, 'clientKeyPath', (pem) => createSecureContext({ key: pem, passphrase: options.passphrase }));
+export function readClientContext(host: Host, paths: TlsFiles, options: SecureContextOptions): ClientContext {
+  const ca = readAuthorities(host, paths) ?? options.ca;
+  const cert = readPart(host.files, paths.clientCertPath, 'clientCertPath', (pem) => createSecureContext({ cert: pem }));
+  const key = readPart(host.files, paths.clientKeyPath, 'clientKeyPath', (pem) =>
+    createSecureContext({ key: pem, passphrase: options.passphrase }),
+  );
   const all = { ...options, ca, cert, key };
   return { secureContext: attempt('tls-file-mismatch', 'clientKeyPath', () => createSecureContext(all)), options: all };
 }
@@ -78,19 +81,28 @@ export const systemBundles = [
 ] as const;
 
 /** The file with the authorities of the operating system. */
-export const systemCaPath = (): string => process.env.SSL_CERT_FILE || (systemBundles.find((path) => existsSync(path)) ?? systemBundles[0]);
+export const systemCaPath = (host: Host): string =>
+  host.env.SSL_CERT_FILE || (systemBundles.find((path) => host.files.existsSync(path)) ?? systemBundles[0]);
 
 /** PEM; undefined: the paths name none. Throws a TlsFileError. */
-function readAuthorities({ caPath, systemCa }: TlsFiles): string[] | undefined {
+function readAuthorities(host: Host, { caPath, systemCa }: TlsFiles): string[] | undefined {
   const parse = (pem: string) => new X509Certificate(pem);
-  const files = [readPart(caPath, 'caPath', parse), readPart(systemCa ? systemCaPath() : undefined, 'caPath', parse)];
+  const files = [
+    readPart(host.files, caPath, 'caPath', parse),
+    readPart(host.files, systemCa ? systemCaPath(host) : undefined, 'caPath', parse),
+  ];
   const texts = files.filter((pem) => pem !== undefined);
   return texts.length === 0 ? undefined : texts;
 }
 
-function readPart(path: string | undefined, file: keyof TlsFilePaths, validate: (pem: string) => unknown): string | undefined {
+function readPart(
+  files: Files,
+  path: string | undefined,
+  file: keyof TlsFilePaths,
+  validate: (pem: string) => unknown,
+): string | undefined {
   if (path === undefined) return undefined;
-  const pem = attempt('tls-file-unreadable', file, () => readFileSync(path, 'utf8'));
+  const pem = attempt('tls-file-unreadable', file, () => files.readFileSync(path, 'utf8'));
   attempt('tls-file-invalid', file, () => validate(pem));
   return pem;
 }

@@ -20,6 +20,7 @@ import { keyOfPosition } from '../../src/engine/log/level-records.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 
 const rounds = Number(process.env.BENCH_ROUNDS ?? 5);
 const goal = 0.7;
@@ -62,7 +63,7 @@ async function openEngine(directory: string, onEvent: (position: number) => void
   const listener: Listener = ({ cause }) => {
     if ('event' in cause) onEvent(cause.event.position);
   };
-  const engine = createEngine({ clock: systemClock(), random: Math.random, log }, [listener], (error) => {
+  const engine = createEngine(machine.time, { clock: systemClock(machine.time), random: Math.random, log }, [listener], (error) => {
     throw error;
   });
   engine.start();

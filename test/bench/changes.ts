@@ -12,6 +12,7 @@ import { createPublishedFold } from '../../src/engine/published-fold.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { followRoutine } from '../../src/history/changes/routine-spans.ts';
 import { type History, openHistory } from '../../src/history/open-history.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { checked, configurationOf, configured, started, times } from '../support/given.ts';
 
@@ -46,7 +47,7 @@ async function measure(name: string, lengthMs: number, folder: string): Promise<
   const fold = createPublishedFold(state, [routine.listener]);
   const append = async (events: readonly NewEvent[], at: number) => fold.foldEvents((await log.append(events, at, { sync: false })).events);
   const changes = { folder, current: () => ({ routine: routine.current(), expiresBefore: 0, bytesMax: 2 ** 30 }) };
-  const open = (): History => openHistory(log, { countryDatabase: () => undefined, changes });
+  const open = (): History => openHistory(machine, log, { countryDatabase: () => undefined, changes });
   const recording = open();
   let [recorded, recordingSeconds, results, changed] = [0, 0, 0, 0];
   async function record(): Promise<void> {
@@ -75,7 +76,7 @@ async function measure(name: string, lengthMs: number, folder: string): Promise<
 
   const timelineOf = (history: History) =>
     history.queries(() => undefined).timeline({ at: begin }, { at: begin + lengthMs }, { entriesMax: 1_000 });
-  const [stored, replayed] = [open(), openHistory(log, { countryDatabase: () => undefined })];
+  const [stored, replayed] = [open(), openHistory(machine, log, { countryDatabase: () => undefined })];
   // Threads start slowly from the sources.
   for (const history of [stored, replayed]) await history.queries(() => undefined).regions({ at: 0 }, false);
   const first = await cpuSeconds(() => timelineOf(stored));

@@ -27,6 +27,7 @@ import { answersOf } from '../../src/dns/publication/published-answers.ts';
 import { createEngine } from '../../src/engine/engine.ts';
 import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import type { DatabaseSetting } from '../../src/projections/clients/geo-mappings.ts';
 import { signedZones } from '../support/dnssec-keys.ts';
 import { applying, configurationOf, order } from '../support/given.ts';
@@ -41,7 +42,7 @@ const cityFile = (family: string) => resolve(packageFolder, `dbip-city-${family}
 type Files = Partial<Record<DatabaseSetting, string>>;
 const setups: readonly (readonly [string, Files])[] = [
   ['no database', {}],
-  ['countries', { database_path: databaseFile('builtin') }],
+  ['countries', { database_path: databaseFile(machine.system, 'builtin') }],
   ['cities', { database_path: cityFile('ipv4'), ipv6_database_path: cityFile('ipv6') }],
 ];
 
@@ -117,14 +118,22 @@ for (const [what, files] of setups) {
 
 /** Answers packets as a DNS worker does, in batches, but without its sockets. */
 async function answererOf(files: Files): Promise<(packets: readonly Buffer[]) => void> {
-  const engine = createEngine({ clock: virtualClock(1_000), random: () => 0.5, log: openMemoryLog({ node: 'bench' }) }, [], (error) => {
-    throw error;
-  });
+  const engine = createEngine(
+    machine.time,
+    { clock: virtualClock(1_000), random: () => 0.5, log: openMemoryLog({ node: 'bench' }) },
+    [],
+    (error) => {
+      throw error;
+    },
+  );
   engine.start();
   await engine.execute(order(applying(configurationOf(settingsOf(files)), { force: true })));
   const geography = createGeography(engine.state);
-  geography.databases = Object.fromEntries(Object.entries(files).map(([setting, path]) => [setting, readCountryDatabase(path)]));
-  const writer = createTableWriter(answersOf(engine.state, signedZones([]), geography), { workers: 1, onBuffers: () => {} });
+  geography.databases = Object.fromEntries(Object.entries(files).map(([setting, path]) => [setting, readCountryDatabase(machine, path)]));
+  const writer = createTableWriter(answersOf(machine.network, engine.state, signedZones([]), geography), {
+    workers: 1,
+    onBuffers: () => {},
+  });
   await engine.stop();
   const reader = createTableReader({ control: writer.control, workers: 1, worker: 0 }, writer.buffers());
   const selector = createTableVariantSelector(() => 0.5);

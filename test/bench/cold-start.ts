@@ -12,6 +12,7 @@ import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { configurationDigest } from '../../src/projections/configuration/configuration.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { encodeInPieces } from '../../src/projections/snapshot.ts';
@@ -42,7 +43,7 @@ function result(index: number): NewEvent {
 }
 
 const folder = await mkdtemp(join(tmpdir(), 'opengslb-cold-'));
-const snapshots = openSnapshotFolder(join(folder, 'snapshots'), Buffer.alloc(32, 1), console.log);
+const snapshots = openSnapshotFolder(machine.files, join(folder, 'snapshots'), Buffer.alloc(32, 1), console.log);
 const open = () => openLevelLog({ directory: join(folder, 'log'), node: 'bench' });
 const world = (log: Awaited<ReturnType<typeof open>>) => ({ clock: virtualClock(0), random: () => 0, log });
 
@@ -50,7 +51,7 @@ async function start(label: string, withSnapshot: boolean): Promise<string> {
   const began = performance.now();
   const log = await open();
   const state = withSnapshot ? await snapshots.restore(log) : undefined;
-  const engine = createEngine(world(log), [], console.error, state && { state });
+  const engine = createEngine(machine.time, world(log), [], console.error, state && { state });
   const from = engine.state.position;
   await engine.fold(log);
   const tookMs = performance.now() - began;
@@ -62,7 +63,7 @@ async function start(label: string, withSnapshot: boolean): Promise<string> {
 
 try {
   const log = await open();
-  const engine = createEngine(world(log), [], console.error);
+  const engine = createEngine(machine.time, world(log), [], console.error);
   let snapshotTaken = false;
   for (let written = 0; written < events; ) {
     const facts =

@@ -14,6 +14,7 @@ import type { NewEvent } from '../../src/events/event.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { openHistory } from '../../src/history/open-history.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { configurationDigest } from '../../src/projections/configuration/configuration.ts';
 
 const events = Number(process.env.BENCH_EVENTS ?? 1_000_000);
@@ -46,12 +47,12 @@ const snapshots = { folder: join(folder, 'snapshots'), key: Buffer.alloc(32, 1) 
 const log = await openLevelLog({ directory: join(folder, 'log'), node: 'bench' });
 try {
   const keeper = createSnapshotKeeper({
-    folder: openSnapshotFolder(snapshots.folder, snapshots.key, console.log),
+    folder: openSnapshotFolder(machine.files, snapshots.folder, snapshots.key, console.log),
     log,
     from: 0,
     warn: console.log,
   });
-  const engine = createEngine({ clock: virtualClock(0), random: () => 0, log }, [keeper.listener], console.error);
+  const engine = createEngine(machine.time, { clock: virtualClock(0), random: () => 0, log }, [keeper.listener], console.error);
   for (let written = 0; written < events; ) {
     const facts = written === 0 ? first : Array.from({ length: batchSize }, (_, index) => result(written + index));
     await log.append(facts, written, { sync: false });
@@ -62,7 +63,7 @@ try {
     await engine.fold(log);
     await keeper.idle();
   }
-  const past = openHistory(log, { snapshots, countryDatabase: () => undefined }).queries(() => undefined);
+  const past = openHistory(machine, log, { snapshots, countryDatabase: () => undefined }).queries(() => undefined);
   const delay = monitorEventLoopDelay({ resolution: 1 });
   const moments = [0.05, 0.33, 0.62, 0.99].map((share) => ({ position: Math.floor(share * events) }));
   const questions: readonly (readonly [string, () => Promise<unknown>])[] = [

@@ -18,6 +18,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { createEngine } from '../../src/engine/engine.ts';
 import { codec } from '../../src/engine/log/batch-codec.ts';
 import { verifiedLinks } from '../../src/engine/log/blocks/verified-links.ts';
@@ -31,6 +32,7 @@ import { eventToLine } from '../../src/events/ndjson.ts';
 import { newestMoment } from '../../src/history/moments/moment.ts';
 import { stateAt } from '../../src/history/past-state.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState } from '../../src/projections/state.ts';
@@ -63,7 +65,7 @@ async function record(folder: string, count: number): Promise<Recording> {
   const key = randomBytes(32);
   await mkdir(join(folder, 'secrets'), { recursive: true, mode: 0o700 });
   await writeFile(join(folder, 'secrets', 'redaction.key'), key, { mode: 0o600 });
-  const snapshots = openSnapshotFolder(join(folder, 'snapshots'), key, console.error);
+  const snapshots = openSnapshotFolder(machine.files, join(folder, 'snapshots'), key, console.error);
   const state = initialState();
   const log = await writeLevelLog(directory, 'bench');
   const ndjson = createWriteStream(file);
@@ -141,7 +143,7 @@ async function drain(source: AsyncIterable<unknown>): Promise<undefined> {
 }
 
 function ofFile(file: string): Readonly<Record<string, Run>> {
-  const source = () => ndjsonSource(file, { skipBad: false });
+  const source = () => ndjsonSource(machineIo, file, { skipBad: false });
   return {
     'read and decode': () => drain(source().readEvents()),
     fold: async () => digest(await stateAt(source(), newestMoment)),
@@ -195,7 +197,8 @@ async function timeToAnswer(folder: string): Promise<number[]> {
   const latencies: number[] = [];
   let seen = () => {};
   const engine = createEngine(
-    { clock: systemClock(), random: Math.random, log },
+    machine.time,
+    { clock: systemClock(machine.time), random: Math.random, log },
     [
       ({ services: changed }) => {
         if (changed.length === 0 || began === 0) return;

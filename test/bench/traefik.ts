@@ -4,6 +4,7 @@
  */
 import type { Event } from '../../src/events/event.ts';
 import { createDocumentBuilder } from '../../src/outputs/publishers/traefik/document-builder.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import type { State } from '../../src/projections/state.ts';
 import { at, configurationOf, configured, overridden, registered, stateOf } from '../support/given.ts';
@@ -44,7 +45,7 @@ for (const hostNames of [false, true]) {
   const state = stateWith(hostNames);
   const settings = state.configuration?.configuration.publishers.traefik;
   if (settings === undefined) throw new Error('the configuration has no settings for Traefik');
-  const builder = createDocumentBuilder(state, settings);
+  const builder = createDocumentBuilder(machine.time, state, settings);
   const begun = process.cpuUsage();
   const first = await builder.current();
   const firstMs = since(begun);

@@ -10,7 +10,9 @@ import { hourMs, minuteMs } from '../../src/base/values/duration.ts';
 import { answersOf } from '../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { setupTraffic } from '../../src/nodes/features/traffic/setup.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { at, configurationOf, configured, stateOf } from '../support/given.ts';
 import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';
@@ -25,13 +27,18 @@ const configuration = configurationOf({
   domains: names.map((name) => ({ name, regions, routing_algorithm: 'geolocation' })),
 });
 const state = stateOf({ ...at(0), facts: configured(configuration) });
-const readers = createTableReaders(answersOf(state, undefined as never), 0);
+const readers = createTableReaders(answersOf(machine.network, state, undefined as never), 0);
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-traffic-'));
 const end = Date.UTC(2027, 0, 1, 12);
 const clock = virtualClock(end - 2 * minuteMs);
 const node = { engine: { state }, world: { clock, log: { node: 'bench' } }, logger: console, folder, routes() {} };
 const peers = { channel: { serve() {} }, exchange: { views: () => [] } };
-const traffic = setupTraffic({ ...node, onStart: (start: () => void) => start() } as never, readers, peers as never, { onReport() {} });
+const traffic = setupTraffic(
+  { host: machineNodeHost, ...node, onStart: (start: () => void) => start() } as never,
+  readers,
+  peers as never,
+  { onReport() {} },
+);
 const answer = readers.answerTcp({ random: Math.random, sample: 0, onSample() {}, onError: console.error });
 const packets = names.map((name) => query(name));
 const clients = regions.map((_, index) => ({ address: `10.${index}.0.1`, port: 1024, transport: 'tcp' }) as const);

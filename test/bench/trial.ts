@@ -11,6 +11,7 @@ import { guard } from '../../src/commands/guard.ts';
 import { trialOf, trialSample } from '../../src/commands/trial/trial.ts';
 import { trialRejection } from '../../src/commands/trial/trial-guard.ts';
 import { createTrialChecks } from '../../src/inputs/health/servers/trial-checks.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { at, changing, checked, configurationOf, configured, order, stateOf } from '../support/given.ts';
 import { benchAddress } from './load/addresses.ts';
 
@@ -58,7 +59,7 @@ async function measure(names, each) {
     const planning = guardSeconds((planned) => (plan = planned)) - guardSeconds(undefined);
     const [sample, sampling] = cpuOf(() => trialSample(plan));
     const startedAt = performance.now();
-    const found = await createTrialChecks({ current: new Map() })(plan.configuration, sample, new AbortController().signal);
+    const found = await createTrialChecks(machine.time, { current: new Map() })(plan.configuration, sample, new AbortController().signal);
     const checking = (performance.now() - startedAt) / 1_000;
     const [rejection, judging] = cpuOf(() => trialRejection(plan, trialOf(plan, found)));
     const own = planning + sampling + judging;

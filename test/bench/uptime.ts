@@ -10,6 +10,7 @@ import { openSummaryFiles } from '../../src/history/uptime/summary-files.ts';
 import type { Timeline } from '../../src/history/uptime/timeline.ts';
 import { addResultTimings, noTimings } from '../../src/history/uptime/timings.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { monitorChecked } from '../support/given-monitors.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-uptime-'));
@@ -19,7 +20,7 @@ const { data: result } = monitorChecked('ok');
 const timings = new Map(ids.map((id) => [id, noTimings()]));
 for (const one of timings.values())
   for (let check = 0; check < 1_440; check++) addResultTimings(one, Object.assign(result, { totalUs: 20_000 / (1.1 - Math.random()) }));
-const files = openSummaryFiles(folder, console.error);
+const files = openSummaryFiles(machine, folder, console.error);
 for (let day = end - 365 * dayMs; day < end; day += dayMs) {
   const timelineOf = (index: number): Timeline => {
     const outage: Timeline = [
@@ -31,7 +32,7 @@ for (let day = end - 365 * dayMs; day < end; day += dayMs) {
   await files.write([day, day + dayMs], { timelines: new Map(ids.map((id, index) => [id, timelineOf(index)])), timings });
 }
 const clock = virtualClock(end);
-const uptime = createUptime(followUptime({ log: openMemoryLog({ node: 'bench' }), folder, clock, warn: console.error }), clock);
+const uptime = createUptime(followUptime(machine, { log: openMemoryLog({ node: 'bench' }), folder, clock, warn: console.error }), clock);
 const queries = {
   'a year of one monitor': () => uptime.of('monitor-0', [end - 365 * dayMs, end], 365),
   'its incidents': () => uptime.incidents('monitor-0', [end - 365 * dayMs, end]),

@@ -13,6 +13,8 @@ import { openLevelLog, writeLevelLog } from '../../src/engine/log/level-log.ts';
 import type { EventLog } from '../../src/engine/log/log.ts';
 import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
 import { stateAt } from '../../src/history/past-state.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { version } from '../../src/platform/version.ts';
 import { buildCommit, checkout, moduleOf, type Program, previousRelease } from '../releases/programs.ts';
 import { configurationOf, configured } from '../support/given.ts';
@@ -85,9 +87,9 @@ async function measure(name: string, question: Question, program: Program, direc
   const { withStoppedLog } = await load<typeof import('../../src/engine/log/offline-log.ts')>(program, 'engine/log/offline-log');
   const marks: { readonly events: number; readonly seconds: number }[] = [];
   const before = cpuSeconds();
-  const result = await withStoppedLog(directory, (log) =>
-    question(program, log, (events) => marks.push({ events, seconds: cpuSeconds() })),
-  );
+  // The release has no host.
+  const withLog = program === checkout ? withStoppedLog.bind(undefined, machineNodeHost) : (withStoppedLog as never);
+  const result = await withLog(directory, (log) => question(program, log, (events) => marks.push({ events, seconds: cpuSeconds() })));
   const seconds = cpuSeconds() - before;
   const [first, last] = [marks.find(({ events }) => events > roundsInMinute * serverCount), marks.at(-1)];
   assert(first !== undefined && last !== undefined);
@@ -104,7 +106,11 @@ async function measureExplain(directory: string, folder: string): Promise<void> 
   const log = await openLevelLog({ directory });
   const snapshots = { folder, key: Buffer.alloc(32, 1) };
   for await (const { last: position, at, hash } of log.read({ from: 3 * serverCount })) {
-    await openSnapshotFolder(folder, snapshots.key, console.log).write(await stateAt(log, { position }), log.node, { position, at, hash });
+    await openSnapshotFolder(machine.files, folder, snapshots.key, console.log).write(await stateAt(log, { position }), log.node, {
+      position,
+      at,
+      hash,
+    });
     break;
   }
   const { size } = await stat(join(folder, ...(await readdir(folder))));
@@ -112,7 +118,7 @@ async function measureExplain(directory: string, folder: string): Promise<void> 
   const gapMinutes = (2 * 30 * 1_440 * size) / ((20 * 2 ** 30) / 8);
   console.log(`a snapshot has ${(size / 1e6).toFixed(1)} MB: with 30 days in 20GiB, they are up to ${gapMinutes.toFixed(0)} minutes apart`);
   const { openHistory } = await load<typeof import('../../src/history/open-history.ts')>(checkout, 'history/open-history');
-  const history = openHistory(log, { snapshots, countryDatabase: () => undefined });
+  const history = openHistory(machine, log, { snapshots, countryDatabase: () => undefined });
   for (const [index, minute] of [minutes - 2, minutes - 2, minutes - 2, 2].entries()) {
     const [before, startedAt] = [cpuSeconds(), performance.now()];
     assert(await history.queries(() => undefined).explain({ at: began + minute * 60_000 }, fleet.servers[0]?.service ?? ''));

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AgentStatus } from '../../src/nodes/agent/control/control-messages.ts';
 import { requestAgentStatus } from '../../src/nodes/agent/control/control-socket.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 import {
   acknowledgment,
@@ -120,7 +121,7 @@ export async function openAgentStage(): Promise<AgentStage> {
       return {
         pid: child.pid as number,
         output: () => output,
-        status: () => requestAgentStatus(socketOf(host), { command: 'status' }),
+        status: () => requestAgentStatus(machine, socketOf(host), { command: 'status' }),
         signal: (signal) => void child.kill(signal),
         ended,
       };

@@ -12,6 +12,7 @@ import type { DnsAnswer, DnsFailure } from '../../src/cli/demo/client-log.ts';
 import { createResolver } from '../../src/cli/demo/resolver.ts';
 import { service } from '../../src/cli/demo/servers.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine as realMachine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 import { buildNetwork, machine, type Network } from './network-namespaces.ts';
 import { program } from './overwatch-process.ts';
@@ -20,7 +21,7 @@ const clientAddress = '10.20.0.100';
 const ports: AgentPorts = { web: 80, dns: 53, api: 8080, gossip: 7946 };
 const webs = [machine('web1', '10.20.0.21'), machine('web2', '10.20.0.22'), machine('web3', '10.20.0.23')] as const;
 const [web1, web2, web3] = webs;
-const clock = systemClock();
+const clock = systemClock(realMachine.time);
 const common = { program, clock, signal: new AbortController().signal, ports };
 
 /** The scenario of the demo, with the addresses of its containers. */

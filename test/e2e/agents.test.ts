@@ -9,6 +9,7 @@ import { createDemoClient } from '../../src/cli/demo/client.ts';
 import { createClientLog, isRequest } from '../../src/cli/demo/client-log.ts';
 import { requestAgentStatus } from '../../src/nodes/agent/control/control-socket.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 import { type AgentHost, type AgentStage, openAgentStage, type RunningAgent, service, staleAfterMs, ttlSeconds } from './agent-process.ts';
 import { api, type RunningOverwatch, resolve, runProgram, startWebServer, type WebServer } from './overwatch-process.ts';
@@ -74,7 +75,7 @@ describe('agents', () => {
   async function noRequestFails(action: () => Promise<void>): Promise<void> {
     const log = createClientLog();
     const dns = { address: '127.0.0.1', port: stage.dnsPort };
-    const client = createDemoClient({ service, port: stage.webPort, dns, clock: systemClock(), log, witness: false });
+    const client = createDemoClient({ service, port: stage.webPort, dns, clock: systemClock(machine.time), log, witness: false });
     client.start();
     try {
       await until('the client receives responses', () => log.entries.filter(isRequest).length >= 20);
@@ -259,10 +260,10 @@ describe('agents', () => {
     for (let round = 0; round < 20; round += 1) {
       const host = hosts[round % hosts.length] as AgentHost;
       const asked = performance.now();
-      await requestAgentStatus(stage.socketOf(host), { command: 'drain-on', service: null, reason: `round ${round}` });
+      await requestAgentStatus(machine, stage.socketOf(host), { command: 'drain-on', service: null, reason: `round ${round}` });
       await until('DNS changes', async () => (await resolve(stage.dnsPort)) === without(host), { withinMs: 5_000, pause: 0 });
       took.push(performance.now() - asked);
-      await requestAgentStatus(stage.socketOf(host), { command: 'drain-off', service: null });
+      await requestAgentStatus(machine, stage.socketOf(host), { command: 'drain-off', service: null });
       await answers(all);
     }
     took.sort((one, other) => one - other);

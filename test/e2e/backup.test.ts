@@ -1,14 +1,12 @@
-/** Backup and restore of running nodes: under writes, with an agent and a signed zone. */
+/** Backup and restore of a real LevelDB under writes. `test/simulation/backup.test.ts` has the other cases. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../support/until.ts';
 import { type AgentStage, openAgentStage } from './agent-process.ts';
-import { saying, startMonitorProcess, stop } from './monitor-process.ts';
-import { api, freePort, type RunningOverwatch, resolve, runProgram, startWebServer, type WebServer } from './overwatch-process.ts';
+import { api, freePort, resolve, runProgram, startWebServer, type WebServer } from './overwatch-process.ts';
 
 interface Result {
   readonly position: number;
@@ -26,7 +24,6 @@ async function run(...args: readonly string[]): Promise<Result> {
 describe('an overwatch', () => {
   const host = { name: 'web-1', address: '127.0.0.81' };
   let stage: AgentStage;
-  let overwatch: RunningOverwatch;
   let web: WebServer;
   let apiPort: number;
   let saved: Result;
@@ -60,7 +57,7 @@ describe('an overwatch', () => {
     await editConfiguration(/ {2}dnssec:.*\n(?: {4}.*\n)*/, '');
     await editConfiguration(/^api:.*$/m, `api: { enabled: true, address: "127.0.0.1:${apiPort}" }`);
     web = await startWebServer(host.address, stage.webPort);
-    overwatch = await stage.startOverwatch();
+    await stage.startOverwatch();
     await stage.startAgent(host);
     await until('the agent adds its server', async () => (await resolve(stage.dnsPort)) === host.address);
     keys = dnskeys();
@@ -71,7 +68,7 @@ describe('an overwatch', () => {
     await stage.close();
   });
 
-  test('is backed up while it writes, to a private file that tar and sha256sum read', async () => {
+  test('is backed up while it writes, to a private file that tar and sha256sum read, and restored while it runs', async () => {
     await override('during 0');
     let isDone = false;
     const backup = run('backup', at('backup.tar.gz'), '--data-dir', at('data')).finally(() => {
@@ -89,60 +86,17 @@ describe('an overwatch', () => {
       assert.match(sums, name);
     const last = (await readFile(at('unpacked/security/override.set.ndjson'), 'utf8')).trim().split('\n').at(-1) ?? '';
     assert(JSON.parse(last).position <= saved.position);
-  });
 
-  test('restarts with the backup in the same process, and keeps its previous data', async () => {
     await until('a later override is set', async () => (await override('later')).status < 300);
     const { restarted, previousData } = await run(...restore());
     assert(restarted);
     await assertAsSaved();
     const head = `${saved.position}:${saved.hash}`;
     assert((await run('log', 'verify', previousData as string, '--head', head)).position > saved.position);
-  });
 
-  test('continues with its previous data if it cannot start with the backup', async () => {
-    await override('kept');
-    await run('restore', at('backup.tar.gz'), '--data-dir', at('without-keys'));
-    await rm(at('without-keys/secrets/dnssec'), { recursive: true });
-    assert.equal((await runProgram('backup', at('without-keys.tar.gz'), '--data-dir', at('without-keys'))).code, 1);
-    const { code, stderr } = await runProgram('restore', at('without-keys.tar.gz'), '--data-dir', at('data'), '--force');
-    assert.equal(code, 1);
-    assert.match(stderr, /cannot start with the backup, and keeps its previous data: .*cannot sign/);
-    assert.deepEqual(await until('the node serves again', () => reasons().catch(() => undefined)), ['kept']);
-    assert.deepEqual(dnskeys(), keys);
-  });
-
-  test('is restored after its data directory was deleted while it runs', async () => {
+    // LevelDB still has its deleted files open.
     await rm(at('data'), { recursive: true, maxRetries: 5 });
     assert((await run(...restore())).restarted);
     await assertAsSaved();
   });
-
-  test('is restored on an empty host', async () => {
-    assert.equal((await overwatch.end('SIGTERM')).code, 0);
-    await rm(at('data'), { recursive: true });
-    const { restarted, previousData } = await run(...restore());
-    assert.deepEqual([restarted, previousData], [false, null]);
-    // The backup has traffic only if a minute had ended.
-    const folders = (await readdir(at('data'))).filter((name) => name !== 'traffic');
-    assert.deepEqual(folders.sort(), ['log', 'secrets', 'security', 'snapshots']);
-    await stage.startOverwatch();
-    await assertAsSaved();
-  });
-});
-
-test('a running monitor node is backed up and restored', async (context) => {
-  const folder = await mkdtemp(join(tmpdir(), 'opengslb-backup-'));
-  context.after(() => rm(folder, { recursive: true, maxRetries: 5 }));
-  const [config, file] = [join(folder, 'monitor.yaml'), join(folder, 'backup.tar.gz')];
-  const monitor = { datacenter: 'eu', data_dir: join(folder, 'data'), monitors: [{ id: 'web', url: 'tcp://127.0.0.1:1' }] };
-  await writeFile(config, JSON.stringify({ mode: 'monitor', monitor, api: { enabled: false }, metrics: { enabled: false } }), {
-    mode: 0o600,
-  });
-  const node = startMonitorProcess(context, ['--config', config]);
-  await saying(node, 'serving');
-  const { position, hash } = await run('backup', file, '--config', config);
-  assert((await run('restore', file, '--config', config)).restarted);
-  assert.equal(await stop(node, 'SIGTERM'), 0);
-  await run('log', 'verify', monitor.data_dir, '--head', `${position}:${hash}`);
 });

@@ -13,6 +13,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { overwatchPaths } from '../../src/cluster/identity/node-identity.ts';
 import { openIdentity } from '../../src/cluster/identity/own-certificate.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { missing } from '../support/programs.ts';
 import { traefikMissing } from '../support/traefik-server.ts';
 import { until } from '../support/until.ts';
@@ -34,7 +35,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 function startNode(index: number): Promise<RunningOverwatch> {
   const peers = [0, 1, 2].map((each) => ({
     url: `https://127.0.0.1:${8443 + each}`,
-    fingerprint: openIdentity(overwatchPaths(join(folder, `n${each}`, 'secrets'), `n${each}`), Date.now()).certificate.fingerprint,
+    fingerprint: openIdentity(machine, overwatchPaths(join(folder, `n${each}`, 'secrets'), `n${each}`), Date.now()).certificate.fingerprint,
   }));
   const node = { data_dir: join(folder, `n${index}`), identity: { node_id: `n${index}` }, dnssec: { bootstrap: index === 0 } };
   const settings = {

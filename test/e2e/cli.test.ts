@@ -6,6 +6,7 @@ import { chmod, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { program as programTree, withAllBelow } from '../../src/cli/program.ts';
 import { repository } from '../house/source.ts';
 import { until } from '../support/until.ts';
@@ -321,7 +322,7 @@ describe('the command line', () => {
 
   test('runs every example of every --help', async () => {
     await addNameWithTwoRegions();
-    const lines = withAllBelow(await programTree()).flatMap(exampleLines);
+    const lines = withAllBelow(await programTree(machineIo)).flatMap(exampleLines);
     const runnable = [...new Set(lines)].filter((line) => !notRunHere.test(line));
     assert(runnable.length > 20, runnable.join('\n'));
     assert.equal((await run('context', 'use', 'production')).code, 0);

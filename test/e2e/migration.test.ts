@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
 import { readMetadata, writeMetadata } from '../../src/cluster/identity/member-metadata.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 import { api, freePort, program, type RunningOverwatch, resolve, startOverwatchProcess, startWebServer } from './overwatch-process.ts';
 
@@ -31,7 +32,7 @@ after(async () => {
 });
 
 const member = (name: string, role: 'agent' | 'overwatch', bind: string) =>
-  startGossip({
+  startGossip(machine, {
     name,
     bind,
     key,

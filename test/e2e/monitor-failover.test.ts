@@ -9,6 +9,8 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { withStoppedLog } from '../../src/engine/log/offline-log.ts';
 import { migrateTables } from '../../src/inputs/monitors/database-tables.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openPostgres, type Postgres } from '../../src/platform/postgres/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { startCheckedServer } from '../support/running-monitor.ts';
@@ -86,7 +88,7 @@ test('three nodes write one result for each scheduled time', { skip: postgresMis
 });
 
 function connect(context: TestContext, url: string): Postgres {
-  const postgres = openPostgres({ url, timeoutMs: 10_000, connectionsMax: 1 });
+  const postgres = openPostgres(machine.network, { url, timeoutMs: 10_000, connectionsMax: 1 });
   context.after(() => postgres.close());
   return postgres;
 }
@@ -194,7 +196,7 @@ async function compare(
 
 /** Monitor, scheduled time and node of each. */
 function resultsOf(folder: string, node: string): Promise<readonly string[]> {
-  return withStoppedLog(join(folder, node), async (log) => {
+  return withStoppedLog(machineNodeHost, join(folder, node), async (log) => {
     const keys: string[] = [];
     for await (const { events } of log.read()) {
       for (const { type, data } of events) if (type === 'monitor.checked') keys.push(`${data.monitor} ${data.scheduledAt} ${node}`);

@@ -7,7 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { parse } from 'yaml';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { program as programTree, withAllBelow } from '../../src/cli/program.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openPostgres } from '../../src/platform/postgres/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { startCheckedServer } from '../support/running-monitor.ts';
@@ -66,7 +68,7 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
     const repository = new URL('../../', import.meta.url);
     const compose = parse(await readFile(new URL('docker-compose.monitors.yml', repository), 'utf8'), { merge: true });
     const connect = (url: string) => {
-      const postgres = openPostgres({ url, timeoutMs: 10_000, connectionsMax: 1 });
+      const postgres = openPostgres(machine.network, { url, timeoutMs: 10_000, connectionsMax: 1 });
       context.after(() => postgres.close());
       return postgres;
     };
@@ -121,7 +123,7 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
     const pages = await Promise.all(
       ['monitors', 'uptime'].map((page) => readFile(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8')),
     );
-    const examples = [...withAllBelow(await programTree()).flatMap(exampleLines), ...pages.join('').split('\n')];
+    const examples = [...withAllBelow(await programTree(machineIo)).flatMap(exampleLines), ...pages.join('').split('\n')];
     const lines = new Set(examples.filter((line) => line.startsWith('opengslb monitors ')));
     assert.ok(lines.size >= 5, [...lines].join('\n'));
     for (const line of lines) {

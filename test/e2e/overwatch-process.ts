@@ -15,6 +15,7 @@ import { fileURLToPath } from 'node:url';
 import { decode, encode, type RecordType } from 'dns-packet';
 import { freePort as freePortOn } from '../../src/cli/demo/ports.ts';
 import { deadlineSignal } from '../../src/platform/deadline-signal.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 
 export const program = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
@@ -191,7 +192,7 @@ export async function makeFolder(options: {
 /** The addresses in the DNS answer, sorted; or the response code without any. Rejects after five seconds, or at the signal. */
 export async function resolve(dnsPort: number, name = 'app.demo.local', type: RecordType = 'A', signal?: AbortSignal): Promise<string> {
   const socket = createSocket('udp4');
-  const ended = deadlineSignal(5_000, signal);
+  const ended = deadlineSignal(machine.time, 5_000, signal);
   try {
     socket.send(encode({ type: 'query', id: 7, questions: [{ type, name }] }), dnsPort, '127.0.0.1');
     const [message] = (await once(socket, 'message', { signal: ended })) as [Buffer];

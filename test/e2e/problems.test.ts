@@ -12,8 +12,10 @@ import { createClient } from '../../src/cli/client/client.ts';
 import { fetchStatus } from '../../src/cli/client/node-status.ts';
 import { problemsOfOlderOverwatch } from '../../src/cli/client/problems/older-node-problems.ts';
 import { fetchListedProblems } from '../../src/cli/client/problems/problems.ts';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { problemMetrics } from '../../src/nodes/features/problems/metrics.ts';
 import { createExposition } from '../../src/outputs/metrics/exposition.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { problemCodes, problemsOf } from '../../src/projections/problems/problems.ts';
 import { a, oneDomain, unchecked } from '../support/given.ts';
 import { healthyState, type ProblemCase, problemCases } from '../support/problem-cases.ts';
@@ -91,10 +93,13 @@ describe('problems', withBrowser, () => {
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${Object.keys(expected)[0]}.png` });
 
     // The rules for older nodes are those of the last release, so this compares the texts with it.
-    const client = createClient({ endpoint: url, timeoutMs: 30_000 });
+    const client = createClient(machineIo, { endpoint: url, timeoutMs: 30_000 });
     const texts = ({ problems }) =>
       problems.flatMap(({ subject, text, command }) => (/checks are .* late/.test(text) ? [] : `${subject}: ${text} (${command})`)).sort();
-    assert.deepEqual(texts(await fetchListedProblems(client)), texts(await problemsOfOlderOverwatch(client, await fetchStatus(client))));
+    assert.deepEqual(
+      texts(await fetchListedProblems(client)),
+      texts(await problemsOfOlderOverwatch(machine.time, client, await fetchStatus(client))),
+    );
   }
 
   describe('of each code', () => {
@@ -102,7 +107,7 @@ describe('problems', withBrowser, () => {
     let page: Page;
     let url: string;
     let shown: Pick<ProblemCase, 'state' | 'facts'> | 'failure' = {};
-    const exposition = createExposition();
+    const exposition = createExposition(machine);
     async function list(limit: number) {
       if (shown === 'failure') throw new Error('a fault of the node');
       return runSteps(problemsOf(shown.state?.() ?? healthyState(), { node: 'test', ...shown.facts }, limit));

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { bundleText } from '../../src/history/write-bundle.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { app } from '../support/given.ts';
 import { interruptedLog } from '../support/interrupted-log.ts';
 import { openPage, startBrowser, withBrowser } from './browser.ts';
@@ -45,7 +46,7 @@ test('shows who changed what in a browser, without any request', withBrowser, as
 
 test('shows when the node was not running', withBrowser, async (t) => {
   const [bundle, file] = [join(folder, 'crash.ndjson'), join(folder, 'crash.html')];
-  await writeFile(bundle, bundleText(await interruptedLog(), { to: { position: 7 }, version: '1', redact: false }));
+  await writeFile(bundle, bundleText(machine.randomness, await interruptedLog(), { to: { position: 7 }, version: '1', redact: false }));
   await runProgram('replay', bundle, '--html', file);
   const browser = await startBrowser();
   t.after(() => browser.close());

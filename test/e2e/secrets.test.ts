@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 import { freePort, type RunningOverwatch, runProgram, startOverwatchProcess } from './overwatch-process.ts';
 
@@ -51,7 +52,7 @@ describe('the secrets of an overwatch', () => {
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'opengslb-secrets-'));
-    const { der } = makeCertificate({ role: 'overwatch', id: 'overwatch-1', now: Date.now(), privateKey: apiKey });
+    const { der } = makeCertificate(machine.randomness, { role: 'overwatch', id: 'overwatch-1', now: Date.now(), privateKey: apiKey });
     await writeFile(join(folder, 'api.crt'), new X509Certificate(der).toString());
     await writeFile(join(folder, 'api.key'), apiKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
     metricsPort = await freePort();

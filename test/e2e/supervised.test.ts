@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openSupervisorSocket, type SupervisorSocket } from '../support/supervisor-socket.ts';
 import { until } from '../support/until.ts';
 import { startMonitorProcess, stop } from './monitor-process.ts';
@@ -217,7 +218,7 @@ describe('the systemd unit', () => {
     const state = /^StateDirectory=(\S+)$/m.exec(text)?.[1];
     assert.equal(state, 'opengslb-monitor');
     const [, name = '', value = ''] = /^Environment=(OPENGSLB_\w+)=(\S+)$/m.exec(text) ?? [];
-    const { configuration } = readConfiguration({ path: 'config/monitor.yaml', mode: 'monitor', environment: { [name]: value } });
+    const { configuration } = readConfiguration(machine, { path: 'config/monitor.yaml', mode: 'monitor', environment: { [name]: value } });
     assert.equal(configuration.monitor?.data_dir, `/var/lib/${state}/monitor`);
   });
 });

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
 import { identityOfConfiguration } from '../../src/inputs/configuration/overwatch-fingerprint.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { freePort, type RunningOverwatch, type StartOptions, startOverwatchProcess } from './overwatch-process.ts';
 
 export interface Member {
@@ -59,7 +60,7 @@ export async function threeOverwatches(
     const parts = { name, own, zones, dns: `${address}:${dnsPort}`, api: `${address}:${apiPort}`, common };
     await writeFile(configFile, nodeConfiguration({ ...parts, overwatch }), { mode: 0o600 });
     if (arePeers) {
-      peers.push({ url: `https://${peerAddress}`, fingerprint: identityOfConfiguration(configFile, {}) });
+      peers.push({ url: `https://${peerAddress}`, fingerprint: identityOfConfiguration(machine, configFile, {}) });
       const withPeers = () => [...overwatch, `peer_address: "${peerAddress}"`, `peers: ${JSON.stringify(peers)}`];
       writers.push(() => writeFile(configFile, nodeConfiguration({ ...parts, overwatch: withPeers() })));
     }

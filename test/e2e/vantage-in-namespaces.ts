@@ -10,6 +10,7 @@ import { stringify } from 'yaml';
 import type { Machine } from '../../src/cli/demo/agents/machines.ts';
 import { createResolver } from '../../src/cli/demo/resolver.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine as realMachine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 import { buildNetwork, machine } from './network-namespaces.ts';
 import { acknowledgment, collectOutput, program } from './overwatch-process.ts';
@@ -28,7 +29,7 @@ const [home, va, ny] = [machine('home', '10.20.1.1'), machine('va', '10.20.2.1')
 const [web1, web2] = [machine('web1', '10.20.4.1'), machine('web2', '10.20.4.2')] as const;
 const service = 'app.demo.local';
 const token = 'a-token-for-every-node';
-const clock = systemClock();
+const clock = systemClock(realMachine.time);
 
 const api = { enabled: true, address: '0.0.0.0:8080', allowed_networks: ['10.20.0.0/16', '127.0.0.0/8'] };
 const access = (role: string) => ({ ...api, tokens: [{ name: 'test', role, kind: 'tool', token }] });

@@ -11,6 +11,7 @@ import { backendsOf, isEnabledByLabels } from '../../src/inputs/discovery/docker
 import { watchContainers } from '../../src/inputs/discovery/docker/container-watch.ts';
 import { createEngineClient } from '../../src/inputs/discovery/docker/engine-client.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 import { startDockerHost } from './docker-hosts.ts';
 import { program } from './overwatch-process.ts';
@@ -167,7 +168,7 @@ async function expectReachable(version: string): Promise<void> {
 
 /** The clock stands still, so only events of the engine update the containers. */
 async function discovery(): Promise<void> {
-  const engine = createEngineClient(`/proc/${await shell('pidof dockerd')}/root/run/docker.sock`);
+  const engine = createEngineClient(machine, `/proc/${await shell('pidof dockerd')}/root/run/docker.sock`);
   const watch = watchContainers({ engine, clock: virtualClock(0), isRelevant: isEnabledByLabels, changed: () => {} });
   const place = { network: undefined, hostAddress: hostMachine.address, publicAddresses: [] };
   const found = () => watch.list().flatMap((one) => backendsOf(one, place).backends.map(({ port }) => `${one.name} ${port}`));

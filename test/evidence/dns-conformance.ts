@@ -29,6 +29,7 @@ const files = {
   verifiers: 'test/integration/dnssec-verifiers.test.ts',
   waiting: 'test/unit/dns/compiled/contents/table-contents.test.ts',
   rotation: 'test/e2e/rotation-secure.test.ts',
+  parents: 'test/simulation/key-rotation.test.ts',
   unbound: 'test/integration/dnssec-unbound.test.ts',
   laws: 'test/property/dns.test.ts',
   proofs: 'test/property/dnssec.test.ts',
@@ -467,7 +468,10 @@ export const dnsConformance: Evidence<keyof typeof files> = {
         section: '6781 4.1',
         claim:
           'A zone stays secure in every stage of a key rotation: for resolvers with and without a cache, behind a non-validating resolver, and with a slow or inactive parent',
-        tests: { rotation: ['keeps all answers secure at every time', 'waits for a slow parent'] },
+        tests: {
+          rotation: ['keeps all answers secure at every time'],
+          parents: ['keeps all answers secure in every stage', 'waits for a slow parent'],
+        },
       },
       {
         claim:

@@ -23,7 +23,7 @@ const files = {
   handshake: 'test/unit/cluster/identity/handshake.test.ts',
   invitations: 'test/unit/cluster/peers/invitations.test.ts',
   joins: 'test/integration/join.test.ts',
-  hosts: 'test/e2e/replace-a-host.test.ts',
+  hosts: 'test/simulation/replace-a-host.test.ts',
   encryption: 'test/unit/cluster/identity/credentials.test.ts',
   received: 'test/unit/nodes/agent/links/received-credentials.test.ts',
   links: 'test/unit/nodes/agent/links/overwatch-links.test.ts',

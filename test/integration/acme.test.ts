@@ -15,7 +15,9 @@ import { type Name, nameOf } from '../../src/dns/protocol/names.ts';
 import { encodeRequest, opcodes, parseResponse } from '../../src/dns/update/message.ts';
 import { responseVerifier, signRequest } from '../../src/dns/update/tsig.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { api, freePort, program } from '../e2e/overwatch-process.ts';
 import { until } from '../support/until.ts';
 
@@ -52,10 +54,10 @@ function nsupdate(
   return run('nsupdate', [...signing, ...flags], { input: `server 127.0.0.1 ${nodes[node]!.dnsPort}\nzone ${zone}\n${line}\nsend\n` });
 }
 
-const identityOf = (index: number) => openIdentity(overwatchPaths(join(folder, `n${index}`, 'secrets'), `n${index}`), Date.now());
+const identityOf = (index: number) => openIdentity(machine, overwatchPaths(join(folder, `n${index}`, 'secrets'), `n${index}`), Date.now());
 
 async function start(index: number, keys = ['one', 'two']): Promise<void> {
-  nodes[index] = await startOverwatch({ ...write(index, keys), version: '0.0.0', logger, environment: {} });
+  nodes[index] = await startOverwatch({ ...write(index, keys), version: '0.0.0', logger, environment: {} }, machineNodeHost);
 }
 
 function write(index: number, keys: readonly string[]) {
@@ -85,7 +87,7 @@ function write(index: number, keys: readonly string[]) {
     metrics: { enabled: true, address: `127.0.0.1:${metricsPorts[index]}` },
   };
   writeFileSync(path, JSON.stringify(settings), { mode: 0o600 });
-  return { path, configuration: readConfiguration({ path, environment: {} }).configuration };
+  return { path, configuration: readConfiguration(machine, { path, environment: {} }).configuration };
 }
 
 const apiOf = (node: number) => `http://127.0.0.1:${nodes[node]!.apiPort}`;

@@ -10,6 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { type Claims, encodeAuthenticated, encodePlain } from '../../src/cluster/identity/agent-messages.ts';
 import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
 import { type AcceptedEnrollment, createEnrollment, createHello } from '../../src/cluster/identity/handshake.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { api } from '../e2e/overwatch-process.ts';
 import {
   type AttackedOverwatch,
@@ -93,7 +94,11 @@ describe('attacker with only the gossip key', () => {
       const [presented, ...others] = peer.heard('challenge');
       assert(presented !== undefined && others.length === 0, 'the response for the name honest is sent to the member with that name');
 
-      const self = { ...peer.self, agent: 'honest', certificate: makeCertificate({ role: 'agent', id: 'honest', now: Date.now() }) };
+      const self = {
+        ...peer.self,
+        agent: 'honest',
+        certificate: makeCertificate(machine.randomness, { role: 'agent', id: 'honest', now: Date.now() }),
+      };
       const { agentNonce } = presented.message;
       const mark = { boot: 2 ** 40, sequence: 1 };
       const hello = createEnrollment(self, presented.message, { agentNonce, mark, pinned: undefined, now: Date.now() });
@@ -294,7 +299,7 @@ describe('clock differences', () => {
     it(`an agent whose clock is ${words} is accepted`, async () => {
       const agent = `clock-${offMs > 0 ? 'ahead' : 'behind'}`;
       const now = Date.now() + offMs;
-      await withPeer({ agent, certificate: makeCertificate({ role: 'agent', id: agent, now }) }, async (peer) => {
+      await withPeer({ agent, certificate: makeCertificate(machine.randomness, { role: 'agent', id: agent, now }) }, async (peer) => {
         const boot = Math.floor(now / 1_000);
         const { key } = welcomed(await peer.introduce({ boot, sequence: 1 }));
         const address = offMs > 0 ? '127.0.0.15' : '127.0.0.16';
@@ -308,7 +313,7 @@ describe('clock differences', () => {
   }
 
   it('a certificate from the distant future is rejected', async () => {
-    const certificate = makeCertificate({ role: 'agent', id: 'time-traveller', now: Date.now() + 72 * hourMs });
+    const certificate = makeCertificate(machine.randomness, { role: 'agent', id: 'time-traveller', now: Date.now() + 72 * hourMs });
     await withPeer({ agent: 'time-traveller', certificate }, async (peer) => {
       assert.equal(await peer.introduce({ boot: 1, sequence: 1 }), 'certificate-invalid');
       await wasRefused('time-traveller', 'certificate-invalid');

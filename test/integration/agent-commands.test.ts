@@ -11,6 +11,7 @@ import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
 import { watchBackends } from '../../src/nodes/agent/backends/watched-backends.ts';
 import { createAgentReport, ownStatusOf } from '../../src/nodes/agent/reports/agent-report.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { app, configurationOf } from '../support/given.ts';
 import { until } from '../support/until.ts';
 
@@ -32,7 +33,13 @@ function agentWith(check: object, port = 1) {
 /** The error of the first result. */
 async function errorOf(context: TestContext, check: object, port = 1): Promise<string | null | undefined> {
   const configuration = agentWith(check, port);
-  const backends = watchBackends({ configuration, clock: systemClock(), checks: createChecks(), changed() {}, failed() {} });
+  const backends = watchBackends(machine.env, {
+    configuration,
+    clock: systemClock(machine.time),
+    checks: createChecks(),
+    changed() {},
+    failed() {},
+  });
   context.after(() => backends.stop());
   await until('the first result', () => backends.list()[0]?.checkedAt !== null);
   return backends.list()[0]?.error;
@@ -115,9 +122,9 @@ for (const [check, draining] of [
   [{ type: 'tcp' }, null],
 ] as const) {
   test(`the agent reports ${JSON.stringify(check)} with the reason ${draining}`, options, async (context) => {
-    const report = createAgentReport({
+    const report = createAgentReport(machine, {
       configuration: agentWith(check),
-      clock: systemClock(),
+      clock: systemClock(machine.time),
       checks: createChecks(),
       drains: { reasonOf: () => null },
       containers: { backends: () => [], restarts: () => [] },

@@ -6,6 +6,7 @@ import { after, before, test } from 'node:test';
 import { type AgentEnvironmentOptions, chooseAgentPorts, openAgentEnvironment } from '../../src/cli/demo/agents/environment.ts';
 import { loopbackMachines } from '../../src/cli/demo/agents/machines.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-agent-environment-'));
 const usual = process.env.TMPDIR;
@@ -23,7 +24,7 @@ async function opening(text: string, change: Partial<AgentEnvironmentOptions> = 
   writeFileSync(program, text);
   const ports = await chooseAgentPorts(loopbackMachines);
   const { signal } = new AbortController();
-  return openAgentEnvironment({ program, clock: systemClock(), signal, machines: loopbackMachines, ports, ...change });
+  return openAgentEnvironment({ program, clock: systemClock(machine.time), signal, machines: loopbackMachines, ports, ...change });
 }
 
 const inside = () => readdirSync(process.env.TMPDIR as string);

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { type TestContext, test } from 'node:test';
 import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
 import { isRejection } from '../../src/commands/command.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { program } from '../e2e/overwatch-process.ts';
 import { a, app, b, believing, oneDomain, order } from '../support/given.ts';
 import { runApi, start } from '../support/running-api.ts';
@@ -24,7 +25,7 @@ async function running(context: TestContext) {
     const outcome = await api.engine.execute(order(command));
     assert(!isRejection(outcome), JSON.stringify(outcome));
   };
-  const { der, fingerprint } = makeCertificate({ role: 'agent', id: 'web-1', now: start });
+  const { der, fingerprint } = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: start });
   const pin = { region: 'eu', services: [app], address: '192.0.2.9:7946' };
   await give({ kind: 'pinAgent', agent: 'web-1', fingerprint, certificate: Buffer.from(der).toString('base64'), ...pin, legacy: false });
   await give({ kind: 'pinAgent', agent: 'old', fingerprint: null, certificate: null, ...pin, legacy: true });

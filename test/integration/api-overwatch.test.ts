@@ -12,7 +12,9 @@ import { fileURLToPath } from 'node:url';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { app } from '../support/given.ts';
 
 const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}`, import.meta.url));
@@ -42,8 +44,8 @@ before(async () => {
   await once(target, 'listening');
   const path = join(folder, 'config.yaml');
   await writeFile(path, stringify(settings((target.address() as AddressInfo).port, 60)), { mode: 0o600 });
-  const { configuration } = readConfiguration({ path, environment: {} });
-  overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+  const { configuration } = readConfiguration(machine, { path, environment: {} });
+  overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger: pino({ level: 'silent' }) }, machineNodeHost);
 });
 after(async () => {
   await overwatch.stop('the test is over');

@@ -14,6 +14,7 @@ import { readTls } from '../../src/api/http/server.ts';
 import { issueServerCertificate, makeAuthority } from '../../src/cluster/identity/certificate.ts';
 import { keyPem, pemOf } from '../../src/cluster/identity/own-certificate.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { a, oneDomain, unchecked } from '../support/given.ts';
 import { runApi } from '../support/running-api.ts';
 
@@ -24,7 +25,7 @@ function credentials(context: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-authority-'));
   context.after(() => rmSync(folder, { recursive: true }));
   const paths = { cert_path: join(folder, 'api.crt'), key_path: join(folder, 'api.key') };
-  const authority = makeAuthority('ns1', ['2001:db8::53', '127.0.0.1']);
+  const authority = makeAuthority(machine.randomness, 'ns1', ['2001:db8::53', '127.0.0.1']);
   writeFileSync(paths.cert_path, pemOf(authority));
   writeFileSync(paths.key_path, keyPem(authority.privateKey));
   return {
@@ -33,7 +34,11 @@ function credentials(context: TestContext) {
     authority,
     served(now: number, systemNow = now, path = join(folder, 'issued.crt')) {
       const clock = { ...virtualClock(now), systemNow: () => systemNow };
-      return servedCertificate(readTls(paths), { path, clock, logger: pino({ level: 'silent' }) })().cert.toString();
+      return servedCertificate(machine, readTls(machine.files, paths), {
+        path,
+        clock,
+        logger: pino({ level: 'silent' }),
+      })().cert.toString();
     },
     /** As a client with a copy of `api.crt`. */
     verify(input: string, at: number, address = '127.0.0.1') {
@@ -83,16 +88,16 @@ test('a node with a wrong clock is reached from its own host and from others', (
 });
 
 test('a node whose peers show another year serves the authority itself', (context) => {
-  const files = readTls(credentials(context).paths);
+  const files = readTls(machine.files, credentials(context).paths);
   const trust = { possibleTimes: () => [today, today + 400 * day] } as never;
   const clock = { ...virtualClock(today + 400 * day), trust };
-  assert.equal(servedCertificate(files, { path: undefined, clock, logger: pino({ level: 'silent' }) })(), files);
+  assert.equal(servedCertificate(machine, files, { path: undefined, clock, logger: pino({ level: 'silent' }) })(), files);
 });
 
 test('the authority certifies no other address and no name', (context) => {
   const { authority, verify, folder, paths } = credentials(context);
   const { privateKey } = authority;
-  const own = issueServerCertificate(new X509Certificate(authority.der), privateKey, today - day, today + day);
+  const own = issueServerCertificate(machine.randomness, new X509Certificate(authority.der), privateKey, today - day, today + day);
   assert.equal(verify(own.toString(), today), 'stdin: OK');
   for (const other of ['IP:192.0.2.1', 'IP:2001:db8::1', 'DNS:example.com']) {
     const words = `req -x509 -key api.key -CA ${paths.cert_path} -CAkey api.key -subj /CN=other -addext subjectAltName=IP:127.0.0.1,${other}`;

@@ -12,6 +12,7 @@ import { describe, it } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { ApiTlsError, readTls } from '../../src/api/http/server.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { a, oneDomain, unchecked } from '../support/given.ts';
 import { runApi } from '../support/running-api.ts';
 
@@ -83,7 +84,7 @@ describe('unusable certificate', () => {
   ] as const) {
     it(`is rejected if it ${title}`, () => {
       assert.throws(
-        () => readTls(paths),
+        () => readTls(machine.files, paths),
         (error: unknown) => {
           assert(error instanceof ApiTlsError);
           assert.equal(error.code, code);
@@ -100,7 +101,7 @@ describe('unusable certificate', () => {
     test.after(() => rm(folder, { recursive: true }));
     const empty = join(folder, 'empty.pem');
     await writeFile(empty, '');
-    assert.throws(() => readTls({ ...tls, cert_path: empty }), { code: 'api-tls-invalid' });
-    assert.throws(() => readTls({ ...tls, key_path: empty }), { code: 'api-tls-invalid' });
+    assert.throws(() => readTls(machine.files, { ...tls, cert_path: empty }), { code: 'api-tls-invalid' });
+    assert.throws(() => readTls(machine.files, { ...tls, key_path: empty }), { code: 'api-tls-invalid' });
   });
 });

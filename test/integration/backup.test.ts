@@ -11,12 +11,15 @@ import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { type Entry, packEntries, unpackEntries } from '../../src/engine/backup/backup-file.ts';
 import { type RestoreOptions, restoreBackup } from '../../src/engine/backup/restore.ts';
 import { completeRestores } from '../../src/engine/backup/staged-restore.ts';
 import { writeBackup } from '../../src/engine/backup/write-backup.ts';
 import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { verifyLog } from '../../src/engine/log/verify.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { program, runProgram } from '../e2e/overwatch-process.ts';
 import { keyMade, keyRemoved, restated, started } from '../support/given.ts';
@@ -40,13 +43,13 @@ afterEach(() => rm(folder, { recursive: true }));
 
 async function backup(): Promise<Buffer> {
   const parts: Uint8Array[] = [];
-  await writeBackup({ folder: at('data'), version: '1', now, write: async (bytes) => parts.push(bytes), onProgress() {} });
+  await writeBackup(machineNodeHost, { folder: at('data'), version: '1', now, write: async (bytes) => parts.push(bytes), onProgress() {} });
   return Buffer.concat(parts);
 }
 
 async function restore(content: Uint8Array, options: Partial<RestoreOptions> = {}) {
   await writeFile(at('file'), content);
-  return restoreBackup(at('file'), { folder: at('data'), force: false, now, onProgress() {}, onRestart() {}, ...options });
+  return restoreBackup(machineIo, at('file'), { folder: at('data'), force: false, now, onProgress() {}, onRestart() {}, ...options });
 }
 
 it('restores the same log and files, also if old events were deleted', async () => {
@@ -55,7 +58,7 @@ it('restores the same log and files, also if old events were deleted', async () 
   await writeFile(at('data', traffic), 'counts');
   await restore(await backup(), { folder: at('new') });
   assert.equal(await readFile(at('new', traffic), 'utf8'), 'counts');
-  assert.deepEqual(await verifyLog(at('new')), await verifyLog(at('data')));
+  assert.deepEqual(await verifyLog(machineIo, at('new')), await verifyLog(machineIo, at('data')));
   assert.equal(await readFile(at('new', longName), 'utf8'), 'key');
 });
 
@@ -131,7 +134,13 @@ it('contains every acknowledged event while LevelDB replaces its files', async (
   try {
     for (let round = 0; round < 15; round++) {
       const acknowledged = log.synced.position;
-      const { position } = await writeBackup({ folder: at('data'), version: '1', now, write: async () => {}, onProgress() {} });
+      const { position } = await writeBackup(machineNodeHost, {
+        folder: at('data'),
+        version: '1',
+        now,
+        write: async () => {},
+        onProgress() {},
+      });
       assert(position >= acknowledged);
     }
   } finally {
@@ -139,7 +148,7 @@ it('contains every acknowledged event while LevelDB replaces its files', async (
     await writing;
     await log.close();
   }
-  assert.equal((await verifyLog(at('data'))).problem, null);
+  assert.equal((await verifyLog(machineIo, at('data'))).problem, null);
   assert.doesNotMatch((await readdir(at('data/log'))).join(), /copy/);
 });
 
@@ -147,8 +156,8 @@ it('rejects a file that is cut, changed or newer, and changes nothing', async ()
   const whole = await backup();
   const tar = gunzipSync(whole);
   const entries: Entry[] = [];
-  for await (const entry of unpackEntries(Readable.from([whole]), '')) entries.push(entry);
-  const packed = (some: readonly Entry[]) => buffer(Readable.from(packEntries(Readable.from(some), now)));
+  for await (const entry of unpackEntries(machine, Readable.from([whole]), '')) entries.push(entry);
+  const packed = (some: readonly Entry[]) => buffer(Readable.from(packEntries(machine, Readable.from(some), now)));
   const rows: readonly [Uint8Array, RegExp][] = [
     [Buffer.alloc(0), /not a complete backup/],
     [Buffer.from('{"position":1}\n'.repeat(100)), /it is not a tar file/],
@@ -171,8 +180,8 @@ it('replaces the data of another node only with force, and a damaged log always'
   const first = await restore(content, { folder: at('other'), force: true });
   await rm(at('other/log/CURRENT'));
   const second = await restore(content, { folder: at('other') });
-  assert.equal((await verifyLog(first.previousData as string)).node, 'ow-2');
-  assert.match((await verifyLog(second.previousData as string)).problem?.error ?? '', /CURRENT is missing/);
+  assert.equal((await verifyLog(machineIo, first.previousData as string)).node, 'ow-2');
+  assert.match((await verifyLog(machineIo, second.previousData as string)).problem?.error ?? '', /CURRENT is missing/);
 });
 
 it('withdraws a backup that the process with the log does not take over', async (context) => {
@@ -186,12 +195,12 @@ it('withdraws a backup that the process with the log does not take over', async 
 });
 
 it('completes an exchange that was interrupted after the log was moved away', async () => {
-  const expected = await verifyLog(at('data'));
+  const expected = await verifyLog(machineIo, at('data'));
   await restore(await backup(), { folder: at('new') });
   await rename(at('new'), at('data/restore-1T1Z.applying'));
   await mkdir(at('data/before-restore-1T1Z'));
   await rename(at('data/log'), at('data/before-restore-1T1Z/log'));
-  assert.deepEqual(completeRestores(at('data')), [at('data/before-restore-1T1Z')]);
-  assert.deepEqual(await verifyLog(at('data')), expected);
+  assert.deepEqual(completeRestores(machine, at('data')), [at('data/before-restore-1T1Z')]);
+  assert.deepEqual(await verifyLog(machineIo, at('data')), expected);
   assert.deepEqual((await readdir(at('data/before-restore-1T1Z'))).sort(), ['log', 'secrets']);
 });

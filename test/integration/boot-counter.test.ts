@@ -7,16 +7,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { countBoot } from '../../src/nodes/agent/state-folder.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { canMount, smallDisk } from '../torture/small-disk.ts';
 
 const rounds = 8;
 const source = new URL('../../src/nodes/agent/state-folder.ts', import.meta.url);
+const machineSource = new URL('../../src/platform/host/machine.ts', import.meta.url);
 
 /** Counts as fast as possible, and prints each number when it is valid. */
 const program = `
 import { writeSync } from 'node:fs';
 import { countBoot } from ${JSON.stringify(source.href)};
-for (;;) writeSync(1, countBoot(process.argv[1], 1_800_000_000_000) + '\\n');
+import { machine } from ${JSON.stringify(machineSource.href)};
+for (;;) writeSync(1, countBoot(machine.files, process.argv[1], 1_800_000_000_000) + '\\n');
 `;
 
 async function countUntilKilled(path: string, linesBeforeKill: number): Promise<number[]> {
@@ -54,11 +57,11 @@ it('a start on a full disk has a higher boot number and logs a warning', {
   const disk = smallDisk(join(folder, 'disk'), 1);
   try {
     const path = join(folder, 'disk', 'boot');
-    assert.equal(countBoot(path, 1_800_000_000_000), 1_800_000_000);
+    assert.equal(countBoot(machine.files, path, 1_800_000_000_000), 1_800_000_000);
     await disk.fill();
     const warnings: string[] = [];
     assert.equal(
-      countBoot(path, 1_800_000_001_000, (sentence) => warnings.push(sentence)),
+      countBoot(machine.files, path, 1_800_000_001_000, (sentence) => warnings.push(sentence)),
       1_800_000_001,
     );
     assert.match(warnings.join(), /cannot store the boot number: ENOSPC.*Free space on the disk/);

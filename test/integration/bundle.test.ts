@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { recordedMoment } from '../../src/cli/terminal/past.ts';
 import { importLog } from '../../src/engine/log/import.ts';
 import { openReplaySource } from '../../src/engine/log/offline-log.ts';
@@ -14,6 +15,7 @@ import { replay } from '../../src/engine/replay.ts';
 import { isAfter } from '../../src/history/moments/moment.ts';
 import { stateAt } from '../../src/history/past-state.ts';
 import { bundleText } from '../../src/history/write-bundle.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 
 const fixture = fileURLToPath(new URL('../../replay-fixtures/agents.ndjson', import.meta.url));
 const first = 100;
@@ -21,7 +23,7 @@ let folder: string;
 
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'opengslb-bundle-'));
-  await importLog(fixture, join(folder, 'log'));
+  await importLog(machineIo, fixture, join(folder, 'log'));
   for (const redact of [false, true]) await writeFile(pathOf(redact ? 'redacted' : 'complete'), await bundleOf(folder, redact));
 });
 
@@ -30,15 +32,15 @@ after(() => rm(folder, { recursive: true }));
 const pathOf = (name: string) => join(folder, `${name}.bundle`);
 
 async function bundleOf(path: string, redact: boolean): Promise<Uint8Array> {
-  const { source, close } = await openReplaySource(path, { skipBad: false });
+  const { source, close } = await openReplaySource(machineIo, path, { skipBad: false });
   let text = '';
-  for await (const some of bundleText(source, { from: { position: first }, redact, version: '1' })) text += some;
+  for await (const some of bundleText(machine.randomness, source, { from: { position: first }, redact, version: '1' })) text += some;
   await close();
   return gzipSync(text);
 }
 
 async function replayOf(path: string) {
-  const { source, bundle } = await openReplaySource(path, { skipBad: false });
+  const { source, bundle } = await openReplaySource(machineIo, path, { skipBad: false });
   const report = await replay(source);
   return { ...report, bundle: bundle?.() };
 }
@@ -48,7 +50,7 @@ it('replays to the digest of the whole log, and is verified up to the same hash'
   assert.deepEqual([part.digest, part.bundle?.end?.digest], [whole.digest, whole.digest]);
   assert.deepEqual(part.timeline, whole.timeline.slice(-part.timeline.length));
   assert.equal(part.timeline.length, 3);
-  const [ofLog, ofBundle] = [await verifyLog(fixture), await verifyLog(pathOf('complete'))];
+  const [ofLog, ofBundle] = [await verifyLog(machineIo, fixture), await verifyLog(machineIo, pathOf('complete'))];
   assert.deepEqual([ofBundle.hash, ofBundle.begins?.position, ofBundle.problem], [ofLog.hash, first, null]);
 });
 
@@ -58,7 +60,7 @@ it('replays to the same changes with pseudonyms if it is redacted, and cannot be
   assert.deepEqual(timesOf(redacted), timesOf(complete));
   assert.equal(redacted.digest, redacted.bundle?.end?.digest);
   assert.notEqual(redacted.digest, complete.digest);
-  await assert.rejects(verifyLog(pathOf('redacted')), { message: /is a redacted bundle/ });
+  await assert.rejects(verifyLog(machineIo, pathOf('redacted')), { message: /is a redacted bundle/ });
   assert.doesNotMatch(gunzipSync(await readFile(pathOf('redacted'))).toString(), /demo\.local|127\.20|web\d|kernel/);
 });
 
@@ -69,7 +71,7 @@ it('is redacted from a bundle, but not completed from one', async () => {
 });
 
 it('is rejected if it was changed or is incomplete, and is no log', async () => {
-  await assert.rejects(importLog(pathOf('complete'), join(folder, 'other')), {
+  await assert.rejects(importLog(machineIo, pathOf('complete'), join(folder, 'other')), {
     message: /a bundle without the events before position 100/,
   });
   const lines = gunzipSync(await readFile(pathOf('complete')))
@@ -78,16 +80,16 @@ it('is rejected if it was changed or is incomplete, and is no log', async () => 
     .split('\n');
   const changed = lines.map((line) => line.replace('"position":150,"at":', '"position":150,"cause":1,"at":'));
   await writeFile(pathOf('changed'), changed.join('\n'));
-  assert.match((await verifyLog(pathOf('changed'))).problem?.error ?? '', /changed\.bundle:\d+: /);
+  assert.match((await verifyLog(machineIo, pathOf('changed'))).problem?.error ?? '', /changed\.bundle:\d+: /);
   await writeFile(pathOf('cut'), lines.slice(0, -1).join('\n'));
   await assert.rejects(replayOf(pathOf('cut')), { message: /the bundle is incomplete: it breaks off after position 195/ });
-  assert.match((await verifyLog(pathOf('cut'))).problem?.error ?? '', /the bundle is incomplete/);
+  assert.match((await verifyLog(machineIo, pathOf('cut'))).problem?.error ?? '', /the bundle is incomplete/);
 });
 
 it('replays the same part of a file as of a log', async () => {
   const parts = [];
   for (const path of [fixture, folder, pathOf('complete')]) {
-    const opened = await openReplaySource(path, { skipBad: false });
+    const opened = await openReplaySource(machineIo, path, { skipBad: false });
     const [from, to] = [await recordedMoment('-10s', opened), await recordedMoment('-2s', opened)];
     const report = await replay(opened.source, { state: await stateAt(opened.source, from), isIncluded: (event) => !isAfter(event, to) });
     await opened.close();

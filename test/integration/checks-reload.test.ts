@@ -9,7 +9,9 @@ import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { startAgent } from '../../src/nodes/agent/agent.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { healthOf } from '../../src/projections/health/health.ts';
 import { app } from '../support/given.ts';
 import { until } from '../support/until.ts';
@@ -50,7 +52,7 @@ async function checkReload(context: TestContext, start: (port: number, health_ch
 function readWritten(folder: string, mode: 'overwatch' | 'agent', settings: object) {
   const path = join(folder, 'config.yaml');
   writeFileSync(path, stringify(settings), { mode: 0o600 });
-  return { path, configuration: readConfiguration({ path, mode, environment: {} }).configuration, version: '1.2.3', logger };
+  return { path, configuration: readConfiguration(machine, { path, mode, environment: {} }).configuration, version: '1.2.3', logger };
 }
 
 test('an overwatch', { timeout: 60_000 }, (context) =>
@@ -62,6 +64,7 @@ test('an overwatch', { timeout: 60_000 }, (context) =>
         regions: [{ name: 'eu', health_check, servers: [{ service: app, address, port }] }],
         domains: [{ name: app, regions: ['eu'] }],
       }),
+      machineNodeHost,
     );
     return {
       error: () => healthOf(overwatch.engine.state.health, app, address, port)?.last.error,
@@ -73,28 +76,31 @@ test('an overwatch', { timeout: 60_000 }, (context) =>
 
 test('an agent', { timeout: 60_000 }, (context) =>
   checkReload(context, async (port, health_check, folder) => {
-    const agent = await startAgent({
-      environment: {},
-      ...readWritten(folder, 'agent', {
-        agent: {
-          identity: {
-            agent_id: 'web-1',
-            service_token: 'a token of the service',
-            cert_path: `${folder}/a.crt`,
-            key_path: `${folder}/a.key`,
+    const agent = await startAgent(
+      {
+        environment: {},
+        ...readWritten(folder, 'agent', {
+          agent: {
+            identity: {
+              agent_id: 'web-1',
+              service_token: 'a token of the service',
+              cert_path: `${folder}/a.crt`,
+              key_path: `${folder}/a.key`,
+            },
+            state_dir: join(folder, 'state'),
+            backends: [{ service: app, address, port, health_check }],
+            // Port 1 is never assigned, so nothing listens there.
+            gossip: {
+              bind_address: `${address}:0`,
+              encryption_key: Buffer.alloc(32, 7).toString('base64'),
+              preset: 'local',
+              overwatch_nodes: [`${address}:1`],
+            },
           },
-          state_dir: join(folder, 'state'),
-          backends: [{ service: app, address, port, health_check }],
-          // Port 1 is never assigned, so nothing listens there.
-          gossip: {
-            bind_address: `${address}:0`,
-            encryption_key: Buffer.alloc(32, 7).toString('base64'),
-            preset: 'local',
-            overwatch_nodes: [`${address}:1`],
-          },
-        },
-      }),
-    });
+        }),
+      },
+      machineNodeHost,
+    );
     return { error: () => agent.status().backends[0]?.error, reload: () => agent.reload(), stop: () => agent.stop(0) };
   }),
 );

@@ -6,6 +6,7 @@ import { healthCheck } from '../../src/events/settings/health-check.ts';
 import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
 import { watchBackends } from '../../src/nodes/agent/backends/watched-backends.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 import { until } from '../support/until.ts';
 
@@ -48,9 +49,9 @@ describe('WARP check', { skip: engineMissing }, () => {
         backends: [backend(1, 'gateway-on'), backend(2, 'gateway-off')],
       },
     });
-    const watched = watchBackends({
+    const watched = watchBackends(machine.env, {
       configuration: parsed,
-      clock: systemClock(),
+      clock: systemClock(machine.time),
       random: Math.random,
       checks: createChecks(),
       changed: () => {},

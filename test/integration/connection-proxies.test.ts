@@ -9,6 +9,7 @@ import { type TestContext, test } from 'node:test';
 import { createTlsContexts } from '../../src/inputs/health/connection/tls-contexts.ts';
 import { createThreadedChecks } from '../../src/inputs/health/threaded/threaded-checks.ts';
 import { sendMessage } from '../../src/outputs/notifications/send-message.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { missing } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 import { answerWith, closedPort, ok, target, tcpServer, tlsServer } from './check-servers.ts';
@@ -59,6 +60,7 @@ for (const program of ['tinyproxy', 'microsocks'] as const) {
       assert.equal((await runMonitor(url, { proxy })).error, null);
       const connection = { proxy, ca_path: 'test/fixtures/tls/valid.crt' };
       const outcome = await sendMessage(
+        machine,
         { url, headers: {}, body: '{}', connection },
         { timeoutMs: 2_000, signal, mayStillSend: () => true },
       );

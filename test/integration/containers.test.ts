@@ -8,6 +8,7 @@ import { after, before, describe, test } from 'node:test';
 import { pino } from 'pino';
 import type { EventOf } from '../../src/events/event.ts';
 import { type Agent, startAgent } from '../../src/nodes/agent/agent.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { effectiveStatusOf } from '../../src/projections/servers/effective-status.ts';
 import { serverOf } from '../../src/projections/servers/registry.ts';
@@ -68,46 +69,52 @@ describe('containers', { skip: engineMissing }, () => {
     const gossipPort = await freePort();
     [port, latePort] = [await freePort(), await freePort()];
     const logger = pino({ level: 'info', base: null }, { write: (line: string) => void lines.push(JSON.parse(line)) });
-    overwatch = await startOverwatch({
-      path: join(folder, 'config.yaml'),
-      version: '1.2.3',
-      logger: pino({ level: 'silent' }),
-      configuration: configurationOf({
-        overwatch: {
-          data_dir: join(folder, 'data'),
-          identity: { node_id: 'overwatch-1' },
-          gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key, preset: 'local' },
-          agent_tokens: { [app]: token, [api]: token },
-        },
-        dns: { listen_address: '127.0.0.1:0', zones: ['example.com'] },
-        // Connections succeed whatever the health check in the container finds.
-        regions: [{ name: 'eu', servers: [], health_check: { type: 'tcp', interval: '200ms', timeout: '200ms' } }],
-        domains: [app, api].map((name) => ({ name, regions: ['eu'] })),
-        api: { enabled: true, address: '127.0.0.1:0' },
-      }),
-    });
-    agent = await startAgent({
-      path: join(folder, 'agent.yaml'),
-      version: '1.2.3',
-      logger,
-      environment: {},
-      configuration: configurationOf({
-        mode: 'agent',
-        agent: {
-          identity: {
-            agent_id: 'web-1',
-            region: 'eu',
-            service_token: token,
-            cert_path: join(folder, 'a.crt'),
-            key_path: join(folder, 'a.key'),
+    overwatch = await startOverwatch(
+      {
+        path: join(folder, 'config.yaml'),
+        version: '1.2.3',
+        logger: pino({ level: 'silent' }),
+        configuration: configurationOf({
+          overwatch: {
+            data_dir: join(folder, 'data'),
+            identity: { node_id: 'overwatch-1' },
+            gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key, preset: 'local' },
+            agent_tokens: { [app]: token, [api]: token },
           },
-          state_dir: join(folder, 'state'),
-          host: { private_address: '127.0.0.1' },
-          docker: { socket: engine.socket, restarts: { max: 2, window: '10m', backoff: '100ms' } },
-          gossip: { bind_address: '127.0.0.1:0', encryption_key, preset: 'local', overwatch_nodes: [`127.0.0.1:${gossipPort}`] },
-        },
-      }),
-    });
+          dns: { listen_address: '127.0.0.1:0', zones: ['example.com'] },
+          // Connections succeed whatever the health check in the container finds.
+          regions: [{ name: 'eu', servers: [], health_check: { type: 'tcp', interval: '200ms', timeout: '200ms' } }],
+          domains: [app, api].map((name) => ({ name, regions: ['eu'] })),
+          api: { enabled: true, address: '127.0.0.1:0' },
+        }),
+      },
+      machineNodeHost,
+    );
+    agent = await startAgent(
+      {
+        path: join(folder, 'agent.yaml'),
+        version: '1.2.3',
+        logger,
+        environment: {},
+        configuration: configurationOf({
+          mode: 'agent',
+          agent: {
+            identity: {
+              agent_id: 'web-1',
+              region: 'eu',
+              service_token: token,
+              cert_path: join(folder, 'a.crt'),
+              key_path: join(folder, 'a.key'),
+            },
+            state_dir: join(folder, 'state'),
+            host: { private_address: '127.0.0.1' },
+            docker: { socket: engine.socket, restarts: { max: 2, window: '10m', backoff: '100ms' } },
+            gossip: { bind_address: '127.0.0.1:0', encryption_key, preset: 'local', overwatch_nodes: [`127.0.0.1:${gossipPort}`] },
+          },
+        }),
+      },
+      machineNodeHost,
+    );
   });
   after(async () => {
     await agent?.stop(0);

@@ -7,7 +7,9 @@ import { it } from 'node:test';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { app } from '../support/given.ts';
 import { mmdbFile } from '../support/mmdb-file.ts';
 import { until } from '../support/until.ts';
@@ -39,8 +41,8 @@ for (const [what, damaged] of [
     };
     if (damaged !== undefined) writeFileSync(database, damaged);
     configure(60);
-    const { configuration } = readConfiguration({ path, environment: {} });
-    const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+    const { configuration } = readConfiguration(machine, { path, environment: {} });
+    const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger: pino({ level: 'silent' }) }, machineNodeHost);
     t.after(async () => {
       await overwatch.stop('the test is over');
       rmSync(folder, { recursive: true });

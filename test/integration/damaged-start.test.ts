@@ -5,16 +5,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { z } from 'zod';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { createLocalLeases } from '../../src/cluster/leases/local-leases.ts';
 import { createCodec } from '../../src/engine/log/batch-codec.ts';
-import { isTable, isWriteAhead, readManifest } from '../../src/engine/log/level-files.ts';
+import { readManifest } from '../../src/engine/log/level-files.ts';
 import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import type { LogError } from '../../src/engine/log/log.ts';
+import { isTable, isWriteAhead } from '../../src/engine/log/log-file-names.ts';
+import { checkAfterCrash, openOwnLog } from '../../src/engine/log/machine/own-log.ts';
 import { repairLog } from '../../src/engine/log/repair.ts';
 import { verifyLog } from '../../src/engine/log/verify.ts';
 import { defineEvent } from '../../src/events/define-event.ts';
 import { countBoot } from '../../src/nodes/agent/state-folder.ts';
-import { checkAfterCrash, openOwnLog } from '../../src/nodes/own-log.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { madeUpFact } from '../support/catalogues.ts';
 
 let folder: string;
@@ -54,12 +57,12 @@ async function start(): Promise<number> {
 }
 
 const contents = async () => Promise.all((await namesOf(() => true)).map(async (name) => [name, await readFile(at(name), 'hex')]));
-const repair = (acceptLoss: boolean) => repairLog(directory, { dryRun: false, acceptLoss, now: new Date() });
+const repair = (acceptLoss: boolean) => repairLog(machineIo, directory, { dryRun: false, acceptLoss, now: new Date() });
 
 async function assertRejectedUnchanged(): Promise<void> {
   const found = await contents();
   await assert.rejects(start(), ({ remedy }: LogError) => remedy.includes('log repair'));
-  assert.notEqual((await verifyLog(directory)).problem, null);
+  assert.notEqual((await verifyLog(machineIo, directory)).problem, null);
   assert.deepEqual(await contents(), found);
 }
 
@@ -114,7 +117,7 @@ describe('after a crash', () => {
     const next = Number.parseInt((await namesOf(isWriteAhead))[0] as string, 10) + 1;
     for (const number of [next, next + 1, next + 2]) await writeFile(at(`${String(number).padStart(6, '0')}.ldb`), 'incomplete');
     const found = await contents();
-    assert.equal((await verifyLog(directory)).position, events);
+    assert.equal((await verifyLog(machineIo, directory)).position, events);
     assert.deepEqual(await contents(), found);
     assert.equal(await start(), events);
   });
@@ -160,8 +163,8 @@ describe('intact events that this version cannot decode', () => {
 
 describe('a damaged file that the node replaces is kept', () => {
   const rows: Readonly<Record<string, (path: string) => unknown>> = {
-    boot: (path) => countBoot(path, 0),
-    'lease-notes.json': (path) => createLocalLeases({ now: () => 0 }, [], path),
+    boot: (path) => countBoot(machine.files, path, 0),
+    'lease-notes.json': (path) => createLocalLeases(machine, { now: () => 0 }, [], path),
   };
   for (const [name, open] of Object.entries(rows)) {
     it(name, async () => {

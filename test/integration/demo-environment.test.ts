@@ -8,6 +8,7 @@ import { openEnvironment } from '../../src/cli/demo/environment.ts';
 import { servers, ttlSeconds } from '../../src/cli/demo/servers.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-environment-'));
 const temporary = join(folder, 'temporary');
@@ -32,14 +33,14 @@ const inside = () => readdirSync(process.env.TMPDIR as string);
 // The timeout proves that a failed start is detected immediately.
 test('reports the output of an overwatch that does not start, and cleans up', { timeout: 15_000 }, async () => {
   const program = programOf(`console.error('no such thing'); process.exitCode = 5;`);
-  const opening = openEnvironment({ program, clock: systemClock(), withProbe: false, signal: new AbortController().signal });
+  const opening = openEnvironment({ program, clock: systemClock(machine.time), withProbe: false, signal: new AbortController().signal });
   await assert.rejects(opening, { code: 'child-failed', message: 'the overwatch ended with code 5', remedy: /no such thing/ });
   assert.deepEqual(inside(), []);
 });
 
 test('cleans up when it is interrupted during the start', async () => {
   const program = programOf('setInterval(() => {}, 1e6);');
-  const opening = openEnvironment({ program, clock: systemClock(), withProbe: false, signal: AbortSignal.abort() });
+  const opening = openEnvironment({ program, clock: systemClock(machine.time), withProbe: false, signal: AbortSignal.abort() });
   await assert.rejects(opening, { code: 'interrupted' });
   assert.deepEqual(inside(), []);
 });
@@ -47,7 +48,7 @@ test('cleans up when it is interrupted during the start', async () => {
 test('generates a valid configuration', async () => {
   const file = join(folder, 'config.yaml');
   writeFileSync(file, configurationText({ web: 20_001, dns: 20_002, api: 20_003 }), { mode: 0o600 });
-  const { configuration, warnings } = await readConfiguration({ path: file, mode: 'overwatch', environment: {} });
+  const { configuration, warnings } = await readConfiguration(machine, { path: file, mode: 'overwatch', environment: {} });
   const [domain] = configuration.domains;
   assert.deepEqual([domain?.ttl, domain?.answers], [ttlSeconds, 'all']);
   assert.deepEqual(

@@ -10,6 +10,7 @@ import { createProcessGroup } from '../../src/cli/demo/processes.ts';
 import { openLeaseStore } from '../../src/cluster/leases/open-lease-store.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { etcdMissing } from '../support/etcd-server.ts';
 import { postgresMissing } from '../support/postgres-server.ts';
 
@@ -33,8 +34,9 @@ describe('lease store of the demo', () => {
         assert.equal(server.name, name);
         const { overwatch, postgres, etcd } = configuration.parse(server.settings);
         const leases = openLeaseStore(
+          machine,
           { ...overwatch.lease, ...(postgres && { postgres }), ...(etcd && { etcd }) },
-          { clock: systemClock(), folder },
+          { clock: systemClock(machine.time), folder },
         );
         const { isHolder } = await leases.acquire({ lease: 'lb-leader', holder: 'host1', ttlMs: 60_000 });
         assert.equal(isHolder, true);

@@ -14,7 +14,9 @@ import { pino } from 'pino';
 import type { Event } from '../../src/events/event.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { startAgent } from '../../src/nodes/agent/agent.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { api, freePort, resolve } from '../e2e/overwatch-process.ts';
 import { until } from '../support/until.ts';
 import { gossipKey } from './hand-driven-agent.ts';
@@ -62,8 +64,8 @@ test('an agent adds a service below a wildcard, and removes it', async (context)
     api: { enabled: true, address: '127.0.0.1:0' },
   });
   const start = async () => {
-    const { configuration } = readConfiguration({ path, mode: 'overwatch', environment: {} });
-    return startOverwatch({ path, configuration, version: '1.2.3', logger });
+    const { configuration } = readConfiguration(machine, { path, mode: 'overwatch', environment: {} });
+    return startOverwatch({ path, configuration, version: '1.2.3', logger }, machineNodeHost);
   };
   await writeFile(path, JSON.stringify(settings(5)), { mode: 0o600 });
   let overwatch = await start();
@@ -89,8 +91,8 @@ test('an agent adds a service below a wildcard, and removes it', async (context)
   };
   const proxies = [wildcard, proxy, traefik.port] as const;
   await writeAgent(proxies);
-  const { configuration } = readConfiguration({ path: agentPath, mode: 'agent', environment: {} });
-  const agent = await startAgent({ path: agentPath, configuration, version: '1.2.3', logger, environment: {} });
+  const { configuration } = readConfiguration(machine, { path: agentPath, mode: 'agent', environment: {} });
+  const agent = await startAgent({ path: agentPath, configuration, version: '1.2.3', logger, environment: {} }, machineNodeHost);
   context.after(() => agent.stop(0));
 
   const url = (rest: string) => `http://127.0.0.1:${overwatch.apiPort}/api/v1${rest}`;

@@ -10,6 +10,7 @@ import { type DnsSocketsOptions, openDnsSockets } from '../../src/dns/server/soc
 import { createTcpServer } from '../../src/dns/server/tcp.ts';
 import { selectUdp } from '../../src/native/select-udp.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openStage } from '../support/dns-stage.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
@@ -25,7 +26,12 @@ async function freePort(): Promise<number> {
 
 async function open(t: TestContext, options: Pick<DnsSocketsOptions, 'listen'> & Partial<DnsSocketsOptions>) {
   const lines: string[] = [];
-  const tcp = createTcpServer({ answer: () => null, onCount: () => {}, limits: dnsLimits, clock: systemClock() });
+  const tcp = createTcpServer(machine.network, {
+    answer: () => null,
+    onCount: () => {},
+    limits: dnsLimits,
+    clock: systemClock(machine.time),
+  });
   const logger = pino({ level: 'info' }, { write: (line: string) => void lines.push(line) });
   const sockets = await openDnsSockets({ udp, tcp, workers: 1, logger, ...options });
   t.after(() => {

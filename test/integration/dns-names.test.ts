@@ -7,7 +7,9 @@ import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import { createAddressLookups } from '../../src/dns/resolution/address-lookup.ts';
 import { resolutionLimits } from '../../src/dns/resolution/limits.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { serversIn, serversOf } from '../../src/projections/servers/registry.ts';
 import { app, configurationOf } from '../support/given.ts';
 import { type NameAnswers, startRecursiveResolver } from '../support/recursive-resolver.ts';
@@ -30,7 +32,7 @@ test('a lookup returns the addresses and the TTL, or the reason of its failure',
     'broken.test': 'SERVFAIL',
     'silent.test': 'silent',
   });
-  const { lookUp } = createAddressLookups();
+  const { lookUp } = createAddressLookups(machine);
   const both = { A: { addresses: ['192.0.2.1'], ttlSeconds: 7 }, AAAA: { addresses: ['2001:db8::1'], ttlSeconds: 7 } };
   assert.deepEqual(await lookUp('both.test', [endpoint]), both);
   const large = await lookUp('large.test', [endpoint]);
@@ -76,7 +78,7 @@ test('an overwatch finds the servers of a thousand names', { timeout: 120_000 },
   });
   const logged: string[] = [];
   const logger = pino({ level: 'warn' }, { write: (line: string) => void logged.push(line) });
-  const overwatch = await startOverwatch({ path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger });
+  const overwatch = await startOverwatch({ path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger }, machineNodeHost);
   context.after(async () => {
     await overwatch.stop('the test is over');
     rmSync(folder, { recursive: true });

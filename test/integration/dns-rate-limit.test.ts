@@ -7,7 +7,9 @@ import { pino } from 'pino';
 import { reportSample } from '../../src/dns/server/rate-limit.ts';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer } from '../../src/dns/server/table-server.ts';
+import { startThreadWorkers } from '../../src/dns/server/thread-workers.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { demoTable, query, subnetOption } from '../unit/dns/authority/demo.ts';
 
 const limit = { responsesPerSecond: 200, networkResponsesPerSecond: 10_000 };
@@ -17,7 +19,14 @@ async function serving(t: TestContext, mode: 'report' | 'enforce') {
   const logger = pino({ level: 'warn' }, { write: (line: string) => void lines.push(JSON.parse(line)) });
   const readers = createTableReaders(demoTable(), 1);
   readers.setRateLimit({ mode, ...limit });
-  const server = await startTableServer({ listenAddress: '127.0.0.1:0', readers, clock: systemClock(), random: () => 0, logger });
+  const server = await startTableServer(machine.network, {
+    listenAddress: '127.0.0.1:0',
+    readers,
+    workers: startThreadWorkers(0),
+    clock: systemClock(machine.time),
+    random: () => 0,
+    logger,
+  });
   t.after(() => server.close());
   return { port: server.port, limited: () => server.numbers.limited(), warnings: () => lines.map(({ msg }) => msg) };
 }

@@ -9,7 +9,9 @@ import { promisify } from 'node:util';
 import { pino } from 'pino';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer, type TableServer } from '../../src/dns/server/table-server.ts';
+import { startThreadWorkers } from '../../src/dns/server/thread-workers.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { signedZones } from '../support/dnssec-keys.ts';
 import { missing } from '../support/programs.ts';
 import { demoTable } from '../unit/dns/authority/demo.ts';
@@ -96,7 +98,14 @@ describe('RFC 8906 section 8 with dig', { skip }, () => {
   before(async () => {
     const readers = createTableReaders(demoTable(signedZones(['demo.local', 'inner.demo.local'])), 2);
     const logger = pino({ level: 'silent' });
-    server = await startTableServer({ listenAddress: '127.0.0.1:0', readers, clock: systemClock(), random: () => 0, logger });
+    server = await startTableServer(machine.network, {
+      listenAddress: '127.0.0.1:0',
+      readers,
+      workers: startThreadWorkers(0),
+      clock: systemClock(machine.time),
+      random: () => 0,
+      logger,
+    });
   });
   after(() => server.close());
 

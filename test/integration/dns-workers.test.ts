@@ -9,9 +9,11 @@ import { createAnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { workerLimits } from '../../src/dns/protocol/limits.ts';
 import { monotonicSeconds } from '../../src/dns/server/reader-counts.ts';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
-import { startTableServer, threadsFor } from '../../src/dns/server/table-server.ts';
+import { startTableServer } from '../../src/dns/server/table-server.ts';
+import { startThreadWorkers, threadsFor } from '../../src/dns/server/thread-workers.ts';
 import { plainUdp } from '../../src/native/udp-batch-plain.ts';
 import { systemClock, virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openStage, passing, type Stage, steady, zonesWith } from '../support/dns-stage.ts';
 import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';
@@ -157,7 +159,14 @@ describe('starting worker', () => {
   it('receives changes that are published while it starts', async (t) => {
     const readers = createTableReaders(createAnswerTable(zonesWith(10)), 2);
     const logger = pino({ level: 'silent' });
-    const starting = startTableServer({ listenAddress: '127.0.0.1:0', readers, clock: systemClock(), random: Math.random, logger });
+    const starting = startTableServer(machine.network, {
+      listenAddress: '127.0.0.1:0',
+      readers,
+      workers: startThreadWorkers(0),
+      clock: systemClock(machine.time),
+      random: Math.random,
+      logger,
+    });
     let isStarted = false;
     void starting.then(() => {
       isStarted = true;

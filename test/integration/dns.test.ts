@@ -13,7 +13,9 @@ import { dnsLimits } from '../../src/dns/protocol/limits.ts';
 import { createDnsCounter, type DropReason } from '../../src/dns/protocol/statistics.ts';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer } from '../../src/dns/server/table-server.ts';
+import { startThreadWorkers } from '../../src/dns/server/thread-workers.ts';
 import { systemClock, virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import type { Respond } from '../support/reference-server.ts';
 import { type DnsServerOptions, startDnsServer } from '../support/reference-server.ts';
 import { until } from '../support/until.ts';
@@ -161,7 +163,14 @@ describe('response', () => {
   it('comes from the queried address and port, also if the server listens on all addresses', async (t) => {
     const readers = createTableReaders(demoTable(), 1);
     const logger = pino({ level: 'silent' });
-    const server = await startTableServer({ listenAddress: ':0', readers, clock: systemClock(), random: () => 0, logger });
+    const server = await startTableServer(machine.network, {
+      listenAddress: ':0',
+      readers,
+      workers: startThreadWorkers(0),
+      clock: systemClock(machine.time),
+      random: () => 0,
+      logger,
+    });
     t.after(() => server.close());
     const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
     const asked = own.filter(({ address }) => address === '127.0.0.1' || address === '::1');
@@ -180,7 +189,14 @@ describe('a DNS cookie', () => {
   it('is the same over UDP and TCP, and is renewed when the secret changes', async (t) => {
     const readers = createTableReaders(demoTable(), 1);
     const logger = pino({ level: 'silent' });
-    const server = await startTableServer({ listenAddress: '127.0.0.1:0', readers, clock: systemClock(), random: () => 0, logger });
+    const server = await startTableServer(machine.network, {
+      listenAddress: '127.0.0.1:0',
+      readers,
+      workers: startThreadWorkers(0),
+      clock: systemClock(machine.time),
+      random: () => 0,
+      logger,
+    });
     t.after(() => server.close());
     const [first, second] = [randomBytes(16), randomBytes(16)];
     const peer = await tcpPeer(t, server.port);

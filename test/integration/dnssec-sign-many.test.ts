@@ -9,6 +9,7 @@ import { createSignatureStore } from '../../src/dns/dnssec/signatures.ts';
 import type { SigningKey, ZoneSigning } from '../../src/dns/dnssec/zone-signing.ts';
 import { types } from '../../src/dns/protocol/codes.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { anchorsOf, named, newKey, signingWith } from '../support/dnssec-keys.ts';
 import { validated } from '../support/dnssec-validator.ts';
 import { asker, configure, query, serviceAnswer } from '../unit/dns/authority/demo.ts';
@@ -47,12 +48,12 @@ describe('signMany', () => {
       if (!isDone) setImmediate(turn);
     };
     setImmediate(turn);
-    const count = await signMany(signatures, recordsToSign(table));
+    const count = await signMany(machine, signatures, recordsToSign(table));
     isDone = true;
     // For each name two addresses and an NSEC record. For each zone SOA, NS, DNSKEY, an NSEC record and an address of its nameserver.
     assert.equal(count, 3 * 1001 + 2 * 6);
     assert.equal(signed.count, 0, 'the threads signed, not the event loop');
-    assert.equal(await signMany(signatures, recordsToSign(table)), 0);
+    assert.equal(await signMany(machine, signatures, recordsToSign(table)), 0);
 
     const ask = asker(table);
     const anchors = anchorsOf({ signings, signatures, signingOf });
@@ -67,7 +68,7 @@ describe('signMany', () => {
   it('signs negative responses for withheld address families', async () => {
     const { signatures, table, signed } = manyNames(1);
     table.publish([serviceAnswer('n0.many.test', { A: ['192.0.2.1'], AAAA: 'nodata' })]);
-    await signMany(signatures, recordsToSign(table));
+    await signMany(machine, signatures, recordsToSign(table));
     const made = signed.count;
     const { reply } = asker(table)('n0.many.test', { type: types.AAAA, edns: { flags: 0x8000 } }, 'tcp');
     assert.equal(reply?.readUInt16BE(8), 4, 'SOA and NSEC, each with its signature');
@@ -76,7 +77,7 @@ describe('signMany', () => {
 
   it('uses no threads for few records', async () => {
     const { signatures, table, signed } = manyNames(10);
-    const count = await signMany(signatures, recordsToSign(table));
+    const count = await signMany(machine, signatures, recordsToSign(table));
     assert.equal(count, 3 * 11 + 2 * 6);
     assert.equal(signed.count, count);
   });
@@ -85,7 +86,7 @@ describe('signMany', () => {
     const unusable = { ...newKey(), privateKey: 'no key' as unknown as SigningKey['privateKey'] };
     const { signatures, table } = manyNames(400, { 'many.test': unusable });
     await assert.rejects(
-      signMany(signatures, recordsToSign(table)),
+      signMany(machine, signatures, recordsToSign(table)),
       /signing thread crashed \(.+\); remaining records are signed on demand/,
     );
     const outcome = createResponder(table).respond(

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { encode } from 'dns-packet';
 import { pino } from 'pino';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { configurationOf } from '../support/given.ts';
 import { missing } from '../support/programs.ts';
@@ -31,7 +32,7 @@ async function running(context: TestContext) {
     domains: [{ name: service, regions: ['eu'], ttl: 33 }],
     metrics: { enabled: true, address: '127.0.0.1:0' },
   });
-  const overwatch = await startOverwatch({ path: '', configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+  const overwatch = await startOverwatch({ path: '', configuration, version: '1.2.3', logger: pino({ level: 'silent' }) }, machineNodeHost);
   /** The lines of the metrics about dnstap. */
   const scrape = async () => {
     const text = await (await fetch(`http://127.0.0.1:${overwatch.metricsPort}/metrics`)).text();

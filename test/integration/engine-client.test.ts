@@ -12,6 +12,7 @@ import { z } from 'zod';
 import { lockDeployment } from '../../src/cli/deployment/deployment-lock.ts';
 import { createEngineClient, engineLimits } from '../../src/inputs/discovery/docker/engine-client.ts';
 import { streamOf } from '../../src/inputs/discovery/docker/execute.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 
 function socketPath(context: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-engine-'));
@@ -27,19 +28,22 @@ async function engineWith(context: TestContext, listener: RequestListener) {
     server.close();
     server.closeAllConnections();
   });
-  return createEngineClient(socket);
+  return createEngineClient(machine, socket);
 }
 
 test('names the remedy if the socket is missing, or no engine listens', async (context) => {
   const socket = socketPath(context);
-  const engine = createEngineClient(socket);
+  const engine = createEngineClient(machine, socket);
   await assert.rejects(engine.bytes({ path: '/_ping' }), { code: 'engine-socket-missing', remedy: /start Docker/ });
   // The kernel keeps a socket file whose program was killed.
   const server = createSocketServer().listen(socket);
   await once(server, 'listening');
   renameSync(socket, `${socket}.left`);
   server.close();
-  await assert.rejects(createEngineClient(`${socket}.left`).bytes({ path: '/_ping' }), { code: 'engine-stopped', remedy: /start it/ });
+  await assert.rejects(createEngineClient(machine, `${socket}.left`).bytes({ path: '/_ping' }), {
+    code: 'engine-stopped',
+    remedy: /start it/,
+  });
 });
 
 test('reports the message and status of a rejected request', async (context) => {
@@ -91,11 +95,11 @@ test('sends requests over TCP, and names TLS, SSH and a closed port as causes', 
   ).listen(0, '127.0.0.1');
   context.after(() => server.close());
   await once(server, 'listening');
-  const engine = createEngineClient(`tcp://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const engine = createEngineClient(machine, `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`);
   assert.equal(await engine.request({ path: '/info' }, z.number()), 1);
   assert.equal((await engine.lines({ path: '/events' }, z.number()).next()).value, 1);
   await assert.rejects(engine.bytes({ path: '/tls' }), { code: 'engine-address-invalid', message: /requires TLS/ });
-  await assert.rejects(createEngineClient('ssh://127.0.0.1').bytes({ path: '/info' }), {
+  await assert.rejects(createEngineClient(machine, 'ssh://127.0.0.1').bytes({ path: '/info' }), {
     code: 'engine-address-invalid',
     remedy: /ssh -L/,
   });

@@ -12,6 +12,7 @@ import { nearestTo, placeRows } from '../../src/cli/demo/latency/place-table.ts'
 import { regionNames } from '../../src/cli/demo/latency/places.ts';
 import { recordedRun, replayObservations } from '../../src/cli/demo/latency/recorded.ts';
 import { ttlSeconds } from '../../src/cli/demo/servers.ts';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { codec } from '../../src/engine/log/batch-codec.ts';
 import { noHash } from '../../src/engine/log/log.ts';
 import { openReplaySource } from '../../src/engine/log/offline-log.ts';
@@ -55,7 +56,7 @@ function toldSets({ timeline }: ReplayReport): readonly ToldSet[] {
 }
 
 async function replayed(file: string): Promise<ReplayReport> {
-  const opened = await openReplaySource(pathOf(file), { skipBad: false });
+  const opened = await openReplaySource(machineIo, pathOf(file), { skipBad: false });
   try {
     return await replay(opened.source);
   } finally {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { openLevelStore } from '../../src/engine/log/level-log.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { keepDamaged } from '../../src/platform/synced-files.ts';
 
 function newFolder(context: TestContext): string {
@@ -19,7 +20,7 @@ test('a folder keeps all its damaged files', (context) => {
     const path = join(folder, `${99 - index}.log`);
     writeFileSync(path, '');
     utimesSync(path, seconds, seconds);
-    return basename(keepDamaged(path) ?? '');
+    return basename(keepDamaged(machine.files, path) ?? '');
   });
   const names = readdirSync(folder);
   assert.deepEqual(names.filter((name) => name.includes('damaged')).sort(), kept.sort());

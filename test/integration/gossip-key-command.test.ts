@@ -12,6 +12,7 @@ import { executeControl, executeKeyRequest, isKeyRequest } from '../../src/nodes
 import type { AgentStatus } from '../../src/nodes/agent/control/control-messages.ts';
 import { type ControlSocket, openControlSocket } from '../../src/nodes/agent/control/control-socket.ts';
 import { openStateFolder } from '../../src/nodes/agent/state-folder.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { program } from '../e2e/overwatch-process.ts';
 import { a, oneDomain, unchecked } from '../support/given.ts';
 import { makeKey, startTestMember, type TestMember } from '../support/gossip-members.ts';
@@ -31,9 +32,9 @@ before(async () => {
     configuration: oneDomain([a], {}, unchecked),
     agents: { gossip, isConnected: () => false, isUdpBlocked: () => false, rejectedAgents: () => [] },
   });
-  const drains = openDrains({ folder: openStateFolder(join(folder, 'state')), changed: () => {} });
+  const drains = openDrains({ folder: openStateFolder(machine, join(folder, 'state')), changed: () => {} });
   const status = (): AgentStatus => ({ agent: 'one', version: '1.2.3', boot: 1, backends: [], drains: [], overwatches: [] });
-  socket = await openControlSocket(join(folder, 'agent.sock'), (request) =>
+  socket = await openControlSocket(machine, join(folder, 'agent.sock'), (request) =>
     isKeyRequest(request)
       ? executeKeyRequest(request, gossip.keys, status)
       : executeControl(request, { drains, services: new Set(['app.example.com']), status }),

@@ -11,6 +11,7 @@ import {
 } from '../../src/cluster/gossip/transport/transport-limits.ts';
 import { keyRing, parseKey } from '../../src/cluster/gossip/wire/key-ring.ts';
 import type { Message } from '../../src/cluster/gossip/wire/messages.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { gossipWaiting, makeKey } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 
@@ -30,6 +31,7 @@ async function run(t: TestContext, limits: Partial<TransportLimits>, answers = t
   const [requests, responses]: [Message[], Message[]] = [[], []];
   const settings = { ring: () => ring, limits: { ...transportLimits, ...limits }, counts, compress: false };
   const streams = createStreams(
+    machine,
     { ...settings, timeoutMs: 10_000, localAddress: undefined },
     {
       request(stream, message) {

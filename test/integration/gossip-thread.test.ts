@@ -7,6 +7,7 @@ import type { MemberSettings } from '../../src/cluster/gossip/host/gossip-comman
 import { ownVsn } from '../../src/cluster/gossip/swim/swim-interface.ts';
 import { timingPresets } from '../../src/cluster/gossip/swim/timing.ts';
 import { transportLimits } from '../../src/cluster/gossip/transport/transport-limits.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { gossipWaiting, makeKey, startTestMember } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 
@@ -36,7 +37,7 @@ const starts = (then: string) => {
 
 async function open(file: URL): Promise<{ gossip: Gossip; failures: Error[] }> {
   const failures: Error[] = [];
-  const gossip = await openGossipClient((tell) => openThreadChannel(settings, tell, file), {
+  const gossip = await openGossipClient(machine.network, (tell) => openThreadChannel(settings, tell, file), {
     failed: (error) => void failures.push(error),
   });
   return { gossip, failures };

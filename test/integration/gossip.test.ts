@@ -9,6 +9,7 @@ import { networkInterfaces } from 'node:os';
 import { after, describe, it } from 'node:test';
 import type { GossipOptions } from '../../src/cluster/gossip/host/gossip.ts';
 import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { failuresOf, gossipWaiting, makeKey, startTestMember, type TestMember } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 
@@ -309,13 +310,13 @@ describe('starting', { timeout: 60_000 }, () => {
     ['an unknown host name', { advertise: 'absent.invalid:7946' }, /^cannot resolve host name absent\.invalid$/, /^check its spelling/],
   ] as const)
     it(`fails with a reason and a remedy for ${what}`, async () => {
-      await assert.rejects(startGossip({ ...base, ...options }), { message, remedy });
+      await assert.rejects(startGossip(machine, { ...base, ...options }), { message, remedy });
     });
 
   it('fails with a code and a remedy if the port is in use, also in a thread', async () => {
     const one = await start({ key: makeKey(), name: 'one' });
     for (const thread of [true, false])
-      await assert.rejects(startGossip({ ...base, bind: one.place, thread }), {
+      await assert.rejects(startGossip(machine, { ...base, bind: one.place, thread }), {
         name: 'ListenError',
         code: 'gossip-address-in-use',
         message: `gossip cannot listen on ${one.place}: address already in use`,

@@ -22,6 +22,7 @@ import {
 import { makeCertificate, type OwnCertificate } from '../../src/cluster/identity/certificate.ts';
 import { createEnrollment, createHello, verifyAcceptance } from '../../src/cluster/identity/handshake.ts';
 import { memberNameOf, writeMetadata } from '../../src/cluster/identity/member-metadata.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';
 
 export const gossipKey = Buffer.alloc(32, 7).toString('base64');
@@ -71,10 +72,10 @@ export function claimsOf(backends: readonly Partial<Claims['backends'][number]>[
 
 export async function handDrivenAgent(test: TestContext, options: HandOptions): Promise<HandDrivenAgent> {
   const { agent, tokens, overwatch, boot = 1, rotation = null, region = 'eu', port = 0 } = options;
-  const certificate = options.certificate ?? makeCertificate({ role: 'agent', id: agent, now: Date.now() });
+  const certificate = options.certificate ?? makeCertificate(machine.randomness, { role: 'agent', id: agent, now: Date.now() });
   const heard: AgentMessage[] = [];
   const decoded: Decoded[] = [];
-  const gossip = await startGossip({
+  const gossip = await startGossip(machine, {
     name: memberNameOf(agent),
     bind: `127.0.0.1:${port}`,
     key: gossipKey,

@@ -9,6 +9,7 @@ import type { EventLog } from '../../src/engine/log/log.ts';
 import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
 import { type History, openHistory } from '../../src/history/open-history.ts';
 import { stateAt } from '../../src/history/past-state.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { version } from '../../src/platform/version.ts';
 import { a, app, checked, configured, oneDomain } from '../support/given.ts';
 
@@ -31,7 +32,11 @@ describe('history in a thread', () => {
     const snapshots = { folder: join(folder, 'snapshots'), key };
     const state = await stateAt(log, { position: 2_000 });
     for await (const { last, hash } of log.read({ from: 2_000 })) {
-      await openSnapshotFolder(snapshots.folder, key, assert.fail).write(state, 'ow-1', { position: last, at: state.at, hash });
+      await openSnapshotFolder(machine.files, snapshots.folder, key, assert.fail).write(state, 'ow-1', {
+        position: last,
+        at: state.at,
+        hash,
+      });
       break;
     }
     const watched = {
@@ -45,7 +50,7 @@ describe('history in a thread', () => {
         return { ...stored, read };
       },
     };
-    history = openHistory(watched, { snapshots, countryDatabase: () => undefined });
+    history = openHistory(machine, watched, { snapshots, countryDatabase: () => undefined });
   });
   after(async () => {
     await history.close();
@@ -83,7 +88,7 @@ describe('history in a thread', () => {
   it('reports deleted events', async () => {
     const start = { ...log.stored().start, position: 500, at: 499 };
     const shorter = { oldest: start, stored: () => ({ ...log.stored(), start }) };
-    const past = openHistory(shorter, { countryDatabase: () => undefined });
+    const past = openHistory(machine, shorter, { countryDatabase: () => undefined });
     await assert.rejects(past.queries(() => undefined).overview({ position: 400 }), { code: 'log-dropped', message: /position 500/ });
     await past.close();
   });

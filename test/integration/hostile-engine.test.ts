@@ -11,6 +11,7 @@ import { engineLimits } from '../../src/inputs/discovery/docker/engine-client.ts
 import type { AgentSettings } from '../../src/nodes/agent/agent-settings.ts';
 import { openAgentContainers } from '../../src/nodes/agent/backends/agent-containers.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { configurationOf } from '../support/given.ts';
 import { until } from '../support/until.ts';
 
@@ -51,7 +52,7 @@ async function agentWith(context: TestContext, containers: Readonly<Record<strin
     },
   });
   const settings = agent as AgentSettings;
-  const found = openAgentContainers({ settings, hostAddress: () => undefined, clock, logger, changed: () => {} });
+  const found = openAgentContainers(machine, { settings, hostAddress: () => undefined, clock, logger, changed: () => {} });
   context.after(async () => {
     await found.stop();
     server.close();

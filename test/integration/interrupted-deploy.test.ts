@@ -11,6 +11,7 @@ import { readExisting } from '../../src/cli/deployment/engine-state.ts';
 import { planSteps } from '../../src/cli/deployment/plan.ts';
 import type { Service } from '../../src/cli/deployment/services.ts';
 import { createEngineClient, type EngineClient } from '../../src/inputs/discovery/docker/engine-client.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 
 /** After this number of changes, no request is sent any more. `died` resolves then. */
@@ -65,7 +66,7 @@ describe('interrupted deployments', { skip: engineMissing }, () => {
 
   before(async () => {
     docker = await startDockerEngine('own');
-    engine = createEngineClient(docker.socket);
+    engine = createEngineClient(machine, docker.socket);
   });
   after(() => docker?.remove());
 

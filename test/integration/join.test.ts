@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pino } from 'pino';
 import { type ApiRequest, createClient } from '../../src/cli/client/client.ts';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
 import { overwatchPaths } from '../../src/cluster/identity/node-identity.ts';
 import { openIdentity, rotateIdentity } from '../../src/cluster/identity/own-certificate.ts';
@@ -17,7 +18,9 @@ import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { type NewNode, writeFiles } from '../../src/nodes/install/new-node.ts';
 import { firstOverwatch, type OverwatchFiles, overwatchFiles } from '../../src/nodes/install/overwatch-files.ts';
 import { parseJoinToken, redeemToken } from '../../src/nodes/install/redeem-token.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
 import { until } from '../support/until.ts';
 
@@ -38,19 +41,19 @@ async function host(name: string): Promise<NewNode> {
 }
 
 async function install(node: NewNode, files: OverwatchFiles) {
-  writeFiles(node, files);
+  writeFiles(machine.files, node, files);
   const { endpoints, token_file: tokenFile, ca_file: caFile } = files.context;
   const [token, ca] = [tokenFile, caFile].map((path) => readFileSync(path, 'utf8')) as [string, string];
-  const client = createClient({ endpoint: endpoints[0] as string, token, ca, timeoutMs: 30_000 });
+  const client = createClient(machineIo, { endpoint: endpoints[0] as string, token, ca, timeoutMs: 30_000 });
   const send = async (request: ApiRequest) => (await client.send(request)).body;
-  const read = () => readConfiguration({ path: node.config, environment: {} }).configuration;
+  const read = () => readConfiguration(machine, { path: node.config, environment: {} }).configuration;
   async function restart(meanwhile = () => {}): Promise<void> {
     await stops.get(node.dataDir)?.();
     meanwhile();
     const configuration = read();
     if (!needsGossip) delete configuration.overwatch.gossip;
     const options = { path: node.config, configuration, version: '0.0.0', logger: pino({ level: 'silent' }), environment: {} };
-    const running = await startOverwatch(options);
+    const running = await startOverwatch(options, machineNodeHost);
     stops.set(node.dataDir, () => running.stop('test'));
   }
   await restart();
@@ -65,7 +68,7 @@ async function install(node: NewNode, files: OverwatchFiles) {
         const env = { OPENGSLB_API: endpoints[0], OPENGSLB_TOKEN: token.trim(), NODE_EXTRA_CA_CERTS: caFile, HOME: folder };
         execFile(process.execPath, [main, ...words], { env }, (error, out, err) => resolve({ code: error?.code ?? 0, output: out + err }));
       }),
-    renew: () => restart(() => rotateIdentity(paths, openIdentity(paths, Date.now()), Date.now())),
+    renew: () => restart(() => rotateIdentity(machine, paths, openIdentity(machine, paths, Date.now()), Date.now())),
     peers: async () => (await send({ path: '/peers' })).peers,
     fingerprint: async () => (await send({ path: '/peers' })).fingerprint,
     invite: async (body: object = { role: 'overwatch' }) =>
@@ -76,13 +79,13 @@ type Installed = Awaited<ReturnType<typeof install>>;
 
 async function joined(inviter: Installed, name: string): Promise<Installed> {
   const node = await host(name);
-  const { admission, certificate } = await redeemToken(await inviter.invite(), node, {});
+  const { admission, certificate } = await redeemToken(machine, await inviter.invite(), node, {});
   assert(admission.role === 'overwatch');
-  return install(node, overwatchFiles(node, admission, certificate));
+  return install(node, overwatchFiles(machine.randomness, node, admission, certificate));
 }
 
 const firstHost = await host('first');
-const initial = overwatchFiles(firstHost, firstOverwatch('example.com', ['127.0.0.0/8']));
+const initial = overwatchFiles(machine.randomness, firstHost, firstOverwatch(machine.randomness, 'example.com', ['127.0.0.0/8']));
 const secret = 'Bearer a-secret-of-the-health-check';
 writeFileSync(join(folder, 'header'), secret);
 const domains = `
@@ -97,37 +100,37 @@ const agentHost = await host('agent');
 
 test('sends a token only to the certificate that it pins', async () => {
   const token = await first.invite(forAgent);
-  await assert.rejects(redeemToken({ ...token, fingerprint: 'ab'.repeat(32) }, agentHost, { region: 'eu' }), /is not the inviter/);
-  await redeemToken(token, agentHost, { region: 'eu' });
+  await assert.rejects(redeemToken(machine, { ...token, fingerprint: 'ab'.repeat(32) }, agentHost, { region: 'eu' }), /is not the inviter/);
+  await redeemToken(machine, token, agentHost, { region: 'eu' });
 });
 
 test('redeems a token once, under concurrent attempts and across restarts', async () => {
   const token = await first.invite(forAgent);
   await first.restart();
-  const attempts = await Promise.allSettled(Array.from({ length: 5 }, () => redeemToken(token, agentHost, { region: 'eu' })));
+  const attempts = await Promise.allSettled(Array.from({ length: 5 }, () => redeemToken(machine, token, agentHost, { region: 'eu' })));
   assert.equal(attempts.filter(({ status }) => status === 'fulfilled').length, 1);
   await first.restart();
-  await assert.rejects(redeemToken(token, agentHost, { region: 'eu' }), /the token is not valid/);
+  await assert.rejects(redeemToken(machine, token, agentHost, { region: 'eu' }), /the token is not valid/);
 });
 
 test('rejects a cancelled token', async () => {
   const token = await first.invite();
   assert.deepEqual(await first.send({ method: 'DELETE', path: '/invitations' }), { cancelled: 1 });
-  await assert.rejects(redeemToken(token, agentHost, {}), /the token is not valid/);
+  await assert.rejects(redeemToken(machine, token, agentHost, {}), /the token is not valid/);
 });
 
 test('makes no peer with the token of an agent, and returns the tokens of its services only', async () => {
   const token = await first.invite(forAgent);
-  await assert.rejects(redeemToken({ ...token, role: 'overwatch' }, agentHost, {}), /the token is for an agent/);
-  await assert.rejects(redeemToken(token, agentHost, {}), /the region of this host is missing/);
-  await assert.rejects(redeemToken(token, agentHost, { region: 'mars' }), /mars is not a region/);
-  const { admission, certificate } = await redeemToken(token, agentHost, { region: 'us' });
+  await assert.rejects(redeemToken(machine, { ...token, role: 'overwatch' }, agentHost, {}), /the token is for an agent/);
+  await assert.rejects(redeemToken(machine, token, agentHost, {}), /the region of this host is missing/);
+  await assert.rejects(redeemToken(machine, token, agentHost, { region: 'mars' }), /mars is not a region/);
+  const { admission, certificate } = await redeemToken(machine, token, agentHost, { region: 'us' });
   assert(admission.role === 'agent');
   assert.deepEqual(
     admission.tokens.map(([service]) => service),
     ['app.example.com'],
   );
-  const client = connectPeer(token, { certificate, rotation: null }, () => {});
+  const client = connectPeer(machine, token, { certificate, rotation: null }, () => {});
   await assert.rejects(client.request(compare, { node: 'agent', digest: 0 }, 30_000), /rejected this node's certificate/);
   client.close();
   assert.deepEqual(await first.peers(), []);
@@ -136,10 +139,10 @@ test('makes no peer with the token of an agent, and returns the tokens of its se
 test('rejects an invitation for an unknown service, and a joiner with the name of a member', async () => {
   await assert.rejects(first.invite({ role: 'agent', backends: [{ service: 'no.example.com' }] }), /there is no domain named/);
   await assert.rejects(
-    redeemToken(await first.invite(), { ...agentHost, name: 'other' }, { containers: true }),
+    redeemToken(machine, await first.invite(), { ...agentHost, name: 'other' }, { containers: true }),
     /has no wildcard with discover/,
   );
-  await assert.rejects(redeemToken(await first.invite(), { ...agentHost, name: 'first' }, {}), /already an overwatch named first/);
+  await assert.rejects(redeemToken(machine, await first.invite(), { ...agentHost, name: 'first' }, {}), /already an overwatch named first/);
 });
 
 test('shows the differences of a file that a guard rejects, and then the rejection', async () => {
@@ -158,8 +161,8 @@ test('shows the differences of a file that a guard rejects, and then the rejecti
 
 test('limits the size and the rate of attempts', async () => {
   const token = await first.invite();
-  const certificate = makeCertificate({ role: 'agent', id: 'agent', now: Date.now() });
-  const client = connectPeer(token, { certificate, rotation: null }, () => {});
+  const certificate = makeCertificate(machine.randomness, { role: 'agent', id: 'agent', now: Date.now() });
+  const client = connectPeer(machine, token, { certificate, rotation: null }, () => {});
   after(client.close);
   const attempt = (region: string) => client.request(redeem, { role: 'agent', secret: 'x'.repeat(43), region }, 30_000);
   await assert.rejects(attempt('x'.repeat(3_000)), /413|request failed/);
@@ -212,13 +215,16 @@ test('keeps a member through two renewals, and a removed one out after a third',
 
   // The glue of ns1 may still have the address of the removed node.
   await second.restart();
-  const { admission } = await redeemToken(await second.invite(), await host('third'), {});
+  const { admission } = await redeemToken(machine, await second.invite(), await host('third'), {});
   assert.equal(admission.role === 'overwatch' && admission.nameserver, 'ns3');
 });
 
 test('reaches the first overwatch after it has moved and renewed twice, also from a peer that was down meanwhile', async () => {
   const moverHost = await host('mover');
-  const mover = await install(moverHost, overwatchFiles(moverHost, firstOverwatch('example.com', undefined)));
+  const mover = await install(
+    moverHost,
+    overwatchFiles(machine.randomness, moverHost, firstOverwatch(machine.randomness, 'example.com', undefined)),
+  );
   const [present, absent] = [await joined(mover, 'present'), await joined(mover, 'absent')];
   // Otherwise `OpengslbKeySyncFails` would fire until the next hourly round.
   await until('the inviter has asked both for keys', async () => {
@@ -239,12 +245,12 @@ test('reaches the first overwatch after it has moved and renewed twice, also fro
   await absent.restart();
   await until('the absent peer', reachesMover(absent));
   // The old address is free, although the files of both still name it.
-  await redeemToken(await absent.invite(), { ...moverHost, name: 'later' }, {});
+  await redeemToken(machine, await absent.invite(), { ...moverHost, name: 'later' }, {});
 });
 
 test('keeps an override, the log and its peer through starts with a clock that is years off, and follows a confirmed one', async (context) => {
   const wrongHost = await host('wrong');
-  const files = overwatchFiles(wrongHost, firstOverwatch('example.com', ['127.0.0.0/8']));
+  const files = overwatchFiles(machine.randomness, wrongHost, firstOverwatch(machine.randomness, 'example.com', ['127.0.0.0/8']));
   const server = `{ service: app.example.com, address: 127.0.0.1, port: ${wrongHost.ports.api} }`;
   const names = `regions: [{ name: eu, servers: [${server}] }]\ndomains: [{ name: app.example.com, regions: [eu] }]\n`;
   const wrong = await install(wrongHost, { ...files, configuration: files.configuration + names });
@@ -275,12 +281,15 @@ test('keeps an override, the log and its peer through starts with a clock that i
 test('shows the copy of a running overwatch in status and in the list of peers', async () => {
   const [node, copyHost] = [await host('original'), { ...(await host('copy')), name: 'original' }];
   const inviterHost = await host('inviter');
-  const inviter = await install(inviterHost, overwatchFiles(inviterHost, firstOverwatch('example.com', undefined)));
-  const { admission, certificate } = await redeemToken(await inviter.invite(), node, {});
+  const inviter = await install(
+    inviterHost,
+    overwatchFiles(machine.randomness, inviterHost, firstOverwatch(machine.randomness, 'example.com', undefined)),
+  );
+  const { admission, certificate } = await redeemToken(machine, await inviter.invite(), node, {});
   assert(admission.role === 'overwatch');
   const both = [
-    await install(node, overwatchFiles(node, admission, certificate)),
-    await install(copyHost, overwatchFiles(copyHost, admission, certificate)),
+    await install(node, overwatchFiles(machine.randomness, node, admission, certificate)),
+    await install(copyHost, overwatchFiles(machine.randomness, copyHost, admission, certificate)),
   ];
   const problems = () => Promise.all(both.map(async ({ send }) => (await send({ path: '/peers' })).identity_problem));
   assert.deepEqual(await problems(), [null, null]);

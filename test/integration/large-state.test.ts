@@ -8,6 +8,7 @@ import { it, type TestContext } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import { z } from 'zod';
 import { runSteps } from '../../src/base/steps.ts';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { takeCheckpoint } from '../../src/commands/checkpoint.ts';
 import { readBackup } from '../../src/engine/backup/read-backup.ts';
 import { writeBackup } from '../../src/engine/backup/write-backup.ts';
@@ -19,7 +20,9 @@ import { repairLog } from '../../src/engine/log/repair.ts';
 import { verifyLog } from '../../src/engine/log/verify.ts';
 import { createRetention } from '../../src/engine/retention.ts';
 import { encodeValue, TooLargeError } from '../../src/events/encoded-value.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { a, applying, at, checked, configured, keyMade, manyDomains, oneDomain, order, started, stateOf } from '../support/given.ts';
 import { until } from '../support/until.ts';
@@ -38,7 +41,7 @@ async function newFolder(test: TestContext): Promise<string> {
 const openLog = (folder: string) => openLevelLog({ directory: join(folder, 'log'), node: 'ow-1' });
 
 async function startEngine(log, clock = virtualClock(start), listeners = []) {
-  const engine = createEngine({ clock, random: () => 0, log }, listeners, assert.fail);
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, listeners, assert.fail);
   await engine.fold(log);
   engine.start();
   return engine;
@@ -95,7 +98,7 @@ it('shortens a log with more deleted records than a batch holds, and drops the o
   const { intent } = await nextDay(folder);
   const canUndo = (round: number) => intent.get('record').get(`r${round}-299.example.com TXT`)[0].previous !== undefined;
   assert.deepEqual([intent.get('record').size, [1, 2, 5].map(canUndo)], [1_500, [false, true, true]]);
-  assert.equal((await verifyLog(folder)).problem, null);
+  assert.equal((await verifyLog(machineIo, folder)).problem, null);
 });
 
 it('shortens the log of 30,000 checked servers', async (test) => {
@@ -122,13 +125,19 @@ it('backs up a log that begins with parts, and does not repair it without all of
   await mkdir(join(folder, 'secrets'));
   await writeFile(join(folder, 'secrets', 'redaction.key'), 'key');
   const parts = [];
-  await writeBackup({ folder, version: '1', now: new Date(start), write: async (bytes) => parts.push(bytes), onProgress() {} });
-  assert.equal((await readBackup(Readable.from(parts), 'backup', {})).missingKeys.length, 2);
+  await writeBackup(machineNodeHost, {
+    folder,
+    version: '1',
+    now: new Date(start),
+    write: async (bytes) => parts.push(bytes),
+    onProgress() {},
+  });
+  assert.equal((await readBackup(machine, Readable.from(parts), 'backup', {})).missingKeys.length, 2);
 
   const database = new ClassicLevel(join(folder, 'log'), { keyEncoding: 'buffer' });
   await database.del(keyOfPosition(log.end.position));
   await database.close();
-  await assert.rejects(repairLog(folder, { dryRun: true, acceptLoss: true, now: new Date(start) }), /its beginning is lost/);
+  await assert.rejects(repairLog(machineIo, folder, { dryRun: true, acceptLoss: true, now: new Date(start) }), /its beginning is lost/);
 });
 
 it('rejects a change that no batch holds, also in a dry run, and continues', async () => {

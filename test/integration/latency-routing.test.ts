@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { api, resolve } from '../e2e/overwatch-process.ts';
 import { app, configurationOf } from '../support/given.ts';
@@ -48,7 +49,10 @@ test('DNS returns the servers that respond fastest to health checks', async (con
     api: { enabled: true, address: '127.0.0.1:0' },
   });
   const start = () =>
-    startOverwatch({ path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+    startOverwatch(
+      { path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger: pino({ level: 'silent' }) },
+      machineNodeHost,
+    );
   let overwatch = await start();
   context.after(async () => {
     await overwatch.stop('the test is over');

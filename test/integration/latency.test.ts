@@ -8,8 +8,10 @@ import { fileURLToPath } from 'node:url';
 import { addressAt, type Path, type Site, startDelayingRouter } from '../../src/cli/demo/latency/delaying-router.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { startLatencyCollector } from '../../src/inputs/latency/latency-collector.ts';
+import { openTcpInfo } from '../../src/native/select-tcp-info.ts';
 import { type AgentReadings, createAgentMetrics } from '../../src/nodes/agent/agent-metrics.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { whyNoRouter } from './why-no-router.ts';
 
 const here: Site = { name: 'here', network4: '198.18.0', network6: '2001:db8:f' };
@@ -49,15 +51,16 @@ test('learns the distance of each client network within 5 ms', { skip: whyNoRout
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const states: string[] = [];
-  const metrics = createAgentMetrics({
+  const metrics = createAgentMetrics(machine, {
     status: () => ({ backends: [], overwatches: [], latency: { networks: collector.status().subnets } }),
     ...{ discardedResults: () => 0, delays: () => [], containerRestarts: () => 0, signals: () => null, badSignals: () => new Set() },
     gossipCounters: () => Promise.reject(new Error('there is no gossip')),
   } as unknown as AgentReadings);
   const collector = startLatencyCollector({
+    open: openTcpInfo,
     settings,
     ports: [port],
-    clock: systemClock(),
+    clock: systemClock(machine.time),
     random: Math.random,
     counters: metrics.latency,
     onStatus: ({ state }) => states.push(state),

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { decode } from 'dns-packet';
 import { pino } from 'pino';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { api, freePort } from '../e2e/overwatch-process.ts';
 import { app, configurationOf } from '../support/given.ts';
@@ -59,7 +60,10 @@ test('learned latency decides where clients connect', async (context) => {
     metrics: { enabled: true, address: '127.0.0.13:0' },
   });
   const start = () =>
-    startOverwatch({ path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+    startOverwatch(
+      { path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger: pino({ level: 'silent' }) },
+      machineNodeHost,
+    );
   let overwatch = await start();
   context.after(async () => {
     await overwatch.stop('the test is over');

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { ClassicLevel } from 'classic-level';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { type ExportOptions, exportLines, isWholeLog } from '../../src/engine/log/export.ts';
 import type { StoredRecord } from '../../src/engine/log/hash-chain.ts';
 import { importLog } from '../../src/engine/log/import.ts';
@@ -17,6 +18,8 @@ import { writeChecked } from '../../src/engine/log/read-back.ts';
 import { verifyLog } from '../../src/engine/log/verify.ts';
 import { replay } from '../../src/engine/replay.ts';
 import type { NewEvent } from '../../src/events/event.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { a, app, b, checked, configured, oneDomain, overridden, restated, started, unchecked } from '../support/given.ts';
@@ -48,9 +51,9 @@ after(() => rm(folder, { recursive: true }));
 const exported = (options: ExportOptions) => exportedFrom(join(folder, 'data'), options);
 
 const exportedFrom = (path: string, options: ExportOptions) =>
-  withStoppedLog(path, async (log) => {
+  withStoppedLog(machineNodeHost, path, async (log) => {
     const lines: string[] = [];
-    for await (const some of exportLines(log, options)) lines.push(...some);
+    for await (const some of exportLines(machine.randomness, log, options)) lines.push(...some);
     return lines.map((line) => `${line}\n`).join('');
   });
 
@@ -69,7 +72,8 @@ const events = (lines: string) =>
 
 /** As version 0.1 wrote it. */
 const withoutEnd = (lines: string) => lines.replace(/^\{"end".*\n/m, '');
-const replayOf = async (content: string | Buffer) => replay((await openReplaySource(await file(content), { skipBad: false })).source);
+const replayOf = async (content: string | Buffer) =>
+  replay((await openReplaySource(machineIo, await file(content), { skipBad: false })).source);
 
 describe('writing an export', () => {
   async function* parts(content: string): AsyncGenerator<string> {
@@ -78,12 +82,12 @@ describe('writing an export', () => {
 
   it('passes on what can be read again', async () => {
     const written: Uint8Array[] = [];
-    await writeChecked(parts(text), async (bytes) => written.push(bytes), true);
+    await writeChecked(machine, parts(text), async (bytes) => written.push(bytes), true);
     assert.equal(Buffer.concat(written).toString(), text);
   });
 
   it('fails for a line or a hash that a reader would reject', async () => {
-    const write = (content: string, hasChain: boolean) => writeChecked(parts(content), async () => {}, hasChain);
+    const write = (content: string, hasChain: boolean) => writeChecked(machine, parts(content), async () => {}, hasChain);
     await assert.rejects(write(text.replace('"reason"', '"why"'), false), /cannot be read again: output:8: data/);
     await assert.rejects(write(text.replace('because', 'no'), true), /cannot be read again: output:9: the hash/);
   });
@@ -95,15 +99,18 @@ describe('complete export', () => {
     assert.equal(cuts.length, 3);
     const incomplete = /the export is incomplete: it ends with position \d instead of 7/;
     for (const cut of cuts) {
-      assert.match((await verifyLog(await file(cut))).problem?.error ?? '', incomplete);
-      await assert.rejects(importLog(await file(cut), join(folder, 'cut')), incomplete);
+      assert.match((await verifyLog(machineIo, await file(cut))).problem?.error ?? '', incomplete);
+      await assert.rejects(importLog(machineIo, await file(cut), join(folder, 'cut')), incomplete);
       await assert.rejects(replayOf(cut), incomplete);
     }
-    await assert.rejects(verifyLog(join(folder, 'cut')), /contains no log/);
+    await assert.rejects(verifyLog(machineIo, join(folder, 'cut')), /contains no log/);
   });
 
   it('is read without the line of its end, which is then not checked', async () => {
-    assert.deepEqual(await verifyLog(await file(withoutEnd(text))), { ...(await verifyLog(directory)), endChecked: false });
+    assert.deepEqual(await verifyLog(machineIo, await file(withoutEnd(text))), {
+      ...(await verifyLog(machineIo, directory)),
+      endChecked: false,
+    });
     assert.deepEqual(await replayOf(withoutEnd(text)), await replayOf(text));
   });
 
@@ -111,14 +118,14 @@ describe('complete export', () => {
     const wide = Buffer.from(`\uFEFF${text}`, 'utf16le');
     const forms = [text.replaceAll('\n', ' \n \t\n'), `\uFEFF${text}`, wide, wide.subarray(2), Buffer.from(wide).swap16(), gzipSync(wide)];
     for (const form of forms) {
-      assert.deepEqual(await verifyLog(await file(form)), await verifyLog(directory));
+      assert.deepEqual(await verifyLog(machineIo, await file(form)), await verifyLog(machineIo, directory));
       assert.deepEqual(await replayOf(form), await replayOf(text));
     }
     await assert.rejects(replayOf(Buffer.from(text.replace('because', 'caf\u00e9'), 'latin1')), /:8: the line is not encoded as UTF-8/);
   });
 
   it('is verified with the same result as its log', async () => {
-    const ofLog = await verifyLog(directory);
+    const ofLog = await verifyLog(machineIo, directory);
     assert.deepEqual(
       { ...ofLog, hash: ofLog.hash.length },
       {
@@ -133,7 +140,7 @@ describe('complete export', () => {
         problem: null,
       },
     );
-    assert.deepEqual(await verifyLog(await file(text)), ofLog);
+    assert.deepEqual(await verifyLog(machineIo, await file(text)), ofLog);
   });
 
   it('is replayed with the byte order mark and line ends of a Windows editor', async () => {
@@ -142,18 +149,18 @@ describe('complete export', () => {
 
   it('is verified and imported with the line ends of Windows', async () => {
     const path = await file(text.replaceAll('\n', '\r\n'));
-    const expected = await verifyLog(directory);
-    assert.deepEqual(await verifyLog(path), expected);
-    assert.equal((await importLog(path, join(folder, 'windows'))).hash, expected.hash);
+    const expected = await verifyLog(machineIo, directory);
+    assert.deepEqual(await verifyLog(machineIo, path), expected);
+    assert.equal((await importLog(machineIo, path, join(folder, 'windows'))).hash, expected.hash);
   });
 
   it('is imported as the same log, byte for byte', async () => {
     const target = join(folder, 'imported');
     const path = await file(text);
-    const { hash } = await verifyLog(directory);
-    assert.deepEqual(await importLog(path, target), { node: 'ow-1', events: 7, position: 7, hash, endChecked: true });
-    assert.deepEqual(await verifyLog(target), await verifyLog(directory));
-    await assert.rejects(importLog(path, target), { code: 'log-in-use', message: /already contains a log/ });
+    const { hash } = await verifyLog(machineIo, directory);
+    assert.deepEqual(await importLog(machineIo, path, target), { node: 'ow-1', events: 7, position: 7, hash, endChecked: true });
+    assert.deepEqual(await verifyLog(machineIo, target), await verifyLog(machineIo, directory));
+    await assert.rejects(importLog(machineIo, path, target), { code: 'log-in-use', message: /already contains a log/ });
     const log = await openLevelLog({ directory: target, node: 'ow-1' });
     assert.equal((await log.append([started()], 4_000, { sync: true })).first, 8);
     await log.close();
@@ -173,7 +180,7 @@ describe('complete export', () => {
       [['{', ...lines], /:1: the line is not JSON/, 0],
     ];
     for (const [content, problem, soundUpTo] of rows) {
-      const verification = await verifyLog(await file(`${content.join('\n')}\n`));
+      const verification = await verifyLog(machineIo, await file(`${content.join('\n')}\n`));
       assert.match(verification.problem?.error ?? 'none', problem);
       assert.deepEqual([verification.problem?.code, verification.position], ['log-broken', soundUpTo]);
     }
@@ -182,8 +189,9 @@ describe('complete export', () => {
 
 describe('a published head', () => {
   it('matches the log that had it, and no other', async () => {
-    const { hash } = await verifyLog(directory);
-    const problemAt = async (position: number, of = hash) => (await verifyLog(directory, undefined, { position, hash: of })).problem;
+    const { hash } = await verifyLog(machineIo, directory);
+    const problemAt = async (position: number, of = hash) =>
+      (await verifyLog(machineIo, directory, undefined, { position, hash: of })).problem;
     assert.equal(await problemAt(7), null);
     assert.match((await problemAt(7, 'f'.repeat(64)))?.error ?? '', /differs from the head at position 7/);
     assert.match((await problemAt(4))?.error ?? '', /differs from the head at position 4/);
@@ -210,15 +218,18 @@ describe('partial export', () => {
         positions,
       );
     }
-    await assert.rejects(verifyLog(await file(await exported({ redact: true }))), { code: 'log-closed', message: /cannot be verified/ });
-    await assert.rejects(importLog(await file(await exported({ to: 4 })), join(folder, 'never')), { code: 'log-closed' });
+    await assert.rejects(verifyLog(machineIo, await file(await exported({ redact: true }))), {
+      code: 'log-closed',
+      message: /cannot be verified/,
+    });
+    await assert.rejects(importLog(machineIo, await file(await exported({ to: 4 })), join(folder, 'never')), { code: 'log-closed' });
   });
 
   it('is not valid if it is empty, as after a failed export', async () => {
     const empty = await file('');
     const expected = { code: 'log-closed', message: /is empty: the export failed/ };
-    await assert.rejects(verifyLog(empty), expected);
-    await assert.rejects(importLog(empty, join(folder, 'empty')), expected);
+    await assert.rejects(verifyLog(machineIo, empty), expected);
+    await assert.rejects(importLog(machineIo, empty, join(folder, 'empty')), expected);
   });
 
   it('has consistent pseudonyms if it is redacted', async () => {
@@ -250,20 +261,20 @@ describe('log whose oldest events were deleted', () => {
   });
 
   it('is verified with its start, as is its export, whose first batch line has the previous hash', async () => {
-    const verification = await verifyLog(dropped);
+    const verification = await verifyLog(machineIo, dropped);
     assert.deepEqual(
       [verification.begins, verification.position, verification.events, verification.problem],
       [{ position: 4, at: 2_000 }, 5, 2, null],
     );
-    assert.deepEqual(await verifyLog(await file(await exportedFrom(dropped, {}))), verification);
+    assert.deepEqual(await verifyLog(machineIo, await file(await exportedFrom(dropped, {}))), verification);
     assert.match(lines[1] as string, /^\{"batch":\{"first":4,"last":4,"hash":"[0-9a-f]{64}","previous":"[0-9a-f]{64}"\}\}$/);
     assert.doesNotMatch(lines[3] as string, /previous/);
   });
 
   it('is imported as the same log, which can continue', async () => {
     const target = join(folder, 'dropped-imported');
-    await importLog(await file(`${lines.join('\n')}\n`), target);
-    assert.deepEqual(await verifyLog(target), await verifyLog(dropped));
+    await importLog(machineIo, await file(`${lines.join('\n')}\n`), target);
+    assert.deepEqual(await verifyLog(machineIo, target), await verifyLog(machineIo, dropped));
     const log = await openLevelLog({ directory: target, node: 'ow-1' });
     assert.deepEqual([log.oldest, (await log.append([started()], 4_000, { sync: true })).first], [{ position: 4, at: 2_000 }, 6]);
     await log.close();
@@ -286,7 +297,7 @@ describe('log whose oldest events were deleted', () => {
       ],
     ];
     for (const [content, problem] of rows) {
-      const verification = await verifyLog(await file(`${content.join('\n')}\n`));
+      const verification = await verifyLog(machineIo, await file(`${content.join('\n')}\n`));
       assert.match(verification.problem?.error ?? 'none', problem);
     }
   });
@@ -301,7 +312,7 @@ describe('log whose oldest events were deleted', () => {
 
   it('is replayed from the checkpoint at its start, which is no change', async () => {
     for (const path of [dropped, await file(lines.filter((line) => !line.startsWith('{"batch"')).join('\n'))]) {
-      const opened = await openReplaySource(path, { skipBad: false });
+      const opened = await openReplaySource(machineIo, path, { skipBad: false });
       const { timeline, services, events, from } = await replay(opened.source);
       await opened.close();
       assert.deepEqual([events, from], [2, 2_000]);
@@ -312,7 +323,7 @@ describe('log whose oldest events were deleted', () => {
       assert.deepEqual([services[0]?.changes, services[0]?.outages, services[0]?.withoutHealthyMs], [1, 0, 0]);
     }
     await assert.rejects(
-      replay((await openReplaySource(await file(lines[2] as string), { skipBad: false })).source),
+      replay((await openReplaySource(machineIo, await file(lines[2] as string), { skipBad: false })).source),
       /position 5, not 1, and is not a checkpoint/,
     );
   });
@@ -321,14 +332,14 @@ describe('log whose oldest events were deleted', () => {
 describe('log directory', () => {
   it('is invalid if it is damaged', async () => {
     const copy = join(folder, 'damaged');
-    await importLog(await file(text), copy);
+    await importLog(machineIo, await file(text), copy);
     const database = new ClassicLevel<Buffer, Buffer>(copy, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
     const record = (await database.get(keyOfPosition(1))) as Buffer;
     const { bytes } = [...unpack({ first: 1, bytes: record })].find(({ first }) => first === 5) as StoredRecord;
     bytes[bytes.length - 1] = (bytes.at(-1) as number) ^ 1;
     await database.put(keyOfPosition(1), record);
     await database.close();
-    const { problem, position } = await verifyLog(copy);
+    const { problem, position } = await verifyLog(machineIo, copy);
     assert.equal(problem?.code, 'log-broken');
     assert.match(problem.error, /position 5/);
     assert.equal(position, 4);
@@ -336,7 +347,7 @@ describe('log directory', () => {
 
   it('is not changed if it belongs to a running node', async () => {
     const log = await openLevelLog({ directory });
-    await assert.rejects(verifyLog(directory), { code: 'log-in-use' });
+    await assert.rejects(verifyLog(machineIo, directory), { code: 'log-in-use' });
     await log.close();
   });
 
@@ -350,7 +361,7 @@ describe('log directory', () => {
       const [one, two] = await Promise.all(paths.map(async (path) => (await stat(join(path, 'log', 'LOCK'))).ino));
       assert.equal(one, two);
       await logs[1]?.close();
-      assert.equal((await verifyLog(join(paths[1] as string, 'log'))).problem, null);
+      assert.equal((await verifyLog(machineIo, join(paths[1] as string, 'log'))).problem, null);
     } finally {
       await logs[0]?.close();
       for (const disk of disks) disk.close();
@@ -360,5 +371,7 @@ describe('log directory', () => {
 
 it('suggests a bundle for a replay of the directory of a running node', async () => {
   const log = await openLevelLog({ directory });
-  await assert.rejects(openReplaySource(directory, { skipBad: false }), { remedy: /opengslb bundle/ }).finally(() => log.close());
+  await assert
+    .rejects(openReplaySource(machineIo, directory, { skipBad: false }), { remedy: /opengslb bundle/ })
+    .finally(() => log.close());
 });

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { ClassicLevel } from 'classic-level';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { linkOf, type StoredRecord } from '../../src/engine/log/hash-chain.ts';
 import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import type { EventLog } from '../../src/engine/log/log.ts';
@@ -92,15 +93,15 @@ describe('repair', () => {
       await damaging();
       const damaged = await filesOf(join(data, 'log'));
 
-      const planned = await repairLog(data, { dryRun: true, acceptLoss: true, now });
+      const planned = await repairLog(machineIo, data, { dryRun: true, acceptLoss: true, now });
       assert.deepEqual([planned.result, planned.last, planned.lost, planned.oldLog], ['planned', last, lost, null]);
-      if (lost !== null) assert.equal((await repairLog(data, { dryRun: false, acceptLoss: false, now })).result, 'loss');
+      if (lost !== null) assert.equal((await repairLog(machineIo, data, { dryRun: false, acceptLoss: false, now })).result, 'loss');
       assert.deepEqual(await filesOf(join(data, 'log')), damaged, 'nothing is changed before it was accepted');
 
-      const repaired = await repairLog(data, { dryRun: false, acceptLoss: lost !== null, now });
+      const repaired = await repairLog(machineIo, data, { dryRun: false, acceptLoss: lost !== null, now });
       assert.deepEqual([repaired.result, repaired.node, repaired.events], ['repaired', 'ow-1', last]);
       assert.deepEqual(await filesOf(repaired.oldLog as string), damaged, 'the old log is kept');
-      const { problem, position } = await verifyLog(data);
+      const { problem, position } = await verifyLog(machineIo, data);
       assert.deepEqual([problem, position], [null, last]);
       const log = await openLevelLog({ directory: join(data, 'log'), node: 'ow-1' });
       assert.equal((await log.append([started()], 60_000, { sync: true })).first, last + 1);
@@ -135,9 +136,9 @@ describe('repair', () => {
         damaged.bytes[offset - 5] = (damaged.bytes[offset - 5] as number) ^ 0x40;
         await database.put(place, record);
       });
-      const { result, last } = await repairLog(data, { dryRun: false, acceptLoss: true, now });
+      const { result, last } = await repairLog(machineIo, data, { dryRun: false, acceptLoss: true, now });
       assert.deepEqual([result, last], ['repaired', expected]);
-      assert.equal((await verifyLog(data)).problem, null);
+      assert.equal((await verifyLog(machineIo, data)).problem, null);
     });
   }
 
@@ -148,7 +149,7 @@ describe('repair', () => {
       await database.put(key(replaced.first), Buffer.from(replaced.bytes));
       await database.put(key(replaced.first + 1), Buffer.from('no batch'));
     });
-    const { result, last } = await repairLog(data, { dryRun: false, acceptLoss: false, now });
+    const { result, last } = await repairLog(machineIo, data, { dryRun: false, acceptLoss: false, now });
     assert.deepEqual([result, last], ['repaired', 1_000]);
   });
 
@@ -162,18 +163,18 @@ describe('repair', () => {
       await database.put(Buffer.concat([Buffer.of(0xff), Buffer.from('begins')]), Buffer.concat([key(2), previousHash]));
       await database.del(key(8));
     });
-    const { result, first, last } = await repairLog(data, { dryRun: false, acceptLoss: true, now });
+    const { result, first, last } = await repairLog(machineIo, data, { dryRun: false, acceptLoss: true, now });
     assert.deepEqual([result, first, last], ['repaired', 2, 7]);
   });
 
   it('leaves a valid log as it is', async () => {
-    const report = await repairLog(original, { dryRun: false, acceptLoss: true, now });
+    const report = await repairLog(machineIo, original, { dryRun: false, acceptLoss: true, now });
     assert.deepEqual([report.result, report.last, report.lost], ['valid', batches, null]);
     assert.deepEqual(await readdir(original), ['log']);
   });
 
   it('rejects a directory without a log', async () => {
     await writeFile(join(folder, 'file'), '');
-    await assert.rejects(repairLog(folder, { dryRun: true, acceptLoss: false, now }), /contains no log/);
+    await assert.rejects(repairLog(machineIo, folder, { dryRun: true, acceptLoss: false, now }), /contains no log/);
   });
 });

@@ -12,6 +12,7 @@ import { after, before, describe, test } from 'node:test';
 import { encode, type RecordType } from 'dns-packet';
 import { pino } from 'pino';
 import { originalNames } from '../../scripts/monitoring/metric-definitions.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { clearingOverride, configurationOf, order, settingOverride } from '../support/given.ts';
 import { missing } from '../support/programs.ts';
@@ -66,7 +67,10 @@ describe('metrics of an overwatch', () => {
       publishers: { traefik: { address: '127.0.0.1:0' } },
     });
   const start = () =>
-    startOverwatch({ path: join(folder, 'config.yaml'), configuration: settings(), version: '1.2.3', logger: pino({ level: 'silent' }) });
+    startOverwatch(
+      { path: join(folder, 'config.yaml'), configuration: settings(), version: '1.2.3', logger: pino({ level: 'silent' }) },
+      machineNodeHost,
+    );
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'opengslb-metrics-'));
@@ -232,7 +236,7 @@ describe('metrics of an overwatch', () => {
     const taken = { ...settings(), metrics: { enabled: true, address: `127.0.0.1:${overwatch.metricsPort}` } };
     const second = { ...taken, overwatch: { ...taken.overwatch, data_dir: join(folder, 'second') } };
     const options = { path: '', configuration: second, version: '1.2.3', logger: pino({ level: 'silent' }) };
-    await assert.rejects(startOverwatch(options), {
+    await assert.rejects(startOverwatch(options, machineNodeHost), {
       name: 'ListenError',
       code: 'metrics-address-in-use',
       message: /^the metrics listener cannot listen on 127\.0\.0\.1:\d+: address already in use$/,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { openPostgresLeases } from '../../src/cluster/leases/postgres-leases.ts';
 import { migrateTables } from '../../src/inputs/monitors/database-tables.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openPostgres, type Postgres } from '../../src/platform/postgres/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { monitorFolder, type RunningMonitor, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
@@ -72,7 +73,7 @@ describe('monitors from a database', { skip: postgresMissing, timeout: 180_000 }
 
   test('a running agent of UptimeOAgent is reported while it holds its lock', async (context) => {
     await postgres.query("insert into agents (id, name, datacenter_id) values (41, 'ny', 2), (42, 'va', 1)");
-    const agents = openPostgres({ url: server.url, timeoutMs: 10_000, connectionsMax: 2 });
+    const agents = openPostgres(machine.network, { url: server.url, timeoutMs: 10_000, connectionsMax: 2 });
     context.after(() => agents.close());
     const node = await runMonitor(context, monitorFolder(context), settings());
     const found = () => node.lines.filter(({ msg }) => msg === 'an agent of UptimeOAgent is running').map(({ agent }) => agent);
@@ -122,7 +123,7 @@ describe('monitors from a database', { skip: postgresMissing, timeout: 180_000 }
 
   test('a takeover while the clock of the database was ahead delays no check', async (context) => {
     const web = await startCheckedServer(context);
-    const store = openPostgresLeases({ url: server.url, timeoutMs: 10_000 });
+    const store = openPostgresLeases(machine, { url: server.url, timeoutMs: 10_000 });
     context.after(() => store.close());
     const { term } = await store.acquire({ lease: 'datacenter:ahead', holder: 'another node', ttlMs: 60_000 });
     await store.release(term);

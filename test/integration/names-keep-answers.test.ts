@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { app, configurationOf, order, someone } from '../support/given.ts';
 import { startRecursiveResolver } from '../support/recursive-resolver.ts';
@@ -29,7 +30,10 @@ function nodeWith(context: TestContext, { overwatch, dns, ...rest }: Record<stri
     logged,
     write: (changed: object) => writeFileSync(path, JSON.stringify({ ...settings, ...changed }), { mode: 0o600 }),
     async start() {
-      const node = await startOverwatch({ path, configuration: configurationOf(settings as never), version: '1.2.3', logger });
+      const node = await startOverwatch(
+        { path, configuration: configurationOf(settings as never), version: '1.2.3', logger },
+        machineNodeHost,
+      );
       stop = () => node.stop('the test is over');
       const resolver = new Resolver();
       resolver.setServers([`127.0.0.1:${node.dnsPort}`]);

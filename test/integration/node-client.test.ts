@@ -10,6 +10,7 @@ import { z } from 'zod';
 import { createClient, type NodeClient } from '../../src/cli/client/client.ts';
 import { clientLimits } from '../../src/cli/client/limits.ts';
 import { NodeError } from '../../src/cli/client/node-error.ts';
+import { machineIo } from '../../src/cli/machine-io.ts';
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -22,7 +23,7 @@ async function serving(test: TestContext, answer: Answer, options: { readonly to
     server.close();
   });
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return createClient({ endpoint, timeoutMs: 5_000, ...options });
+  return createClient(machineIo, { endpoint, timeoutMs: 5_000, ...options });
 }
 
 const responses = { 200: z.strictObject({ ok: z.boolean() }) };
@@ -162,7 +163,7 @@ test('names https:// if the node requires TLS', async (context) => {
   const server = createTlsServer({ key, cert }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   context.after(() => server.close());
-  const client = createClient({ endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, timeoutMs: 5_000 });
+  const client = createClient(machineIo, { endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, timeoutMs: 5_000 });
   const { kind, message, remedy } = await failure(ask(client));
   assert.equal(kind, 'unreachable');
   assert.match(message, /the node requires TLS$/);
@@ -175,7 +176,7 @@ test('reports a refused connection', async () => {
   const { port } = server.address() as AddressInfo;
   server.close();
   await once(server, 'close');
-  const error = await failure(ask(createClient({ endpoint: `http://127.0.0.1:${port}`, timeoutMs: 5_000 })));
+  const error = await failure(ask(createClient(machineIo, { endpoint: `http://127.0.0.1:${port}`, timeoutMs: 5_000 })));
   assert.match(error.message, /cannot connect to .*: connection refused/);
   assert.match(error.remedy, /opengslb overwatch/);
 });

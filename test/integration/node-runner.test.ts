@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import { configuration } from '../../src/events/settings/configuration.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { runNode } from '../../src/nodes/node-runner.ts';
 import { a, oneDomain } from '../support/given.ts';
 
@@ -17,21 +18,25 @@ function start(t: TestContext, steps: string[], apiPort = 0) {
   t.after(() => rmSync(folder, { recursive: true }));
   const parsed = configuration.parse({ ...oneDomain([a]), api: { enabled: true, address: `127.0.0.1:${apiPort}` } });
   const step = (name: string) => () => void steps.push(name);
-  return runNode({ configuration: parsed, path: undefined, version: '1.2.3', logger: pino({ level: 'silent' }) }, async (runner) => {
-    runner.onStop(step('close what was open before the log'));
-    const { node, configure, serve } = await runner.open({ folder, nodeId: 'test', firstNeeded: () => Infinity });
-    node.beforeReload(async () => step('prepare')());
-    node.onChange(({ cause }) => 'event' in cause && /^(node|configuration)\./.test(cause.event.type) && steps.push(cause.event.type));
-    await configure();
-    for (const name of ['a', 'b']) {
-      node.onStart(step(`start ${name}`), step(`stop ${name}`));
-      node.onStop(step(`close ${name}`));
-      node.onReload(step(`reload ${name}`));
-      node.routes(step(`routes ${name}`));
-    }
-    node.afterStop(step('after the stop'));
-    return serve();
-  });
+  return runNode(
+    { configuration: parsed, path: undefined, version: '1.2.3', logger: pino({ level: 'silent' }) },
+    machineNodeHost,
+    async (runner) => {
+      runner.onStop(step('close what was open before the log'));
+      const { node, configure, serve } = await runner.open({ folder, nodeId: 'test', firstNeeded: () => Infinity });
+      node.beforeReload(async () => step('prepare')());
+      node.onChange(({ cause }) => 'event' in cause && /^(node|configuration)\./.test(cause.event.type) && steps.push(cause.event.type));
+      await configure();
+      for (const name of ['a', 'b']) {
+        node.onStart(step(`start ${name}`), step(`stop ${name}`));
+        node.onStop(step(`close ${name}`));
+        node.onReload(step(`reload ${name}`));
+        node.routes(step(`routes ${name}`));
+      }
+      node.afterStop(step('after the stop'));
+      return serve();
+    },
+  );
 }
 
 test('starts features in order after the ports are bound, and stops them in reverse before the engine', async (t) => {

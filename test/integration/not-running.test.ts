@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { bundleText } from '../../src/history/write-bundle.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { runProgram } from '../e2e/overwatch-process.ts';
 import { app } from '../support/given.ts';
 import { interruptedLog } from '../support/interrupted-log.ts';
@@ -19,7 +20,7 @@ let file: string;
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'opengslb-gap-'));
   file = join(folder, 'log.ndjson');
-  await writeFile(file, bundleText(await interruptedLog(), { to: { position: 7 }, version: '1', redact: false }));
+  await writeFile(file, bundleText(machine.randomness, await interruptedLog(), { to: { position: 7 }, version: '1', redact: false }));
 });
 after(() => rm(folder, { recursive: true }));
 

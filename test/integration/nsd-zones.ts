@@ -6,8 +6,10 @@ import { types } from '../../src/dns/protocol/codes.ts';
 import { textOf } from '../../src/dns/protocol/names.ts';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer } from '../../src/dns/server/table-server.ts';
+import { startThreadWorkers } from '../../src/dns/server/thread-workers.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import type { ServiceAnswer } from '../../src/projections/answers/answers.ts';
 import { signedZones } from '../support/dnssec-keys.ts';
 import { exportZone } from '../support/zone-export.ts';
@@ -69,7 +71,14 @@ export async function twin(isSigned: boolean): Promise<Twin> {
   ]);
   const readers = createTableReaders(source, 1);
   const logger = pino({ level: 'silent' });
-  const server = await startTableServer({ listenAddress: '127.0.0.1:0', readers, clock: systemClock(), random: () => 0, logger });
+  const server = await startTableServer(machine.network, {
+    listenAddress: '127.0.0.1:0',
+    readers,
+    workers: startThreadWorkers(0),
+    clock: systemClock(machine.time),
+    random: () => 0,
+    logger,
+  });
   const files = new Map([...zones.zones.values()].map((zone) => [zone.name, exportZone(zone, source)]));
   return { source, port: server.port, files, close: () => server.close() };
 }

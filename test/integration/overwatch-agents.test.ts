@@ -14,7 +14,9 @@ import { pino } from 'pino';
 import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
 import { signRotation } from '../../src/cluster/identity/proofs.ts';
 import type { Event, EventOf } from '../../src/events/event.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { api, freePort, resolve } from '../e2e/overwatch-process.ts';
 import { configurationOf } from '../support/given.ts';
 import { until } from '../support/until.ts';
@@ -47,7 +49,7 @@ function start(more: Partial<OverwatchInput> = {}, gossip: Partial<NonNullable<O
     metrics: { enabled: true, address: '127.0.0.2:0' },
   });
   const logger = pino({ level: 'silent' });
-  return startOverwatch({ path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger });
+  return startOverwatch({ path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger }, machineNodeHost);
 }
 
 beforeEach(async () => {
@@ -263,7 +265,7 @@ describe('overwatch rejects, records and counts', () => {
     const web = await welcomed(test);
     web.heartbeat({ claims: claimsOf([{}]), intervalMs: 60_000 });
     await web.acknowledged(web.mark());
-    const certificate = makeCertificate({ role: 'agent', id: 'web-1', now: Date.now() });
+    const certificate = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: Date.now() });
     const thief = await handDrivenAgent(test, {
       agent: 'thief',
       tokens: { [app]: token },
@@ -358,7 +360,7 @@ describe('overwatch rejects, records and counts', () => {
 test('a certificate can be replaced by one that it signed, and becomes invalid', async (test) => {
   const web = await welcomed(test);
   await web.close();
-  const certificate = makeCertificate({ role: 'agent', id: 'web-1', now: Date.now() });
+  const certificate = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: Date.now() });
   const { privateKey, fingerprint, der } = web.certificate;
   const signature = signRotation(privateKey, fingerprint, certificate.fingerprint);
   const rotated = await welcomed(test, { boot: 2, port: web.gossip.port, certificate, rotation: { previousCertificate: der, signature } });

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { decode } from 'dns-packet';
 import { pino } from 'pino';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { type Anchors, validated } from '../support/dnssec-validator.ts';
 import { configurationOf, order, settingOverride, someone } from '../support/given.ts';
@@ -39,7 +40,7 @@ describe('overwatch with default DNSSEC settings', () => {
   const write = (zones: readonly string[]) => writeFile(path(), JSON.stringify(settings(folder, zones)), { mode: 0o600 });
   const start = () => {
     const configuration = configurationOf(settings(folder, ['example.com']) as Parameters<typeof configurationOf>[0]);
-    return startOverwatch({ path: path(), configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+    return startOverwatch({ path: path(), configuration, version: '1.2.3', logger: pino({ level: 'silent' }) }, machineNodeHost);
   };
 
   before(async () => {
@@ -160,7 +161,10 @@ test('an overwatch without keys is not ready, because it answers SERVFAIL', asyn
   const peers = [{ url: 'https://127.0.0.1:9', fingerprint: 'ab'.repeat(32) }];
   const overwatch = { ...base.overwatch, dnssec: { key_sync: { listen_address: '127.0.0.1:0', peers } } };
   const configuration = configurationOf({ ...base, overwatch } as Parameters<typeof configurationOf>[0]);
-  const running = await startOverwatch({ path: 'unused', configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+  const running = await startOverwatch(
+    { path: 'unused', configuration, version: '1.2.3', logger: pino({ level: 'silent' }) },
+    machineNodeHost,
+  );
   try {
     const response = await fetch(`http://127.0.0.1:${running.apiPort}/api/v1/ready`);
     assert.deepEqual([response.status, ((await response.json()) as { dns_ready: boolean }).dns_ready], [503, false]);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { withCanonicalTimes } from '../../src/cli/terminal/moment-flag.ts';
 import { bundleText } from '../../src/history/write-bundle.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { runProgram } from '../e2e/overwatch-process.ts';
 import { app } from '../support/given.ts';
 import { interruptedLog } from '../support/interrupted-log.ts';
@@ -17,7 +18,7 @@ let file: string;
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'opengslb-past-'));
   file = join(folder, 'log.ndjson');
-  await writeFile(file, bundleText(await interruptedLog(), { version: '1', redact: false }));
+  await writeFile(file, bundleText(machine.randomness, await interruptedLog(), { version: '1', redact: false }));
 });
 after(() => rm(folder, { recursive: true }));
 
@@ -63,16 +64,16 @@ test('days and ages are counted from the end of a recording', limits, async () =
 test('the times of a database URL are read like other moments', () => {
   const url = (query: string) => `postgres://reader@db/history?${query}&sslmode=require`;
   assert.equal(
-    withCanonicalTimes(url('from=2026-12&to=2026-12-23T04:12+01:00')),
+    withCanonicalTimes(machine.time, url('from=2026-12&to=2026-12-23T04:12+01:00')),
     url('from=2026-12-01T00:00:00.000Z&to=2026-12-23T03:12:00.000Z'),
   );
-  assert.throws(() => withCanonicalTimes(url('from=2026-02-30')), /February 2026 has no day 30/);
+  assert.throws(() => withCanonicalTimes(machine.time, url('from=2026-02-30')), /February 2026 has no day 30/);
 });
 
 test('text in a recording cannot control the terminal', limits, async () => {
   const title = '\u001b]0;title\u0007';
   let text = '';
-  for await (const part of bundleText(await interruptedLog(), { version: title, redact: false })) text += part;
+  for await (const part of bundleText(machine.randomness, await interruptedLog(), { version: title, redact: false })) text += part;
   const path = join(folder, 'hostile.ndjson');
   await writeFile(path, `${text.replace(/"digest":"\w+"\}\}\n$/, `"digest":"${'0'.repeat(64)}"}}\n`)}${title}\n`);
   const { stdout, stderr } = await runProgram('replay', path, '--skip-bad');

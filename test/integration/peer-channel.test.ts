@@ -10,28 +10,29 @@ import { openIdentity, rotateIdentity } from '../../src/cluster/identity/own-cer
 import { openChannel } from '../../src/cluster/peers/channel.ts';
 import { connectPeer } from '../../src/cluster/peers/client.ts';
 import { startPeerServer } from '../../src/cluster/peers/server.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { newFolder, start } from './keys/node.ts';
 
 const echo = { path: '/v1/echo', request: z.string(), response: z.string(), requestBytesMax: 100, responseBytesMax: 200 };
 
 function renewed(paths, times) {
-  for (let count = 0; count < times; count += 1) rotateIdentity(paths, openIdentity(paths, start), start);
-  return openIdentity(paths, start);
+  for (let count = 0; count < times; count += 1) rotateIdentity(machine, paths, openIdentity(machine, paths, start), start);
+  return openIdentity(machine, paths, start);
 }
 
 /** The client expects the first certificate of the server, which presents what `presented` makes of it. */
 async function connect(test, presented, { ownRenewals = 0, urls = (url) => ({ url }) } = {}) {
   const [own, first, another] = ['one', 'two', 'three'].map((name) => overwatchPaths(`${newFolder(test)}/secrets`, name));
-  const [client, expected] = [openIdentity(own, start), openIdentity(first, start)];
+  const [client, expected] = [openIdentity(machine, own, start), openIdentity(machine, first, start)];
   const received = [];
   const handle = (message) => {
     received.push(message);
     return message;
   };
-  const server = await startPeerServer({
+  const server = await startPeerServer(machine.network, {
     listenAddress: '127.0.0.1:0',
-    identity: presented({ renewed: (times = 1) => renewed(first, times), another: () => openIdentity(another, start) }),
+    identity: presented({ renewed: (times = 1) => renewed(first, times), another: () => openIdentity(machine, another, start) }),
     peers: () => [{ url: 'https://127.0.0.1:1', fingerprint: client.certificate.fingerprint }],
     services: new Map([[echo.path, { operation: echo, handle }]]),
     openServices: new Map(),
@@ -40,7 +41,7 @@ async function connect(test, presented, { ownRenewals = 0, urls = (url) => ({ ur
     onUnknownPeer() {},
   });
   const url = `https://127.0.0.1:${server.port}`;
-  const peer = connectPeer({ ...urls(url), fingerprint: expected.certificate.fingerprint }, renewed(own, ownRenewals), () => {});
+  const peer = connectPeer(machine, { ...urls(url), fingerprint: expected.certificate.fingerprint }, renewed(own, ownRenewals), () => {});
   test.after(() => {
     peer.close();
     return server.close();
@@ -104,7 +105,7 @@ it('renews the certificate of a running node when its clock is corrected', async
   const clock = { now: () => start, systemNow: () => wall };
   const configuration = { configuration: { overwatch: { peer_address: '127.0.0.1:0', dnssec: {} } } };
   const parts = { clock, secrets: `${newFolder(test)}/secrets`, node: 'one', logger: pino({ level: 'silent' }) };
-  const channel = openChannel({ state: { ...initialState(), configuration }, ...parts });
+  const channel = openChannel(machine, { state: { ...initialState(), configuration }, ...parts });
   test.after(channel.close);
   channel.serveOpenly(echo, async (message) => message);
   await channel.listen();
@@ -112,7 +113,7 @@ it('renews the certificate of a running node when its clock is corrected', async
   wall = start;
   const identity = channel.identity();
   assert(identity.certificate.notAfter > start);
-  const peer = connectPeer({ url: `https://127.0.0.1:${channel.port()}`, fingerprint }, identity, () => {});
+  const peer = connectPeer(machine, { url: `https://127.0.0.1:${channel.port()}`, fingerprint }, identity, () => {});
   test.after(peer.close);
   await peer.request(echo, 'secret', 10_000);
   assert.equal(peer.currentFingerprint(), identity.certificate.fingerprint);

@@ -10,13 +10,15 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pino } from 'pino';
 import { configuration } from '../../src/events/settings/configuration.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startMonitor } from '../../src/nodes/monitor/monitor.ts';
+import type { NodeOptions } from '../../src/nodes/node-runner.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 
 const listening = { api: { enabled: true, address: '127.0.0.1:0' }, metrics: { enabled: true, address: '127.0.0.2:0' } };
 const nodes = {
   overwatch: {
-    start: startOverwatch,
+    start: (options: NodeOptions) => startOverwatch(options, machineNodeHost),
     settings: (data_dir: string) => ({
       overwatch: { data_dir },
       dns: { listen_address: '127.0.0.3:0' },
@@ -26,7 +28,7 @@ const nodes = {
     }),
   },
   monitor: {
-    start: startMonitor,
+    start: (options: NodeOptions) => startMonitor(options, machineNodeHost),
     settings: (data_dir: string) => ({ mode: 'monitor', monitor: { data_dir, monitors: [{ id: 'web', url: 'http://127.0.0.1:9/' }] } }),
   },
 };

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openPostgres } from '../../src/platform/postgres/postgres.ts';
 import { type PostgresServer, postgresMissing, postgresPath, startPostgres } from '../support/postgres-server.ts';
 import { missing } from '../support/programs.ts';
@@ -158,7 +159,7 @@ describe('a connection string', { skip: postgresMissing || missing('openssl'), t
   });
 
   async function ourOutcome(url: string, environment: NodeJS.ProcessEnv): Promise<string> {
-    const postgres = openPostgres({ url, timeoutMs: 10_000, connectionsMax: 1, environment });
+    const postgres = openPostgres(machine.network, { url, timeoutMs: 10_000, connectionsMax: 1, environment });
     const [row] = await postgres.query<{ outcome: string }>(session).finally(postgres.close);
     return row!.outcome;
   }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { inspect } from 'node:util';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openPostgres, type Postgres, withTables } from '../../src/platform/postgres/postgres.ts';
 import type { PostgresErrorCode } from '../../src/platform/postgres/postgres-error.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
@@ -22,7 +23,7 @@ describe('PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, () => {
   after(() => server.remove());
 
   async function using<T>(url: string, work: (postgres: Postgres) => Promise<T>, connectionsMax = 2): Promise<T> {
-    const postgres = openPostgres({ url, timeoutMs, connectionsMax });
+    const postgres = openPostgres(machine.network, { url, timeoutMs, connectionsMax });
     try {
       return await work(postgres);
     } finally {
@@ -49,7 +50,7 @@ describe('PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, () => {
   });
 
   test('closes while the server hangs', async () => {
-    const postgres = openPostgres({ url: server.url, timeoutMs, connectionsMax: 2 });
+    const postgres = openPostgres(machine.network, { url: server.url, timeoutMs, connectionsMax: 2 });
     await postgres.query('select 1');
     server.freeze();
     try {

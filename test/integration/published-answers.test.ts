@@ -10,6 +10,7 @@ import { answerPublisher } from '../../src/dns/publication/published-answers.ts'
 import { createEngine, type Listener } from '../../src/engine/engine.ts';
 import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { signedZones } from '../support/dnssec-keys.ts';
 import { applying, configurationOf, order, unchecked } from '../support/given.ts';
 import { until } from '../support/until.ts';
@@ -32,14 +33,14 @@ function configurationWith(names: number, ttl: number, hasStandby: boolean) {
 async function serving(names: number, zones = signedZones([]), presigner?: Presigner, hasStandby = false) {
   const world = { clock: virtualClock(1_000), random: () => 0, log: openMemoryLog({ node: 'test' }) };
   const listeners: Listener[] = [];
-  const engine = createEngine(world, listeners, (error) => assert.fail(String(error)));
+  const engine = createEngine(machine.time, world, listeners, (error) => assert.fail(String(error)));
   engine.start();
   const apply = async (ttl: number, of = names) => {
     const outcome = await engine.execute(order(applying(configurationWith(of, ttl, hasStandby), { force: true })));
     assert(!isRejection(outcome), `rejected: ${isRejection(outcome) && outcome.error}`);
   };
   await apply(30);
-  const publisher = answerPublisher(engine.state, undefined, presigner);
+  const publisher = answerPublisher(machine, engine.state, undefined, presigner);
   listeners.push(publisher.listener);
   const writer = createTableWriter(publisher.firstTable(zones), { workers: 1 });
   publisher.begin(writer);
@@ -89,7 +90,7 @@ describe('many answers that need new signatures', () => {
   /** Failover names, whose standby is not signed yet. */
   async function draining(presignerOf: (real: Presigner) => Presigner) {
     const zones = signedZones(['example.com']);
-    const presigner = presignerOf(createPresigner(zones.signatures, (error) => assert.fail(String(error))));
+    const presigner = presignerOf(createPresigner(machine, zones.signatures, (error) => assert.fail(String(error))));
     const { engine, writer, publisher } = await serving(names, zones, presigner, true);
     const signing = mock.method((zones.signings.get('example.com') as ZoneSigning).dataKey, 'sign');
     assert(!isRejection(await engine.execute(order(drain))));
@@ -141,7 +142,7 @@ describe('answers that a configuration changes', () => {
   it('are published at the start of the table if they changed while it was built', async () => {
     const { apply, answered, writer, publisher, state, listeners } = await serving(3);
     publisher.stop();
-    const late = answerPublisher(state);
+    const late = answerPublisher(machine, state);
     listeners.push(late.listener);
     await apply(60);
     assert.equal(answered(60), 0);

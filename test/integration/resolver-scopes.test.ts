@@ -9,7 +9,9 @@ import { promisify } from 'node:util';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
 import { missing, pathWithServers } from '../support/programs.ts';
 import { endOf } from '../support/unbound.ts';
@@ -75,8 +77,8 @@ for (const [program, debianPackage, sharesDenials] of [
     const folder = mkdtempSync(join(tmpdir(), 'opengslb-scopes-'));
     const path = join(folder, 'config.yaml');
     writeFileSync(path, stringify(settings(folder)), { mode: 0o600 });
-    const { configuration } = readConfiguration({ path, environment: {} });
-    const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+    const { configuration } = readConfiguration(machine, { path, environment: {} });
+    const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger: pino({ level: 'silent' }) }, machineNodeHost);
     const port = await freePort();
     const resolver = spawn(program, resolvers[program](folder, port, overwatch.dnsPort), {
       env: { PATH: pathWithServers },

@@ -15,8 +15,10 @@ import { createSnapshotKeeper } from '../../src/engine/snapshot-keeper.ts';
 import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { answersDigest } from '../../src/projections/answers/answer-text.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { evolve } from '../../src/projections/evolve.ts';
@@ -66,7 +68,7 @@ async function runNode(limits: RetentionLimits): Promise<RunningNode> {
   const log = await openLog();
   const clock = virtualClock(start);
   const reports: DeletionReport[] = [];
-  const snapshots = openSnapshotFolder(join(folder, 'snapshots'), Buffer.alloc(32, 1), unexpected);
+  const snapshots = openSnapshotFolder(machine.files, join(folder, 'snapshots'), Buffer.alloc(32, 1), unexpected);
   const snapshotKeeper = createSnapshotKeeper({ folder: snapshots, log, from: 0, warn: unexpected, every: 3_000 });
   const keeper = createRetention({
     log,
@@ -78,7 +80,7 @@ async function runNode(limits: RetentionLimits): Promise<RunningNode> {
     removeSnapshotsBefore: snapshots.removeBefore,
     onDeleted: (report) => reports.push(report),
   });
-  const engine = createEngine({ clock, random: () => 0, log }, [keeper.listener, snapshotKeeper.listener], unexpected);
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, [keeper.listener, snapshotKeeper.listener], unexpected);
   engine.start();
   keeper.start();
   await engine.execute(order(applying(configuration, { force: true })));
@@ -103,7 +105,7 @@ async function runNode(limits: RetentionLimits): Promise<RunningNode> {
 /** The state after a start without a snapshot, at the time of the other engine. */
 async function fromLogAlone({ state }: Engine): Promise<{ readonly digest: string; readonly answers: string; readonly oldest: number }> {
   const log = await openLog();
-  const again = createEngine({ clock: virtualClock(state.at), random: () => 0, log }, [], unexpected);
+  const again = createEngine(machine.time, { clock: virtualClock(state.at), random: () => 0, log }, [], unexpected);
   await again.fold(log);
   again.start();
   await again.stop();
@@ -142,7 +144,9 @@ describe('log retention', () => {
     await node.stop();
     const again = await fromLogAlone(engine);
     assert.deepEqual(again, { digest: digest(engine.state), answers: answersDigest(engine.state), oldest: log.oldest.position });
-    const restored = await withLog((log) => openSnapshotFolder(join(folder, 'snapshots'), Buffer.alloc(32, 1), unexpected).restore(log));
+    const restored = await withLog((log) =>
+      openSnapshotFolder(machine.files, join(folder, 'snapshots'), Buffer.alloc(32, 1), unexpected).restore(log),
+    );
     assert.ok((restored?.position ?? 0) > log.oldest.position);
   });
 
@@ -195,8 +199,8 @@ it('an overwatch that was stopped for long deletes old events, logs this, append
   });
   const lines: string[] = [];
   const logger = pino({ level: 'info' }, { write: (line: string) => void lines.push(line) });
-  const { configuration } = readConfiguration({ path, environment: {} });
-  const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger });
+  const { configuration } = readConfiguration(machine, { path, environment: {} });
+  const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger }, machineNodeHost);
   const told = () => lines.map((line) => JSON.parse(line)).find(({ oldest }) => oldest !== undefined);
   const [then, begins] = [new Date(now - 8 * dayMs).toISOString(), new Date(now - 5 * dayMs).toISOString()];
   const run = (...words: string[]) => runProgram(...words, '--api', `http://127.0.0.1:${overwatch.apiPort}`);

@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it, type TestContext } from 'node:test';
 import { pino } from 'pino';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { app, configurationOf } from '../support/given.ts';
 import { ask, bearer } from '../support/running-api.ts';
@@ -64,12 +65,15 @@ async function start(listedPort: number, validation: { readonly send_secrets_to?
     domains: [{ name: app, regions: ['eu'] }],
     api: { enabled: true, address: '127.0.0.1:0', tokens: [...tokens] },
   });
-  overwatch = await startOverwatch({
-    path: join(folder, 'config.yaml'),
-    configuration,
-    version: '1.2.3',
-    logger: pino({ level: 'silent' }),
-  });
+  overwatch = await startOverwatch(
+    {
+      path: join(folder, 'config.yaml'),
+      configuration,
+      version: '1.2.3',
+      logger: pino({ level: 'silent' }),
+    },
+    machineNodeHost,
+  );
   return overwatch.apiPort as number;
 }
 

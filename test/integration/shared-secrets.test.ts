@@ -8,6 +8,7 @@ import type { Peer, Peers } from '../../src/cluster/peers/operation.ts';
 import { openSharedSecrets } from '../../src/cluster/peers/shared-secrets.ts';
 import { hasToken } from '../../src/commands/agents/claims.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { sharedTokensOf } from '../../src/projections/agents/shared-tokens.ts';
 import { allEntries, changesOf } from '../../src/projections/intent/intent.ts';
 import { a, app, oneDomain, someone, unchecked } from '../support/given.ts';
@@ -31,7 +32,8 @@ async function nodeOf(t: TestContext, name: string, peers: readonly Peer[] = [],
   };
   const origin = { node: name, id: name.repeat(12) };
   const ofFile = () => new Map([['the digest in the state', 'the token of the file']]);
-  const open = () => openSharedSecrets({ engine, clock: virtualClock(0), channel, origin, folder, ofFile, logger: { error() {} } });
+  const open = () =>
+    openSharedSecrets(machine, { engine, clock: virtualClock(0), channel, origin, folder, ofFile, logger: { error() {} } });
   const secrets = open();
   return {
     api,

@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { openReplaySource } from '../../src/engine/log/offline-log.ts';
 import { replay } from '../../src/engine/replay.ts';
 import { program } from '../e2e/overwatch-process.ts';
@@ -22,7 +23,7 @@ test('writes a log that replay reads, and no file over another', async () => {
   const { status, stdout } = run('--scenario', 'full-disk', '--output', output);
   assert.equal(status, 0, stdout);
   assert.match(stdout, /ow-1: disk full\n[\s\S]*all \d+ guarantees hold\n$/);
-  const source = await openReplaySource(output, { skipBad: false });
+  const source = await openReplaySource(machineIo, output, { skipBad: false });
   const { node, timeline } = await replay(source.source).finally(source.close);
   assert.equal(node, 'ow-1');
   assert.ok(timeline.length > 2);

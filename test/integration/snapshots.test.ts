@@ -11,6 +11,7 @@ import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { createSnapshotKeeper } from '../../src/engine/snapshot-keeper.ts';
 import { openSnapshotFolder, surplusOf } from '../../src/engine/snapshots.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 import { a, applying, b, checked, oneDomain, order, settingOverride } from '../support/given.ts';
@@ -26,7 +27,7 @@ afterEach(() => rm(folder, { recursive: true }));
 
 const warn = (details: object, message: string) => warnings.push(`${message} ${JSON.stringify(details)}`);
 const key = Buffer.alloc(32, 1);
-const snapshotsIn = (path: string) => openSnapshotFolder(path, key, warn);
+const snapshotsIn = (path: string) => openSnapshotFolder(machine.files, path, key, warn);
 const files = async () => (await readdir(folder)).sort();
 const newest = async () => join(folder, (await files()).at(-1) as string);
 const unexpected = (error: unknown) => assert.fail(String(error));
@@ -39,7 +40,7 @@ async function history(results: number, log: EventLog = openMemoryLog({ node: 'o
   const snapshots = snapshotsIn(folder);
   const watched = { ...snapshots, write: (...of: Parameters<typeof snapshots.write>) => (written = snapshots.write(...of)) };
   const keeper = createSnapshotKeeper({ folder: watched, log, from: 0, warn, every: 10 });
-  const engine = createEngine({ clock, random: () => 0, log }, [keeper.listener], unexpected);
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, [keeper.listener], unexpected);
   engine.start();
   await engine.execute(order(applying(oneDomain([a, b]), { force: true })));
   await engine.execute(order(settingOverride(a, 'drain', { expiresInMs: 3_000 }), 'key'));
@@ -66,7 +67,7 @@ function signedAgain(snapshot: Buffer, changes: object): Buffer {
 async function startedFrom(log: EventLog, like: Engine) {
   const restored = await snapshotsIn(folder).restore(log);
   const clock = virtualClock(like.state.at);
-  const engine = createEngine({ clock, random: () => 0, log }, [], unexpected, restored && { state: restored });
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, [], unexpected, restored && { state: restored });
   const from = engine.state.position;
   await engine.fold(log);
   engine.start();
@@ -173,7 +174,7 @@ describe('snapshot folder', () => {
       1,
       { sync: true },
     );
-    const engine = createEngine({ clock: virtualClock(1), random: () => 0, log }, [], unexpected);
+    const engine = createEngine(machine.time, { clock: virtualClock(1), random: () => 0, log }, [], unexpected);
     await engine.fold(log);
     await keeper().stop(engine.state);
     assert.deepEqual(await files(), []);
@@ -199,7 +200,7 @@ describe('snapshot folder', () => {
 
   it('causes a warning if it is not writable', async () => {
     await writeFile(join(folder, 'file'), '');
-    const blocked = openSnapshotFolder(join(folder, 'file'), key, assert.fail);
+    const blocked = openSnapshotFolder(machine.files, join(folder, 'file'), key, assert.fail);
     const end = { position: 0, at: 0, hash: noHash };
     await assert.rejects(blocked.write({ ...initialState(), position: 1 }, 'ow-1', end), /EEXIST|ENOTDIR/);
     const log = openMemoryLog({ node: 'ow-1' });
@@ -208,7 +209,7 @@ describe('snapshot folder', () => {
       1,
       { sync: true },
     );
-    const engine = createEngine({ clock: virtualClock(1), random: () => 0, log }, [], unexpected);
+    const engine = createEngine(machine.time, { clock: virtualClock(1), random: () => 0, log }, [], unexpected);
     await engine.fold(log);
     await createSnapshotKeeper({ folder: blocked, log, from: 0, warn }).stop(engine.state);
     assert.match(warnings[0] as string, /cannot write snapshot/);

@@ -13,6 +13,7 @@ import { apiLimits } from '../../src/api/http/limits.ts';
 import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { a, b, checked, oneDomain, unchecked, updated } from '../support/given.ts';
 import { type Frame, isEvent, type RunningStream, runStream } from '../support/running-stream.ts';
 import { until } from '../support/until.ts';
@@ -79,7 +80,7 @@ async function load({ engine, log }: RunningStream): Promise<{ readonly small: n
 async function onDisk(context: TestContext): Promise<RunningStream> {
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-stream-'));
   const log = await openLevelLog({ directory: folder, node: 'test' });
-  const running = await runStream(context, { clock: systemClock(), configuration: oneDomain([a, b], {}, unchecked), log });
+  const running = await runStream(context, { clock: systemClock(machine.time), configuration: oneDomain([a, b], {}, unchecked), log });
   context.after(() => rm(folder, { recursive: true }));
   return running;
 }

@@ -4,12 +4,13 @@
  */
 import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { a, b, checked, oneDomain, unchecked } from '../support/given.ts';
 import { runStream } from '../support/running-stream.ts';
 
 const [directory = '', rate = ''] = process.argv.slice(2);
 const log = await openLevelLog({ directory, node: 'test' });
-const clock = systemClock({ notBefore: log.end.at });
+const clock = systemClock(machine.time, { notBefore: log.end.at });
 const { engine, port } = await runStream({ after: () => {} }, { clock, configuration: oneDomain([a, b], {}, unchecked), log });
 const result = checked(b, 'failed', { error: 'x'.repeat(200) });
 const began = performance.now();

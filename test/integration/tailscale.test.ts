@@ -12,7 +12,9 @@ import { pino } from 'pino';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { readTailnet } from '../../src/inputs/discovery/tailscale.ts';
 import { type Agent, startAgent } from '../../src/nodes/agent/agent.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { agentHostOf } from '../../src/projections/agents/agent-host.ts';
 import { api, freePort } from '../e2e/overwatch-process.ts';
 import { configurationOf } from '../support/given.ts';
@@ -46,15 +48,15 @@ test('reports each failure of tailscaled with a remedy', async () => {
   ] as const;
   for (const [code, body, message, remedy] of rows) {
     tailscaled.reply = { code, body };
-    await assert.rejects(readTailnet(socket), { name: 'TailscaleError', message, remedy });
+    await assert.rejects(readTailnet(machine, socket), { name: 'TailscaleError', message, remedy });
   }
-  await assert.rejects(readTailnet(join(folder, 'none.sock')), {
+  await assert.rejects(readTailnet(machine, join(folder, 'none.sock')), {
     message: /there is no socket/,
     remedy: /start tailscaled.*mount the folder/,
   });
   const closing = createServer((connection) => connection.destroy()).listen(join(folder, 'closing.sock'));
   try {
-    await assert.rejects(readTailnet(join(folder, 'closing.sock')), { message: /cannot read from the socket/ });
+    await assert.rejects(readTailnet(machine, join(folder, 'closing.sock')), { message: /cannot read from the socket/ });
   } finally {
     closing.close();
   }
@@ -88,7 +90,7 @@ describe('two overwatches and an agent in a tailnet', () => {
       tailscale: { socket, tags, port },
     });
     const options = { path: join(folder, 'none.yaml'), version: '1.2.3', logger: pino({ level: 'silent' }) };
-    const overwatch = await startOverwatch({ ...options, configuration });
+    const overwatch = await startOverwatch({ ...options, configuration }, machineNodeHost);
     overwatches.push(overwatch);
     return overwatch;
   }
@@ -117,10 +119,10 @@ describe('two overwatches and an agent in a tailnet', () => {
       'metrics: { enabled: false }',
     ].join('\n');
     await writeFile(path, text, { mode: 0o600 });
-    const { configuration } = readConfiguration({ path, mode: 'agent', environment: {} });
+    const { configuration } = readConfiguration(machine, { path, mode: 'agent', environment: {} });
     const logger = pino({ base: null }, { write: (line: string) => void lines.push(line) });
     report(host('c', '127.0.0.1'), [first]);
-    agent = await startAgent({ path, configuration, version: '1.2.3', logger, environment: {} });
+    agent = await startAgent({ path, configuration, version: '1.2.3', logger, environment: {} }, machineNodeHost);
   });
   after(async () => {
     await agent?.stop(0);

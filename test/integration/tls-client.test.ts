@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { createServer } from 'node:tls';
 import { connectTlsClient } from '../../src/inputs/health/connection/tls-client.ts';
+import { machineNetwork } from '../../src/platform/host/network.ts';
 
 test('the name must be an alternative name, or the common name of a certificate without alternative DNS names', async (context) => {
   const rows: readonly (readonly [alternative: string, valid: readonly string[]])[] = [
@@ -19,7 +20,12 @@ test('the name must be an alternative name, or the common name of a certificate 
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
     for (const name of ['common.example', 'a.other.example', 'a.b.other.example', '127.0.0.1']) {
-      const { socket, certificate } = connectTlsClient(name, { host: '127.0.0.1', port, ca: pem, rejectUnauthorized: false });
+      const { socket, certificate } = connectTlsClient(machineNetwork, name, {
+        host: '127.0.0.1',
+        port,
+        ca: pem,
+        rejectUnauthorized: false,
+      });
       await once(socket, 'secureConnect');
       const found = [socket.authorized, certificate()?.subject];
       socket.destroy();

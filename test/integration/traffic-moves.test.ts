@@ -6,12 +6,15 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pino } from 'pino';
 import { type ApiRequest, createClient } from '../../src/cli/client/client.ts';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import type { JoinToken } from '../../src/cluster/peers/join-protocol.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { type NewNode, writeFiles } from '../../src/nodes/install/new-node.ts';
 import { firstOverwatch, type OverwatchFiles, overwatchFiles } from '../../src/nodes/install/overwatch-files.ts';
 import { parseJoinToken, redeemToken } from '../../src/nodes/install/redeem-token.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { freePort, resolve, startWebServer } from '../e2e/overwatch-process.ts';
 import { app } from '../support/given.ts';
 import { until } from '../support/until.ts';
@@ -33,20 +36,23 @@ async function host(name: string): Promise<NewNode> {
 }
 
 async function install(node: NewNode, files: OverwatchFiles) {
-  writeFiles(node, files);
+  writeFiles(machine.files, node, files);
   const { endpoints, token_file: tokenFile, ca_file: caFile } = files.context;
   const [token, ca] = [tokenFile, caFile].map((path) => readFileSync(path, 'utf8')) as [string, string];
-  const client = createClient({ endpoint: endpoints[0] as string, token, ca, timeoutMs: 30_000 });
+  const client = createClient(machineIo, { endpoint: endpoints[0] as string, token, ca, timeoutMs: 30_000 });
   async function start(): Promise<void> {
-    const { configuration } = readConfiguration({ path: node.config, environment: {} });
+    const { configuration } = readConfiguration(machine, { path: node.config, environment: {} });
     delete configuration.overwatch.gossip;
-    const running = await startOverwatch({
-      path: node.config,
-      configuration,
-      version: '0.0.0',
-      logger: pino({ level: 'silent' }),
-      environment: {},
-    });
+    const running = await startOverwatch(
+      {
+        path: node.config,
+        configuration,
+        version: '0.0.0',
+        logger: pino({ level: 'silent' }),
+        environment: {},
+      },
+      machineNodeHost,
+    );
     stops.set(node.name, () => running.stop('test'));
   }
   await start();
@@ -67,12 +73,12 @@ const region = (name: string, address: string) => `
 const domains = `\nregions:${region('eu', eu)}${region('us', us)}\ndomains: [{ name: ${app}, regions: [eu, us], answers: all }]\n`;
 
 const [firstHost, secondHost] = [await host('first'), await host('second')];
-const initial = overwatchFiles(firstHost, firstOverwatch('example.com', ['127.0.0.0/8']));
+const initial = overwatchFiles(machine.randomness, firstHost, firstOverwatch(machine.randomness, 'example.com', ['127.0.0.0/8']));
 const first = await install(firstHost, { ...initial, configuration: initial.configuration + domains });
 const { tokens } = await first.send({ method: 'POST', path: '/invitations', body: { role: 'overwatch' } });
-const { admission, certificate } = await redeemToken(parseJoinToken(tokens[0]) as JoinToken, secondHost, {});
+const { admission, certificate } = await redeemToken(machine, parseJoinToken(tokens[0]) as JoinToken, secondHost, {});
 assert(admission.role === 'overwatch');
-const second = await install(secondHost, overwatchFiles(secondHost, admission, certificate));
+const second = await install(secondHost, overwatchFiles(machine.randomness, secondHost, admission, certificate));
 
 async function healthy(): Promise<void> {
   for (const node of [first, second]) {

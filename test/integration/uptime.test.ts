@@ -4,12 +4,15 @@ import { createWriteStream, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import { describe, it } from 'node:test';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { restoreBackup } from '../../src/engine/backup/restore.ts';
 import { writeBackup } from '../../src/engine/backup/write-backup.ts';
 import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { followUptime } from '../../src/history/uptime/history.ts';
 import { createUptime } from '../../src/history/uptime/monitor-uptime.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { monitorFolder, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
 import { appendAll, monthMonitors, simulatedMonth, type TimedEvent, writeMonthFolder } from '../support/simulated-month.ts';
 import { until } from '../support/until.ts';
@@ -49,7 +52,8 @@ describe('the history of a month', () => {
     const start = end - 30 * day;
     const events = simulatedMonth(monthMonitors('http://127.0.0.1:1/'), end);
     const [folder, clock, log] = [monitorFolder(test), virtualClock(end), openMemoryLog({ node: 'test' })];
-    const follow = (source = log) => followUptime({ log: source, folder, clock, warn: (_details, message) => assert.fail(message) });
+    const follow = (source = log) =>
+      followUptime(machine, { log: source, folder, clock, warn: (_details, message) => assert.fail(message) });
 
     const third = Math.round(events.length / 3);
     await appendAll(log, events.slice(0, third));
@@ -117,12 +121,24 @@ describe('the history of a month', () => {
 
     await node.stop('the open hours are stored');
     const file = createWriteStream(join(monitorFolder(test), 'backup.tar.gz'));
-    await writeBackup({ folder, version: '1.2.3', now: new Date(), write: async (bytes) => file.write(bytes), onProgress: () => {} });
+    await writeBackup(machineNodeHost, {
+      folder,
+      version: '1.2.3',
+      now: new Date(),
+      write: async (bytes) => file.write(bytes),
+      onProgress: () => {},
+    });
     await finished(file.end());
-    await restoreBackup(String(file.path), { folder: restored, now: new Date(), force: false, onProgress: () => {}, onRestart: () => {} });
+    await restoreBackup(machineIo, String(file.path), {
+      folder: restored,
+      now: new Date(),
+      force: false,
+      onProgress: () => {},
+      onRestart: () => {},
+    });
     rmSync(join(restored, 'log'), { recursive: true });
     const clock = virtualClock(end);
-    const history = followUptime({ log: openMemoryLog({ node: 'test' }), folder: restored, clock, warn: () => {} });
+    const history = followUptime(machine, { log: openMemoryLog({ node: 'test' }), folder: restored, clock, warn: () => {} });
     assert.deepEqual((await createUptime(history, clock).of('shop', period, 1)).seconds, expected);
   });
 });

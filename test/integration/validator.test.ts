@@ -5,6 +5,7 @@ import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
 import { createHealthChecker } from '../../src/inputs/health/health-checker.ts';
 import type { ScheduledCheck, ServerCheckResult } from '../../src/inputs/health/shared-checks.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { answerWith, ok, target, tcpServer } from './check-servers.ts';
 
 const intervalMs = 200;
@@ -47,7 +48,7 @@ test('two hundred servers that never respond do not delay ten that do', { timeou
   });
   const startedAt = performance.now();
   const validator = createHealthChecker({
-    clock: systemClock(),
+    clock: systemClock(machine.time),
     checks: { ...checks, http: (of, signal) => (of.port === dead.port ? checkDead : checks.http)(of, signal) },
     maxConcurrent: 16,
     record: (validations) => {

@@ -14,6 +14,7 @@ import { subscribeToCheckConnections } from '../../src/inputs/health/connection/
 import { probeLimits } from '../../src/inputs/health/probe.ts';
 import { createVantagePoints } from '../../src/inputs/health/servers/vantage-points.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { app, oneDomain } from '../support/given.ts';
 import { bearer, runApi, start } from '../support/running-api.ts';
 import { until } from '../support/until.ts';
@@ -54,7 +55,7 @@ function open(test: TestContext, settings: readonly VantagePointSettings[]) {
   const clock = virtualClock(start);
   const recorded: DataOf<'vote.recorded'>[] = [];
   const waiting: { readonly count: number; readonly resolve: () => void }[] = [];
-  const points = createVantagePoints({
+  const points = createVantagePoints(machine, {
     clock,
     logger: pino({ level: 'silent' }),
     settings: () => settings,

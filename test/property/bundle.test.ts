@@ -7,6 +7,7 @@ import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { type ReplayReport, replay } from '../../src/engine/replay.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { bundleText } from '../../src/history/write-bundle.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { at, configurationOf, configured, events, overridden, started } from '../support/given.ts';
 import { tries } from '../support/tries.ts';
 import { type Scenario, scenario, services } from './projections-scenario.ts';
@@ -70,14 +71,14 @@ test('a bundle has the state digest of its log, and a redacted one the same time
       const log = await logOf(given);
       const positionAt = (share: number) => 1 + Math.floor(share * log.end.position);
       const options = { from: { position: positionAt(first) }, to: { position: positionAt(last) }, version: '1' };
-      const complete = await replayOf(await textOf(bundleText(log, { ...options, redact: false })));
+      const complete = await replayOf(await textOf(bundleText(machine.randomness, log, { ...options, redact: false })));
       const { position } = complete.report;
       assert.ok(position >= options.to.position);
-      const whole = await replayOf(await textOf(bundleText(log, { to: { position }, version: '1', redact: false })));
+      const whole = await replayOf(await textOf(bundleText(machine.randomness, log, { to: { position }, version: '1', redact: false })));
       assert.equal(complete.report.digest, whole.report.digest);
       assert.equal(complete.end?.digest, complete.report.digest);
 
-      const text = await textOf(bundleText(log, { ...options, redact: true }));
+      const text = await textOf(bundleText(machine.randomness, log, { ...options, redact: true }));
       const redacted = await replayOf(text);
       assert.equal(redacted.end?.digest, redacted.report.digest);
       assert.deepEqual(shape(redacted.report), shape(complete.report));

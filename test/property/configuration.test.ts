@@ -11,6 +11,7 @@ import { configuration as configurationSchema } from '../../src/events/settings/
 import { expand } from '../../src/inputs/configuration/environment.ts';
 import { ConfigurationError } from '../../src/inputs/configuration/problem.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { tries } from '../support/tries.ts';
 import { newFolder } from '../unit/inputs/configuration/folder.ts';
 
@@ -32,7 +33,7 @@ function reader(test: TestContext): (content: string | Uint8Array) => Configurat
   return (content) => {
     writeFileSync(path, content, { mode: 0o600 });
     try {
-      readConfiguration({ path, environment });
+      readConfiguration(machine, { path, environment });
       return undefined;
     } catch (error) {
       if (error instanceof ConfigurationError) return error;
@@ -228,7 +229,7 @@ test('the value of an environment variable changes nothing else', () => {
   fc.assert(
     fc.property(fc.string(), fc.string(), fc.string(), (before, value, after) => {
       fc.pre(!/[$]/.test(before + after));
-      assert.equal(expand(`${before}\${NAME}${after}`, { NAME: value }).text, `${before}${value}${after}`);
+      assert.equal(expand(machine, `${before}\${NAME}${after}`, { NAME: value }).text, `${before}${value}${after}`);
     }),
     tries(100),
   );

@@ -9,6 +9,7 @@ import { type ClientMap, clientMapOf, rangeBits } from '../../src/dns/geography/
 import { readCountryDatabase } from '../../src/dns/geography/country-database.ts';
 import { databaseFile } from '../../src/dns/geography/load-database.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import type { Family } from '../../src/projections/answers/address-family.ts';
 import { type FamilyAnswer, nodataAnswer, type ServiceAnswer } from '../../src/projections/answers/answers.ts';
 import type { Mapping } from '../../src/projections/clients/geo-mappings.ts';
@@ -240,7 +241,7 @@ describe('answer table with client regions', () => {
   }
 
   it('returns the same bytes as the reference at the ends of the ranges of a country database', () => {
-    const database = readCountryDatabase(databaseFile('builtin'));
+    const database = readCountryDatabase(machine, databaseFile(machine.system, 'builtin'));
     const places = ['EU', 'NA', 'AS'].map((name) => ({ name, countries: [], continents: [name as 'EU'] }));
     const loaded = { type: database.type, builtAt: 0, digest: database.digest, position: 1, at: 0 };
     const clients = clientMapOf({ ...clientRegions(), places, files: ['database_path'], database: loaded }, { database_path: database });

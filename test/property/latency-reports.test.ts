@@ -16,6 +16,7 @@ import { createLogBudget } from '../../src/inputs/agents/limits.ts';
 import { createRejectionLog } from '../../src/inputs/agents/rejection-log.ts';
 import { createSessions } from '../../src/inputs/agents/sessions.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { isClearlyLower, type NetworkLatency } from '../../src/projections/clients/latencies.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import type { State } from '../../src/projections/state.ts';
@@ -23,9 +24,9 @@ import { app, at, configured, oneDomain, pinned, stateOf } from '../support/give
 import { tries } from '../support/tries.ts';
 
 const start = 1_800_000_000_000;
-const overwatch = makeCertificate({ role: 'overwatch', id: 'ow', now: start });
+const overwatch = makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow', now: start });
 const agents = ['eu-1', 'eu-2', 'us-1', 'ap-1'].map((agent) => {
-  const certificate = makeCertificate({ role: 'agent', id: agent, now: start });
+  const certificate = makeCertificate(machine.randomness, { role: 'agent', id: agent, now: start });
   const key = deriveSharedKey(certificate.privateKey, overwatch.publicKey, [certificate.fingerprint, overwatch.fingerprint]);
   return { agent, certificate, key };
 });

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { migrateConfiguration } from '../../src/inputs/configuration/migration/migrate.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { tries } from '../support/tries.ts';
 import { newFolder } from '../unit/inputs/configuration/folder.ts';
 
@@ -162,8 +163,8 @@ for (const [what, settings] of [
     fc.assert(
       fc.property(settings as fc.Arbitrary<object>, (written) => {
         writeFileSync(path, JSON.stringify(written, null, 1), { mode: 0o600 });
-        writeFileSync(path, migrateConfiguration(path).text);
-        readConfiguration({ path, environment: {}, hostProblems: () => [] });
+        writeFileSync(path, migrateConfiguration(machine, path).text);
+        readConfiguration(machine, { path, environment: {}, hostProblems: () => [] });
       }),
       tries(100),
     );

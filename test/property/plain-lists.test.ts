@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
-import type { Tree } from '../../src/inputs/configuration/tree.ts';
+import type { MapTree, Tree } from '../../src/inputs/configuration/tree.ts';
 import { plainYaml, treeWithPlainLists } from '../../src/inputs/configuration/yaml/plain-lists.ts';
+import type { YamlSource } from '../../src/inputs/configuration/yaml/yaml-source.ts';
 import { treeOf, yamlTree } from '../../src/inputs/configuration/yaml/yaml-tree.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { tries } from '../support/tries.ts';
 
 /** All that later stages read from a tree, without locations. */
@@ -16,7 +18,7 @@ function contentOf(tree: Tree): unknown {
   return { ...tree, location: undefined };
 }
 
-function readWith(read: typeof yamlTree, text: string): unknown {
+function readWith(read: (source: YamlSource) => MapTree | undefined, text: string): unknown {
   let hasProblem = false;
   const report = () => {
     hasProblem = true;
@@ -63,7 +65,10 @@ test('agrees with the YAML parser, also after any edits', () => {
         const at = place % (text.length + 1);
         return text.slice(0, at) + added + text.slice(at + removed);
       }, start + list);
-      assert.deepEqual(readWith(treeWithPlainLists, text), readWith(yamlTree, text));
+      assert.deepEqual(
+        readWith((source) => treeWithPlainLists(machine, source), text),
+        readWith((source) => yamlTree(machine, source), text),
+      );
     }),
     tries(2_000),
   );
@@ -71,5 +76,8 @@ test('agrees with the YAML parser, also after any edits', () => {
 
 test('keeps a key with a capital that follows a list', () => {
   const text = 'domains:\n  - a\nDns: { workers: 1 }\n';
-  assert.deepEqual(readWith(treeWithPlainLists, text), readWith(yamlTree, text));
+  assert.deepEqual(
+    readWith((source) => treeWithPlainLists(machine, source), text),
+    readWith((source) => yamlTree(machine, source), text),
+  );
 });

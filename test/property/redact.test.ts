@@ -6,6 +6,7 @@ import { codec } from '../../src/engine/log/batch-codec.ts';
 import { createRedactor } from '../../src/engine/log/redact.ts';
 import type { Envelope } from '../../src/events/event.ts';
 import { eventToLine } from '../../src/events/ndjson.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { eventsArbitrary } from '../support/arbitraries.ts';
 import { tries } from '../support/tries.ts';
 
@@ -18,7 +19,7 @@ function identifying(value: unknown): string[] {
 test('a redacted event is valid, and contains no name, address or digest of the original', () => {
   fc.assert(
     fc.property(eventsArbitrary, (events) => {
-      const redact = createRedactor();
+      const redact = createRedactor(machine.randomness);
       for (const event of events) {
         const redacted = redact(event as Envelope);
         const line = eventToLine(redacted);

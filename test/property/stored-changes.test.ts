@@ -8,6 +8,7 @@ import { availabilityIn } from '../../src/history/availability/availability.ts';
 import { storedChangeDifferences } from '../../src/history/changes/change-differences.ts';
 import type { Explanation } from '../../src/history/explanation.ts';
 import type { Moment } from '../../src/history/moments/moment.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { type RecordingNode, recordingNode } from '../support/recording-node.ts';
 import { tries } from '../support/tries.ts';
 import { names, type Scenario, scenario } from './projections-scenario.ts';
@@ -72,7 +73,7 @@ test('timeline and availability equal those of a replay, also after torn, damage
           assert.deepEqual(await node.stored().timeline(from, to, filter), await node.replayed.timeline(from, to, filter));
         }
         await node.record();
-        const { compared, differences } = await storedChangeDifferences(node.folder, node.log);
+        const { compared, differences } = await storedChangeDifferences(machine.files, node.folder, node.log);
         assert.deepEqual([compared > 0, differences], [true, []]);
         const range = { from: node.log.oldest.at, to: node.log.end.at + 1_000 };
         const whole = [{ at: 0 }, { at: range.to }, { entriesMax: 1_000 }] as const;

@@ -8,6 +8,7 @@ import type { Event } from '../../src/events/event.ts';
 import { type Configuration, configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import type { TraefikSettings } from '../../src/events/settings/traefik.ts';
 import { createDocumentBuilder } from '../../src/outputs/publishers/traefik/document-builder.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { answerOf } from '../../src/projections/answers/answers.ts';
 import { advanceOnce, evolve } from '../../src/projections/evolve.ts';
 import { observedStatusOf } from '../../src/projections/servers/effective-status.ts';
@@ -130,7 +131,7 @@ test('a document that is built from changes equals one that is built anew', asyn
   await fc.assert(
     fc.asyncProperty(published, async ({ events, traefik }) => {
       const state = initialState();
-      const builder = createDocumentBuilder(state, traefik);
+      const builder = createDocumentBuilder(machine.time, state, traefik);
       for (const event of events) {
         for (let fired = advanceOnce(state, event.at); fired !== undefined; fired = advanceOnce(state, event.at))
           builder.listener({ cause: { deadline: fired.deadline }, at: state.at, services: fired.services }, state);

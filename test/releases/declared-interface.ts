@@ -6,13 +6,17 @@ import type { Command } from 'commander';
 import ts from 'typescript';
 import type { z } from 'zod';
 import { settingsOf } from '../../scripts/configuration-reference.ts';
+import type { Io } from '../../src/cli/io.ts';
+import { machineIo } from '../../src/cli/machine-io.ts';
 import { moduleOf, type Program } from './programs.ts';
 import type { Interface } from './recorded-releases.ts';
 
 export async function declaredInterface(program: Program): Promise<Interface> {
-  const { program: commandTree } = await load<{ program(): Promise<Command> }>(program, 'cli/program');
+  const { program: commandTree } = await load<{ program(io?: Io): Promise<Command> }>(program, 'cli/program');
+  // Releases without an `Io` take their arguments first.
+  const io = existsSync(moduleOf(program, 'cli/io')) ? machineIo : undefined;
   return {
-    commands: commandLines(await commandTree?.(), 'opengslb'),
+    commands: commandLines(await commandTree?.(io), 'opengslb'),
     settings: await settingLines(program),
     exports: exportLines(program),
   };

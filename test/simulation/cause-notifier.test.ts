@@ -10,6 +10,7 @@ import type { Outcome } from '../../src/outputs/notifications/send-message.ts';
 import { sentLimits } from '../../src/outputs/notifications/sent-causes.ts';
 import type { WebhookSettings } from '../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import type { Cause, Level } from '../../src/projections/causes/causes.ts';
 import { problemsOf } from '../../src/projections/problems/problems.ts';
 import { healthyState, problemCases } from '../support/problem-cases.ts';
@@ -71,7 +72,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
     const offset = -index * 5 * hour * 1_000;
     const now = () => clock.now() + offset;
     const boot = () => {
-      const started = createCauseNotifier({
+      const started = createCauseNotifier(machine, {
         node,
         channel,
         clock: { now, systemNow: now, schedule: (at, callback) => clock.schedule(at - offset, callback) },

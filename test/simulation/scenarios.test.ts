@@ -1,22 +1,26 @@
 /** Simulated failures: every scenario of the package keeps the guarantees, and each guarantee is violated when the product is broken on purpose. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { parse } from 'yaml';
 import { type GuaranteeId, guarantees } from '../../src/cli/simulation/guarantees.ts';
-import type { SimulatedOverwatch } from '../../src/cli/simulation/overwatch.ts';
+import { unsimulatedSettings } from '../../src/cli/simulation/node-configurations.ts';
 import { readScenario, shippedScenarios } from '../../src/cli/simulation/read-scenario.ts';
 import { type Scenario, scenario as schema } from '../../src/cli/simulation/scenario.ts';
+import type { ScenarioOverwatch } from '../../src/cli/simulation/scenario-overwatch.ts';
 import { type SimulationReport, simulate } from '../../src/cli/simulation/simulation.ts';
 import { exportLines } from '../../src/engine/log/export.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machine } from '../../src/platform/host/machine.ts';
+import { read } from '../house/source.ts';
 
-const configurationOf = (path: string) => readConfiguration({ path, environment: {}, hostProblems: () => [] }).configuration;
+const configurationOf = (path: string) => readConfiguration(machine, { path, environment: {}, hostProblems: () => [] }).configuration;
 const configuration = configurationOf('config/scenarios/configuration.yaml');
 const service = 'app.example.com';
 
 async function logsOf({ logs }: SimulationReport): Promise<readonly string[]> {
   const texts: string[] = [];
-  for (const log of logs) for await (const lines of exportLines(log, {})) texts.push(...lines);
+  for (const log of logs) for await (const lines of exportLines(machine.randomness, log, {})) texts.push(...lines);
   return texts;
 }
 
@@ -32,6 +36,102 @@ describe('scenarios of the package', () => {
       assert.ok(timeline.length > scenario.steps.length, 'something happens');
     });
   }
+});
+
+test('the examples of simulation.md keep the guarantees', async () => {
+  const examples = [...read('docs/simulation.md').matchAll(/^```yaml\n(.*?)^```/gms)].map(([, example = '']) => example);
+  assert.equal(examples.length, 2);
+  const scenario = schema.parse(parse(examples.join('')));
+  const { violations } = await simulate({ scenario, configuration: configurationOf('config/minimal.yaml'), seed: 1 });
+  assert.deepEqual(violations, []);
+});
+
+const linesOf = ({ timeline }: SimulationReport) => timeline.map((entry) => ('step' in entry ? entry.step : entry.cause));
+const run = (written: object, own = configuration) => simulate({ scenario: schema.parse(written), configuration: own, seed: 1 });
+
+test('a partition separates one port of an address, also of a loopback address', async () => {
+  const servers = [8081, 8082].map((port, index) => ({ service: `n${index}.example.com`, address: '127.0.0.1', port }));
+  const domains = servers.map(({ service: name }) => ({ name, regions: ['home'] }));
+  const own = configurationSchema.parse({ regions: [{ name: 'home', servers }], domains });
+  const report = await run({ duration: '3m', steps: [{ at: '10s', partition: ['ow-1', '127.0.0.1:8082'] }] }, own);
+  const changes = report.timeline.flatMap((entry) => ('step' in entry || entry.from === null ? [] : [[entry.overwatch, entry.service]]));
+  assert.deepEqual([changes, report.violations], [[['ow-1', 'n1.example.com']], []]);
+});
+
+test('the timeline says when overwatches reject a change', async () => {
+  const steps = [
+    { at: '10s', mistyped_check: 'all' },
+    { at: '20s', disk_full: 'ow-1' },
+    { at: '21s', apply: { node: 'ow-1', ttl: 5 } },
+    { at: '22s', apply: { node: 'ow-2', ttl: 6 } },
+  ];
+  assert.deepEqual(
+    linesOf(await run({ duration: '30s', steps })).filter((line) => /reject|accept/.test(line)),
+    ['ow-1 rejects the change: check-fails', 'ow-2 rejects the change: check-fails', 'ow-1 does not accept the file'],
+  );
+});
+
+test('an overwatch starts again on a full disk, with a clock that was set back', async () => {
+  const steps = [
+    { at: '10s', disk_full: 'ow-1' },
+    { at: '20s', clock_step: { node: 'ow-1', by: '-2h' } },
+    { at: '30s', for: '10s', crash: 'ow-1' },
+    { at: '50s', down: 'any' },
+  ];
+  const report = await run({ duration: '2m', overwatches: 1, steps });
+  assert.deepEqual(report.violations, []);
+  assert.match(linesOf(report).at(-1) ?? '', /connection refused/);
+});
+
+describe('the configuration of a user', () => {
+  const secret = 'a secret of this user';
+  const check = { type: 'https', ca_path: '/missing/ca.pem', headers: { Authorization: secret } };
+  const servers = [
+    { service, address: '198.18.0.1' },
+    { service, dns_name: 'origin.example.net' },
+    { service: 'v6.example.com', address: '2001:db8::1' },
+    { service: '*.wild.example.com', address: '192.0.2.1' },
+  ];
+  const own = configurationSchema.parse({
+    postgres: { url: 'postgres://user:password@db.example.net/opengslb', events: true },
+    webhooks: [{ name: 'chat', url: 'https://hooks.example.net/outage' }],
+    publishers: { cloudflare: [{ zone: 'example.com', policy: 'sync', token: secret }] },
+    api: { enabled: true, address: '203.0.113.1:8443', tls: { cert_path: '/missing/api.crt', key_path: '/missing/api.key' } },
+    metrics: { enabled: true, address: '203.0.113.1:9090' },
+    dns: { listen_address: ['203.0.113.1:53'], cookies: { secret: '0'.repeat(32) }, dnstap: { socket: '/missing/dnstap' } },
+    overwatch: {
+      identity: { node_id: 'ns1' },
+      peers: [{ url: 'https://203.0.113.2:8443', fingerprint: 'a'.repeat(64) }],
+      peer_address: '203.0.113.1:8444',
+      gossip: { bind_address: '203.0.113.1:7000', advertise_address: '203.0.113.9:7000', encryption_key: secret, preset: 'wan' },
+      agent_tokens: { [service]: { token: secret } },
+      lease: { store: 'postgres' },
+      leader: { on_gained: ['/missing/hook'] },
+      geolocation: { database_path: '/missing/countries.mmdb' },
+    },
+    regions: [{ name: 'europe', countries: ['DE'], health_check: check, servers }],
+    domains: [...new Set(servers.map((server) => server.service))].map((name) => ({ name, regions: ['europe'] })),
+  });
+
+  test('is told what is left out', () => {
+    assert.deepEqual(unsimulatedSettings(configuration), []);
+    const sections = ['postgres', 'webhooks', 'publishers.cloudflare', 'dns.dnstap', 'overwatch.leader'];
+    const others = ['overwatch.geolocation.database_path', 'servers with a dns_name', 'TLS files of health checks'];
+    assert.deepEqual(unsimulatedSettings(own), [...sections, ...others]);
+  });
+
+  test('runs with agents, peers and a published zone, and no log depends on its secrets', async () => {
+    const agents = [{ name: 'web-1', region: 'europe', backends: [{ service, address: '10.0.0.1', port: 80 }] }];
+    const scenario = { duration: '130s', agents, publish: { zone: 'example.com' }, steps: [{ at: '5s', apply: { node: 'ow-2', ttl: 5 } }] };
+    const report = await run(scenario, own);
+    assert.deepEqual(report.violations, []);
+    assert.deepEqual(
+      report.clients.map(({ failed, unresolved }) => failed + unresolved),
+      [0, 0, 0],
+    );
+    const other = JSON.parse(JSON.stringify(own).replaceAll(secret, 'another secret of a user'));
+    assert.deepEqual(await logsOf(await run(scenario, other)), await logsOf(report));
+  });
 });
 
 test('a mistyped check removes all servers without guards.prove_checks', async () => {
@@ -64,10 +164,10 @@ describe('the servers that were healthy last', () => {
 
 test('one seed leads to the same events, byte for byte, and another seed to others', async () => {
   const { scenario } = readScenario('restart');
-  const run = async (seed: number) => logsOf(await simulate({ scenario, configuration, seed }));
-  const first = await run(5);
-  assert.deepEqual(await run(5), first);
-  assert.notDeepEqual(await run(6), first);
+  const logsWith = async (seed: number) => logsOf(await simulate({ scenario, configuration, seed }));
+  const first = await logsWith(5);
+  assert.deepEqual(await logsWith(5), first);
+  assert.notDeepEqual(await logsWith(6), first);
 });
 
 describe('2,000 servers hang at once', () => {
@@ -91,7 +191,7 @@ describe('2,000 servers hang at once', () => {
 });
 
 describe('a broken product violates', () => {
-  type Sabotage = (overwatch: SimulatedOverwatch) => void;
+  type Sabotage = (overwatch: ScenarioOverwatch) => void;
   /** From then on, the node publishes no new answers. */
   const freeze: Sabotage = (overwatch) => {
     const answer = overwatch.answerOf(service);
@@ -143,7 +243,7 @@ describe('a broken product violates', () => {
     test(id, async () => {
       const options = { scenario: scenarioWith(steps), configuration, seed: 1 };
       assert.deepEqual((await simulate(options)).violations, []);
-      const onSecond = (afterMs: number, [overwatch]: readonly SimulatedOverwatch[]) => {
+      const onSecond = (afterMs: number, [overwatch]: readonly ScenarioOverwatch[]) => {
         if (afterMs === at && overwatch !== undefined) sabotage(overwatch);
       };
       const { violations } = await simulate({ ...options, onSecond });

@@ -9,9 +9,11 @@ import { pino } from 'pino';
 import { createAnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { createTableReaders, type TableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer, type TableServer, type TableServerOptions } from '../../src/dns/server/table-server.ts';
+import { startThreadWorkers } from '../../src/dns/server/thread-workers.ts';
 import type { ZoneSet } from '../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { workerUrl } from '../../src/platform/worker-url.ts';
 import type { ServiceAnswer } from '../../src/projections/answers/answers.ts';
 import { type ClientSettings, cell, clientCells } from './dns-client-thread.ts';
@@ -92,10 +94,11 @@ export async function openStage(threads: number, options: Partial<TableServerOpt
     Atomics.store(truth, cell.done, number);
   };
   publishNext();
-  const server = await startTableServer({
+  const server = await startTableServer(machine.network, {
     listenAddress: '127.0.0.1:0',
     readers,
-    clock: systemClock(),
+    workers: startThreadWorkers(0, options),
+    clock: systemClock(machine.time),
     random: Math.random,
     logger,
     ...options,

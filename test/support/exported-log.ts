@@ -16,6 +16,7 @@ import { createEventsTable, eventsTable } from '../../src/outputs/exporters/post
 import { createHeartbeatsTable, heartbeatsTable, resultsTable } from '../../src/outputs/exporters/postgres-heartbeats.ts';
 import { openPostgresTarget, type PostgresTable } from '../../src/outputs/exporters/postgres-target.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import type { Postgres } from '../../src/platform/postgres/postgres.ts';
 import { until } from './until.ts';
 
@@ -99,8 +100,21 @@ export function startExport(test: Pick<TestContext, 'after'>, options: ExportOpt
         partitions: { results: partitions(resultsTable), heartbeats: partitions(heartbeatsTable) },
       }),
   };
-  const target = openPostgresTarget({ url, logId: openLogId(folder), node: log.node, table: tables[kind]!(), timeoutMs });
-  const follower = startLogExport({ log, target, clock: systemClock(), random: Math.random, logger, onGap: (gap) => gaps.push(gap) });
+  const target = openPostgresTarget(machine.network, {
+    url,
+    logId: openLogId(machine, folder),
+    node: log.node,
+    table: tables[kind]!(),
+    timeoutMs,
+  });
+  const follower = startLogExport({
+    log,
+    target,
+    clock: systemClock(machine.time),
+    random: Math.random,
+    logger,
+    onGap: (gap) => gaps.push(gap),
+  });
   let stopping: Promise<void> | undefined;
   const stop = () => (stopping ??= follower.stop());
   test.after(stop);

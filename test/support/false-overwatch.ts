@@ -13,6 +13,7 @@ import { makeCertificate, readCertificate } from '../../src/cluster/identity/cer
 import { createChallenge, type OverwatchIdentity } from '../../src/cluster/identity/handshake.ts';
 import { memberNameOf, writeMetadata } from '../../src/cluster/identity/member-metadata.ts';
 import { deriveSharedKey } from '../../src/cluster/identity/proofs.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 
 export interface FalseOverwatch {
   readonly gossip: Gossip;
@@ -27,7 +28,7 @@ export interface FalseOverwatch {
 /** `prove`: what it makes of an agent's proof to have one of its own. */
 export async function startFalseOverwatch(key: string, prove: (proof: Uint8Array) => Uint8Array): Promise<FalseOverwatch> {
   const overwatch = 'overwatch-1';
-  const certificate = makeCertificate({ role: 'overwatch', id: overwatch, now: Date.now() });
+  const certificate = makeCertificate(machine.randomness, { role: 'overwatch', id: overwatch, now: Date.now() });
   const self: OverwatchIdentity = {
     overwatch,
     certificate,
@@ -51,7 +52,7 @@ export async function startFalseOverwatch(key: string, prove: (proof: Uint8Array
     welcomes += 1;
   }
 
-  const gossip: Gossip = await startGossip({
+  const gossip: Gossip = await startGossip(machine, {
     name: overwatch,
     bind: '127.0.0.1:0',
     key,

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { Gossip, GossipOptions, JoinOutcome, MemberUpdate, UserMessage } from '../../src/cluster/gossip/host/gossip.ts';
 import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
 import type { Member } from '../../src/cluster/gossip/swim/swim-interface.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 
 export const makeKey = () => randomBytes(32).toString('base64');
 
@@ -26,7 +27,7 @@ export async function startTestMember(
   options: Omit<GossipOptions, 'listeners' | 'bind'> & { readonly bind?: string },
 ): Promise<TestMember> {
   const [news, messages, failures]: [MemberUpdate[], UserMessage[], Error[]] = [[], [], []];
-  const gossip = await startGossip({
+  const gossip = await startGossip(machine, {
     preset: 'local',
     bind: '127.0.0.1:0',
     ...options,

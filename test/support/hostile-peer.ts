@@ -30,6 +30,7 @@ import {
   verifyAcceptance,
 } from '../../src/cluster/identity/handshake.ts';
 import { memberNameOf } from '../../src/cluster/identity/member-metadata.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { type AttackedOverwatch, service, tokens } from './attacked-overwatch.ts';
 import { gossipWaiting, startTestMember, type TestMember } from './gossip-members.ts';
 import { until } from './until.ts';
@@ -114,7 +115,7 @@ export async function startHostilePeer(
   words: PeerWords,
 ): Promise<HostilePeer> {
   const { agent, member: name = memberNameOf(agent), token = tokens[service] ?? '', services = [service], bind = '127.0.0.1:0' } = words;
-  const certificate = words.certificate ?? makeCertificate({ role: 'agent', id: agent, now: Date.now() });
+  const certificate = words.certificate ?? makeCertificate(machine.randomness, { role: 'agent', id: agent, now: Date.now() });
   const member = await startTestMember({ name, key: overwatch.key, bind, thread: false });
   const [joined] = await member.gossip.join([overwatch.place]);
   assert.equal(joined?.failure, undefined);

@@ -6,6 +6,7 @@ import type { NewEvent } from '../../src/events/event.ts';
 import { startNotifier } from '../../src/outputs/notifications/monitor-notifier.ts';
 import type { WebhookSettings } from '../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { evolveMonitors, type MonitorState, type Monitors } from '../../src/projections/monitors/monitors.ts';
 import { at, configurationOf, events } from './given.ts';
 import { monitorChecked, monitorDefined, monitorRemoved } from './given-monitors.ts';
@@ -17,7 +18,7 @@ export const webhookSecret = 'a secret of the webhook';
 /** Nodes of one datacenter. Each has its own monitors and log output. */
 export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
   const clock = virtualClock(start);
-  const store = createLocalLeases(clock);
+  const store = createLocalLeases(machine, clock);
   const lines: string[] = [];
 
   async function startNode(
@@ -28,7 +29,7 @@ export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
     const monitors: Monitors = new Map();
     const maintained = new Set<string>();
     const log = (details: object, message?: string) => void lines.push(`${message} ${JSON.stringify(details)}`);
-    const logger = { info: log, warn: log } as Parameters<typeof startNotifier>[0]['logger'];
+    const logger = { info: log, warn: log } as Parameters<typeof startNotifier>[1]['logger'];
     const common = { clock, random: () => 0.5, logger };
     const keeper = await startLeaseKeeper({ ...common, store, lease, holder, ttlMs: 15_000, onGained() {}, onLost() {} });
     const input = receivers.map(({ url, name, template, link, monitors, labels, alert_labels, repeat_interval }, index) => ({
@@ -54,7 +55,7 @@ export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
       const status = keeper.status();
       return status.state === 'holder' ? status.term.token : undefined;
     };
-    const notifier = startNotifier({
+    const notifier = startNotifier(machine, {
       ...common,
       datacenter: 'va',
       version: '1.2.3',

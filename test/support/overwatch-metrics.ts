@@ -17,6 +17,7 @@ import { gossipMetrics } from '../../src/outputs/metrics/gossip.ts';
 import type { Metrics, MetricsOptions } from '../../src/outputs/metrics/metrics.ts';
 import { createMetrics } from '../../src/outputs/metrics/metrics.ts';
 import type { Clock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 
 /** Of a node without keys or peers. */
 export const noKeys = {
@@ -42,12 +43,12 @@ interface Parts extends MetricsOptions {
 
 export function overwatchMetrics({ clock, dns, agents, keys = noKeys, discardedResults = () => 0, ...options }: Parts): Metrics {
   const { state } = options.engine;
-  const metrics = createMetrics(options);
+  const metrics = createMetrics(machine, options);
   metrics.add((exposition) => logHeadMetrics(exposition, () => undefined));
   metrics.add((exposition) => dns && dnsMetrics(exposition, dns, state));
   metrics.add((exposition) => checkMetrics(exposition, state, discardedResults));
   metrics.add((exposition) => delayMetric(exposition, () => [{ cause: 'busy', delayMs: 2_500, subject: '' }]));
-  metrics.add((exposition) => serverHealthMetrics(exposition, state));
+  metrics.add((exposition) => serverHealthMetrics(machine.time, exposition, state));
   metrics.add((exposition) => overrideMetrics(exposition, state));
   metrics.add((exposition) => trafficMoveMetrics(exposition, state));
   metrics.add((exposition) => agentMetrics(exposition, { state, clock, agents }));

@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { appendFileSync, chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { machine } from '../../src/platform/host/machine.ts';
 import { openPostgres, type Postgres } from '../../src/platform/postgres/postgres.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
 import { missing } from './programs.ts';
@@ -137,7 +138,7 @@ async function serve(folder: string, settings: readonly string[]): Promise<Postg
 
   await start();
   const url = `postgres://postgres@127.0.0.1:${port}/postgres`;
-  const postgres = openPostgres({ url, timeoutMs: 10_000, connectionsMax: 2 });
+  const postgres = openPostgres(machine.network, { url, timeoutMs: 10_000, connectionsMax: 2 });
   return {
     port,
     url,

@@ -11,6 +11,7 @@ import { type ChangeQueries, withStoredChanges } from '../../src/history/changes
 import { type ChangeLimits, openChangeStore } from '../../src/history/changes/change-store.ts';
 import { followRoutine } from '../../src/history/changes/routine-spans.ts';
 import { createHistoryQueries, type HistoryQueries } from '../../src/history/history-queries.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { checkpointOf } from '../../src/projections/checkpoint.ts';
 import { initialState } from '../../src/projections/state.ts';
 
@@ -42,7 +43,7 @@ export function recordingNode(options: RecordingOptions = {}): RecordingNode {
   const { folder = mkdtempSync(join(tmpdir(), 'opengslb-changes-')), log = openMemoryLog({ node: 'test' }) } = options;
   const state = initialState();
   let version = 'first';
-  let [store, routine] = [openChangeStore(folder, version), followRoutine(state, 1)];
+  let [store, routine] = [openChangeStore(machine.files, folder, version), followRoutine(state, 1)];
   const fold = createPublishedFold(state, [(change) => routine.listener(change, state)]);
   const replayed = createHistoryQueries(log, { isRunning: true });
   const unexpected = () => assert.fail('the period was replayed');
@@ -72,7 +73,7 @@ export function recordingNode(options: RecordingOptions = {}): RecordingNode {
     },
     restart(next = version) {
       version = next;
-      [store, routine] = [openChangeStore(folder, version), followRoutine(state, 1)];
+      [store, routine] = [openChangeStore(machine.files, folder, version), followRoutine(state, 1)];
     },
     remove: () => rmSync(folder, { recursive: true, force: true }),
   };

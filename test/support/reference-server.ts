@@ -15,6 +15,7 @@ import { headerBytes } from '../../src/dns/protocol/wire.ts';
 import { type Answer, createTcpServer, type TcpOptions } from '../../src/dns/server/tcp.ts';
 import { type Clock, systemClock } from '../../src/platform/clock.ts';
 import { errorCode } from '../../src/platform/error-code.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import {
   type ListenAddress,
   listenAddressInvalid,
@@ -43,7 +44,7 @@ export interface DnsServer {
 
 /** Rejects with a ListenError. */
 export async function startDnsServer(options: DnsServerOptions): Promise<DnsServer> {
-  const { respond, onCount = () => {}, clock = systemClock() } = options;
+  const { respond, onCount = () => {}, clock = systemClock(machine.time) } = options;
   const limits = { ...dnsLimits, ...options.limits };
   const shared = { answer: answerAndCount(respond, onCount), onCount, limits, clock };
   const { port, close } = await listenUdpAndTcp(options.listenAddress, shared);
@@ -71,7 +72,7 @@ async function listenUdpAndTcp(listenAddress: string, options: TcpOptions) {
 /** TCP first, then UDP on the port that it got. A port that was free for TCP may be taken for UDP: then another is tried. */
 async function openOnOnePort(address: ListenAddress, options: TcpOptions) {
   for (let attempt = 1; ; attempt += 1) {
-    const tcp = createTcpServer(options);
+    const tcp = createTcpServer(machine.network, options);
     const { port } = await tcp.listen(address);
     try {
       const udp = await listenUdp({ ...address, port }, options);

@@ -40,6 +40,7 @@ import { sumOverwatches } from '../../src/history/traffic/all-overwatches.ts';
 import { createRecorder } from '../../src/history/traffic/recorder.ts';
 import { followUptime } from '../../src/history/uptime/history.ts';
 import { createUptime } from '../../src/history/uptime/monitor-uptime.ts';
+import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
 import type { HealthChecker } from '../../src/inputs/health/health-checker.ts';
 import { challengeRoutes } from '../../src/nodes/features/acme/routes.ts';
 import { clusterRoutes } from '../../src/nodes/features/agents/cluster-routes.ts';
@@ -75,10 +76,12 @@ import { readinessRoute } from '../../src/nodes/features/readiness/routes.ts';
 import { recoveryRoutes } from '../../src/nodes/features/recovery/routes.ts';
 import { trafficHistoryRoutes } from '../../src/nodes/features/traffic/routes.ts';
 import { delayRoutes } from '../../src/nodes/late-checks.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { overwatchRoutes } from '../../src/nodes/overwatch/overwatch-routes.ts';
 import { sharedRoutes } from '../../src/nodes/shared-routes.ts';
 import { webhookRoutes } from '../../src/nodes/webhooks.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { causesOf } from '../../src/projections/causes/causes.ts';
 import type { QueryMix } from '../../src/projections/clients/query-mix.ts';
 import { applying, order } from './given.ts';
@@ -147,14 +150,14 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const log = openMemoryLog({ node: 'test' });
   const listeners: Listener[] = [];
   const counted = options.recentQueries === undefined ? {} : { recentQueries: options.recentQueries };
-  const engine = createEngine({ clock, random: () => 0, log, ...counted }, listeners, () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log, ...counted }, listeners, () => {});
   engine.start();
   const outcome = await engine.execute(order(applying(options.configuration, { force: true })));
   assert(!isRejection(outcome), JSON.stringify(outcome));
   const logged: string[] = [];
   const logger = pino({ level: 'warn' }, { write: (line) => logged.push(line) });
-  const keys = options.keys ? await openKeys({ engine, clock, logger, secrets: join(folder, 'secrets') }) : noKeys;
-  const channel = openChannel({ state: engine.state, clock, secrets: join(folder, 'secrets'), node: log.node, logger });
+  const keys = options.keys ? await openKeys(machine, { engine, clock, logger, secrets: join(folder, 'secrets') }) : noKeys;
+  const channel = openChannel(machine, { state: engine.state, clock, secrets: join(folder, 'secrets'), node: log.node, logger });
   const exchange = createExchange({ engine, clock, channel, node: log.node, logger });
   const outdated = serveOutdatedPeers({
     engine,
@@ -164,7 +167,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     beforeMerge: async (changes) => changes,
     raiseSerials: async () => {},
   });
-  const drift = createDrift({ state: engine.state, clock, channel, exchange });
+  const drift = createDrift(machine.time, { state: engine.state, clock, channel, exchange });
   listeners.push(drift.listener);
   const keySync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: log.node, logger });
   if (options.keys) {
@@ -174,12 +177,19 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const { agents, monitors, checkNow = async () => [], recentQueries = () => ({ seconds: 0, queries: 0, names: new Map() }) } = options;
   const geography = createGeography(engine.state);
   geography.databases = options.databases;
-  const history = monitors && followUptime({ log, folder, clock, warn: () => {} });
+  const history = monitors && followUptime(machine, { log, folder, clock, warn: () => {} });
   const causes = async () => runSteps(causesOf(engine.state, {}));
-  const availability = followAvailability({ state: engine.state, clock, causes, oldestAt: () => log.oldest.at, onError: assert.ifError });
+  const availability = followAvailability(machine.time, {
+    state: engine.state,
+    clock,
+    causes,
+    oldestAt: () => log.oldest.at,
+    onError: assert.ifError,
+  });
   listeners.push(availability.listener);
   const readiness = options.readiness ?? (() => ({ dns: true, health: true }));
   const node = {
+    host: machineNodeHost,
     engine,
     world: { clock, log },
     onChange: (listener: Listener) => listeners.push(listener),
@@ -191,17 +201,31 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const { problems = { list } } = options;
   // Unconfirmed, so that it sends no queries.
   const isConfirmed = () => false;
-  const delegations = await openDelegationChecker({ state: engine.state, clock, logger, path: join(folder, 'delegated'), isConfirmed });
+  const delegations = await openDelegationChecker(machine, {
+    state: engine.state,
+    clock,
+    logger,
+    path: join(folder, 'delegated'),
+    isConfirmed,
+  });
   const ofFeatures: Routes = (api, context) => {
     if (history !== undefined) uptimeRoutes(api, context, createUptime(history, clock));
     if (monitors !== undefined) problemRoutes(api, context, problems);
     if (monitors !== undefined) return monitorRoutes(api, context, monitors);
     const origin = { node: log.node, id: '0'.repeat(12) };
-    const shared = openSharedSecrets({ engine, clock, channel, origin, folder: join(folder, 'secrets'), ofFile: () => new Map(), logger });
+    const shared = openSharedSecrets(machine, {
+      engine,
+      clock,
+      channel,
+      origin,
+      folder: join(folder, 'secrets'),
+      ofFile: () => new Map(),
+      logger,
+    });
     const routine = followRoutine(engine.state);
     listeners.push(routine.listener);
     const changes = { folder, current: () => ({ routine: routine.current(), expiresBefore: 0, bytesMax: 2 ** 30 }) };
-    const past = openHistory(log, { countryDatabase: () => geography.databases, changes });
+    const past = openHistory(machine, log, { countryDatabase: () => geography.databases, changes });
     api.addHook('onClose', () => past.close());
     overwatchRoutes({
       geography,
@@ -235,7 +259,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
         exchange,
         self,
         joining: { acceptDifferences: () => [] },
-        invitations: openInvitations('/dev/null/invitations.json', context.clock),
+        invitations: openInvitations(machine, '/dev/null/invitations.json', context.clock),
       });
     recoveryRoutes(api, { status: () => 'complete', beginAlone() {} });
     const credentials = { hasConfirmed: () => false, isTooOld: () => false };
@@ -245,21 +269,24 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     readinessRoute(
       api,
       context,
-      createAssessor(engine.state, clock, async () => undefined),
+      createAssessor(machine.time, engine.state, clock, async () => undefined),
     );
     syncRoutes(api, context, { exchange, outdated });
-    openRelay(channel, exchange, true)(api, context);
+    openRelay(machine.randomness, channel, exchange, true)(api, context);
     publisherRoutes(api, { status: () => [], reconcilers: () => [] });
     trafficRoutes(api, context, recentQueries);
-    const recorder = createRecorder({ folder, clock, warn: () => {}, take: function* () {} });
-    trafficHistoryRoutes(api, context, sumOverwatches({ node: log.node, recorder, clock, channel, peers: exchange.views }));
+    const recorder = createRecorder(machine, { folder, clock, warn: () => {}, take: function* () {} });
+    trafficHistoryRoutes(api, context, sumOverwatches(machine.time, { node: log.node, recorder, clock, channel, peers: exchange.views }));
   };
   const access = {
     allowed_networks: options.networks ?? ['127.0.0.0/8', '::1/128'],
     trust_proxy_headers: options.trustProxyHeaders ?? false,
     tokens: options.tokens ?? [],
   };
+  const checks = createChecks();
   const api = createApi({
+    host: machineNodeHost,
+    check: (target, signal) => checks[target.type](target, signal),
     engine,
     log,
     logger,
@@ -282,7 +309,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     mode: monitors === undefined ? 'overwatch' : 'monitor',
     reload: options.reload ?? withoutFeatures.reload,
     // A dashboard follows the changes.
-    recentChanges: options.dashboard === undefined ? undefined : createRecentChanges(engine.state, {}),
+    recentChanges: options.dashboard === undefined ? undefined : createRecentChanges(machine.time, engine.state, {}),
     routes: [...sharedRoutes, ofFeatures],
   });
   options.routes?.(api);

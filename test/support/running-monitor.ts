@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { pino } from 'pino';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type MonitorNode, startMonitor } from '../../src/nodes/monitor/monitor.ts';
 import { configurationOf } from './given.ts';
 
@@ -29,7 +30,7 @@ export async function runMonitor(test: TestContext, folder: string, { monitor, .
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: 'info' }, { write: (line) => lines.push(JSON.parse(line)) });
   const configuration = configurationOf({ mode: 'monitor', monitor: { ...monitor, data_dir: folder }, ...input });
-  const node = await startMonitor({ path, configuration, version: '1.2.3', logger });
+  const node = await startMonitor({ path, configuration, version: '1.2.3', logger }, machineNodeHost);
   let stopping: Promise<void> | undefined;
   const stop = (reason: string) => (stopping ??= node.stop(reason));
   test.after(() => stop('the test ended'));

@@ -15,8 +15,10 @@ import type { Event } from '../../src/events/event.ts';
 import type { Configuration } from '../../src/events/settings/configuration.ts';
 import type { PastStateOptions } from '../../src/history/past-state.ts';
 import { overrideRoutes } from '../../src/nodes/features/overrides/routes.ts';
+import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { sharedRoutes } from '../../src/nodes/shared-routes.ts';
 import type { Clock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { applying, order } from './given.ts';
 import { withoutFeatures } from './running-api.ts';
 
@@ -72,11 +74,11 @@ export async function runStream(
   }: StreamOptions,
 ): Promise<RunningStream> {
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, listeners, () => {});
   await engine.fold(log);
   engine.start();
   await engine.execute(order(applying(configuration, { force: true })));
-  const recentChanges = createRecentChanges(engine.state, { bytesMax: changesBytesMax, isPublished });
+  const recentChanges = createRecentChanges(machine.time, engine.state, { bytesMax: changesBytesMax, isPublished });
   listeners.push(recentChanges.listener);
   let batches = 0;
   async function* read(options?: { readonly from?: number }): AsyncGenerator<Batch> {
@@ -89,6 +91,7 @@ export async function runStream(
   const watched = Object.create(log, { read: { value: read } }) as EventLog;
   let access = { allowed_networks: ['127.0.0.0/8'], trust_proxy_headers: false, tokens };
   const api = createApi({
+    host: machineNodeHost,
     ...withoutFeatures,
     routes: [...sharedRoutes, overrideRoutes],
     engine,

@@ -6,6 +6,7 @@ import { parse } from 'yaml';
 import { architectures } from '../../scripts/packaging/release.ts';
 import { monitorConfiguration } from '../../src/inputs/configuration/monitor-environment.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { agentTermsOf } from '../../src/projections/agents/agent-terms.ts';
 import { read } from '../house/source.ts';
 
@@ -38,11 +39,11 @@ const secrets = {
   OPENGSLB_APP_TOKEN: 'sixteen letters?',
   OPENGSLB_GOSSIP_KEY: Buffer.alloc(32, 7).toString('base64'),
 };
-const { configuration, warnings } = readConfiguration({ path: 'config/docker-overwatch.yaml', environment: secrets });
+const { configuration, warnings } = readConfiguration(machine, { path: 'config/docker-overwatch.yaml', environment: secrets });
 /** As it is given to the container of this service: what compose takes from the shell is a secret here. */
 const agentOf = ({ environment = {} }: Service) => {
   const given = Object.fromEntries(Object.entries(environment).filter(([, value]) => !value.startsWith('$')));
-  return readConfiguration({ path: 'config/docker-agent.yaml', environment: { ...secrets, ...given } });
+  return readConfiguration(machine, { path: 'config/docker-agent.yaml', environment: { ...secrets, ...given } });
 };
 const addressOf = ({ networks }: Service) => networks?.gslb.ipv4_address;
 
@@ -78,7 +79,7 @@ describe('Dockerfile', () => {
     assert.match(dockerfile, new RegExp(`^VOLUME ${configuration.overwatch.data_dir}$`, 'm'));
     assert.ok(overwatch.volumes.includes(`log:${configuration.overwatch.data_dir}`));
     const [, name = '', folder = ''] = /^ENV (STATE_DIRECTORY)=(\S+)$/m.exec(dockerfile) ?? [];
-    const monitor = monitorConfiguration({ DB_CONN_STRING: 'postgres://db/x', DATACENTER_ID: '1', [name]: folder });
+    const monitor = monitorConfiguration(machine, { DB_CONN_STRING: 'postgres://db/x', DATACENTER_ID: '1', [name]: folder });
     assert.equal(monitor?.monitor?.data_dir, `${configuration.overwatch.data_dir}/monitor-1`);
   });
 });
@@ -165,7 +166,7 @@ describe('docker-compose.monitors.yml', () => {
   test('gives each node a configuration that is complete, for its own database', () => {
     const { POSTGRES_USER: user, POSTGRES_PASSWORD: password, POSTGRES_DB: database } = all.postgres?.environment ?? {};
     for (const [name, { environment = {} }] of [...monitors, ['migrate', all.migrate!] as const]) {
-      const { postgres } = monitorConfiguration({ DATACENTER_ID: '1', ...environment }) ?? {};
+      const { postgres } = monitorConfiguration(machine, { DATACENTER_ID: '1', ...environment }) ?? {};
       assert.equal(postgres?.url, `postgres://${user}:${password}@postgres:5432/${database}?sslmode=disable`, name);
     }
     assert.deepEqual(all.rows?.environment, { PGHOST: 'postgres', PGUSER: user, PGPASSWORD: password, PGDATABASE: database });

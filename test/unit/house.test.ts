@@ -4,6 +4,7 @@ import { before, describe, test } from 'node:test';
 import { z } from 'zod';
 import { defineEvent, type EventDefinition } from '../../src/events/define-event.ts';
 import { catalogue } from '../../src/events/event.ts';
+import { onlyBordersTouchTheMachine } from '../house/borders.ts';
 import { catalogueIsSound, definitionsAreListed } from '../house/catalogue.ts';
 import { bundledRooms, importsPointDown, noCircles, packagesKeepToTheirRooms, rooms } from '../house/imports.ts';
 import { modulesKeepNoState } from '../house/module-state.ts';
@@ -55,6 +56,23 @@ const house: Readonly<Record<string, House>> = {
       [{ 'src/attic/a.ts': "import { b } from './b.ts';" }, /src\/attic is not listed/],
     ],
     valid: { 'src/nodes/a.ts': "import { b } from '../native/b.ts';\nimport { c } from '../events/c.ts';\nimport { d } from './d.ts';" },
+  },
+  'only borders touch the machine': {
+    rule: onlyBordersTouchTheMachine,
+    violations: [
+      impure("\nimport { readFileSync } from 'node:fs';", /a\.ts:2: readFileSync of node:fs reaches the machine/, 'src/nodes/a.ts'),
+      impure("import net from 'node:net';", /everything of node:net/, 'src/cluster/a.ts'),
+      impure("import { createHash, randomBytes } from 'node:crypto';", /randomBytes of node:crypto/, 'src/api/a.ts'),
+      impure("import { machine } from '../platform/host/machine.ts';", /machine reaches/, 'src/engine/a.ts'),
+      impure('setTimeout(() => {}, 1);', /setTimeout\(\) reaches/, 'src/dns/a.ts'),
+      impure('export const now = new Date();', /Date\(\) reaches/, 'src/cli/a.ts'),
+      impure("process.stdout.write('a');", /process\.stdout reaches/, 'src/cli/a.ts'),
+    ],
+    valid: {
+      'src/platform/host/a.ts': "import fs from 'node:fs';",
+      'src/history/a-thread.ts': 'export const now = Date.now();',
+      'src/nodes/a.ts': "import { constants, type Stats } from 'node:fs';\ntime.setTimeout(() => new Date(0), process.platform.length);",
+    },
   },
   'errors have one form': {
     rule: errorsHaveOneForm,

@@ -2,6 +2,7 @@
 
 import { createResolver } from '../../src/cli/demo/resolver.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { nowMs } from './clients.ts';
 import { overwatches, servers, www } from './sites.ts';
 
@@ -24,7 +25,7 @@ export interface Observer {
 }
 
 export function startObserver(): Observer {
-  const clock = systemClock();
+  const clock = systemClock(machine.time);
   const answers: Answer[] = [];
   const newest = new Map<string, Answer>();
   let stopped = false;

@@ -9,6 +9,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { Machine } from '../../src/cli/demo/agents/machines.ts';
 import { createResolver } from '../../src/cli/demo/resolver.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { machine } from '../../src/platform/host/machine.ts';
 import { buildNetwork } from '../e2e/network-namespaces.ts';
 import { until } from '../support/until.ts';
 import { configurePeers, type Peered } from './peered.ts';
@@ -23,7 +24,7 @@ const idleSeconds = 15;
 const requestsAtOnce = 16;
 const withinMs = 300_000;
 const ethernetHeaderBytes = 14;
-const clock = systemClock();
+const clock = systemClock(machine.time);
 /** By what was measured, and its unit. */
 const figures: Record<string, number> = {};
 

@@ -15,13 +15,15 @@
  * A shared token (`shared-tokens.ts`) counts before this table, and changes nothing for requests without it.
  */
 
-import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
+import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyRequest } from 'fastify';
 import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Grant } from '../../projections/intent/api-tokens.ts';
 import type { Authority } from '../../projections/overrides/overrides.ts';
@@ -33,7 +35,7 @@ import { apiLimits } from './limits.ts';
 import { createRateLimiter } from './rate-limit.ts';
 import type { Api } from './server.ts';
 import { findSharedToken, type TokenSource } from './shared-tokens.ts';
-import { isServiceAccount } from './socket-owner.ts';
+import { createServiceAccountLookup } from './socket-owner.ts';
 import type { TokenLimits } from './token-limits.ts';
 
 declare module 'fastify' {
@@ -67,9 +69,17 @@ export interface AccessSettings {
  * Routes with the access `open` skip these checks. `access` returns the active settings, which a reload replaces: another object means
  * other settings.
  */
-export function authenticateRequests(api: Api, access: () => AccessSettings, clock: Clock, logger: Logger, shared?: TokenSource): void {
+export function authenticateRequests(
+  host: Host,
+  api: Api,
+  access: () => AccessSettings,
+  clock: Clock,
+  logger: Logger,
+  shared?: TokenSource,
+): void {
   let rules = accessRules(access());
   const rates = createRateLimiter(clock);
+  const isServiceAccount = createServiceAccountLookup(host);
   let nextWarningAt = 0;
 
   function warnOfGuesses(address: string): void {
@@ -134,8 +144,13 @@ function authorize(request: FastifyRequest, identity: Identity, needed: Role): v
 const peerReadHeader = 'opengslb-peer-read';
 
 /** Serves a read of a peer, which the channel has authenticated, with the role `viewer`. */
-export async function readAsPeer(api: Api, url: string, peer: string): Promise<{ readonly statusCode: number; readonly body: string }> {
-  const id = randomUUID();
+export async function readAsPeer(
+  randomness: Randomness,
+  api: Api,
+  url: string,
+  peer: string,
+): Promise<{ readonly statusCode: number; readonly body: string }> {
+  const id = randomness.uuid();
   api.peerReads.set(id, { actor: { kind: 'tool', name: `peer ${peer}` }, authority: 'tool', role: 'viewer', byToken: true, limits: {} });
   try {
     return await api.inject({ url, headers: { [peerReadHeader]: id, [compatibilityHeader]: noCompatibility } });

@@ -3,11 +3,16 @@
  * and are kept in memory. The page uses the API as any other client does, with the token that its user enters.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Api } from './server.ts';
 
 /** Where the build puts the files. The same from `src/` and `dist/`. */
 export const builtDashboard = fileURLToPath(new URL('../../../dist/dashboard/', import.meta.url));
+
+/** The page that shows a bundle without a node. */
+export const readReportTemplate = (): Promise<string> => readFile(join(builtDashboard, 'report.html'), 'utf8');
 
 const contentTypes: Readonly<Record<string, string>> = {
   css: 'text/css; charset=utf-8',

@@ -5,7 +5,6 @@
  */
 
 import { STATUS_CODES } from 'node:http';
-import { setTimeout } from 'node:timers/promises';
 import type { FastifyError, FastifyReply } from 'fastify';
 import { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
@@ -13,6 +12,7 @@ import { UnconfirmedRequestError } from '../../cluster/leases/value-store.ts';
 import type { Rejection } from '../../commands/command.ts';
 import type { RejectionReason } from '../../commands/rejection-reasons.ts';
 import { LogError } from '../../engine/log/log.ts';
+import type { Time } from '../../platform/host/time.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { truncateWithEllipsis } from '../../platform/truncate-text.ts';
 import { apiLimits } from './limits.ts';
@@ -208,7 +208,7 @@ export function rawResponse({ body }: ApiError): string {
 }
 
 /** Must be registered before the routes, because it collects their paths. `logger` receives internal errors. */
-export function handleErrors(api: Api, logger: Logger): void {
+export function handleErrors(time: Time, api: Api, logger: Logger): void {
   const paths = createRoutePaths();
   api.addHook('onRoute', ({ url, method }) => paths.add(url, method));
   api.setNotFoundHandler(({ method, url }, reply) => {
@@ -226,7 +226,7 @@ export function handleErrors(api: Api, logger: Logger): void {
     if (answer.body.code >= 500 && answer.body.reason !== 'peer-unreachable')
       logger.error({ err: error, method: request.method, url: shownUrl(request.url) }, 'request failed');
     // Otherwise a client that ignores `retry-after` takes the time of all others.
-    if (answer.body.reason === 'too-many-requests') await setTimeout(apiLimits.rejectionDelayMs);
+    if (answer.body.reason === 'too-many-requests') await time.sleep(apiLimits.rejectionDelayMs);
     return sendError(reply, answer);
   });
 }

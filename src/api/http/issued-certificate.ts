@@ -8,10 +8,11 @@
  *     is one                          any other       an issued certificate, then the file
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { describeError } from '../../base/program-error.ts';
 import { isOwnAuthority, issueServerCertificate } from '../../cluster/identity/certificate.ts';
 import { type Clock, earliestRightTime } from '../../platform/clock.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { replaceSynced } from '../../platform/synced-files.ts';
 
@@ -34,7 +35,7 @@ export interface IssuerOptions {
 }
 
 /** Returns a function that gives what is served now: the same object until a renewal. */
-export function servedCertificate(files: Tls, { path, clock, logger }: IssuerOptions): () => Tls {
+export function servedCertificate(host: Host, files: Tls, { path, clock, logger }: IssuerOptions): () => Tls {
   const authority = new X509Certificate(files.cert);
   if (!isOwnAuthority(authority)) return () => files;
   const chainOf = (certificate: X509Certificate) => ({
@@ -42,7 +43,7 @@ export function servedCertificate(files: Tls, { path, clock, logger }: IssuerOpt
     to: Date.parse(certificate.validTo),
     tls: { key: files.key, cert: Buffer.from(`${certificate}${authority}`) },
   });
-  const stored = path === undefined ? undefined : storedFor(authority, path);
+  const stored = path === undefined ? undefined : storedFor(host.files, authority, path);
   let issued = stored && chainOf(stored);
   return () => {
     const now = clock.systemNow();
@@ -50,9 +51,15 @@ export function servedCertificate(files: Tls, { path, clock, logger }: IssuerOpt
     if (now < earliestRightTime || possible.some((time) => Math.abs(now - time) > skewMs)) return files;
     if (issued !== undefined && issued.from + skewMs / 2 <= now && now <= issued.to - skewMs) return issued.tls;
     try {
-      const certificate = issueServerCertificate(authority, createPrivateKey(files.key), now - skewMs, now - skewMs + lifeMs);
+      const certificate = issueServerCertificate(
+        host.randomness,
+        authority,
+        createPrivateKey(files.key),
+        now - skewMs,
+        now - skewMs + lifeMs,
+      );
       issued = chainOf(certificate);
-      if (path !== undefined) replaceSynced(path, certificate.toString(), 0o600);
+      if (path !== undefined) replaceSynced(host.files, path, certificate.toString(), 0o600);
     } catch (error) {
       logger.warn({ path, reason: describeError(error).message }, 'cannot store a new API certificate, the next start issues another');
     }
@@ -61,9 +68,9 @@ export function servedCertificate(files: Tls, { path, clock, logger }: IssuerOpt
 }
 
 /** Undefined: missing, damaged, or of an earlier authority. */
-function storedFor(authority: X509Certificate, path: string): X509Certificate | undefined {
+function storedFor(files: Files, authority: X509Certificate, path: string): X509Certificate | undefined {
   try {
-    const stored = new X509Certificate(readFileSync(path));
+    const stored = new X509Certificate(files.readFileSync(path));
     const isSame = stored.checkIssued(authority) && stored.subjectAltName === authority.subjectAltName;
     return isSame && stored.verify(authority.publicKey) ? stored : undefined;
   } catch {

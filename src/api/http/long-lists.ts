@@ -5,13 +5,13 @@
  * One response is encoded at a time, so the length of a turn does not depend on the number of clients. After each, the next one waits for
  * as long as it took, as after other reads (`rate-limit.ts`).
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isGeneratorObject } from 'node:util/types';
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { type Translation, translate } from '../../base/compatibility/translation.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { clientDisconnected } from './errors.ts';
 import type { Api } from './server.ts';
@@ -37,16 +37,16 @@ const longRows = 500;
 const rowsPerStep = 32;
 
 /** Must be registered before the routes, and before `limitReadTime`. `translationOf`: the words of an earlier release, if any. */
-export function encodeLongLists(api: Api, translationOf: (request: FastifyRequest) => Translation | undefined): void {
+export function encodeLongLists(time: Time, api: Api, translationOf: (request: FastifyRequest) => Translation | undefined): void {
   let previous: Promise<unknown> = Promise.resolve();
   let freeAt = 0;
 
   async function encode(request: FastifyRequest, steps: Steps<Buffer>): Promise<Buffer> {
-    await sleep(Math.max(0, freeAt - performance.now()));
+    await time.sleep(Math.max(0, freeAt - time.monotonic()));
     if (request.socket.destroyed) throw clientDisconnected();
-    const begunAt = performance.now();
-    const text = await runInSlices(steps, 1);
-    freeAt = 2 * performance.now() - begunAt;
+    const begunAt = time.monotonic();
+    const text = await runInSlices(time, steps, 1);
+    freeAt = 2 * time.monotonic() - begunAt;
     return text;
   }
 
@@ -58,7 +58,7 @@ export function encodeLongLists(api: Api, translationOf: (request: FastifyReques
     const steps = textOf(schema, body as Body, lists, translationOf(request) ?? {});
     // The response to a change does not wait for readers.
     const isRead = request.method === 'GET' || request.method === 'HEAD';
-    const encoded = isRead ? previous.then(() => encode(request, steps)) : runInSlices(steps, 1);
+    const encoded = isRead ? previous.then(() => encode(request, steps)) : runInSlices(time, steps, 1);
     if (isRead) previous = encoded.catch(() => {});
     const text = await encoded;
     request.isEncodedInSlices = true;

@@ -2,10 +2,10 @@
  * Two limits on the load that clients cause: requests per client address, and event loop time for reads.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../../platform/clock.ts';
 import { clientNetwork } from '../../platform/connection-limit.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { ApiError, clientDisconnected } from './errors.ts';
 import { apiLimits } from './limits.ts';
 import type { Api } from './server.ts';
@@ -61,14 +61,14 @@ function tooMany(address: string): ApiError {
 }
 
 /** Must be registered after authorization, so that only authorized reads wait. */
-export function limitReadTime(api: Api): void {
-  const activeMs = () => performance.eventLoopUtilization().active;
+export function limitReadTime(time: Time, api: Api): void {
+  const activeMs = () => time.active();
   const begunAt = new WeakMap<FastifyRequest, number>();
   let freeAt = 0;
   api.addHook('onRequest', async (request) => {
     if (request.routeOptions.config.access !== 'viewer') return;
-    while (performance.now() < freeAt) {
-      await sleep(Math.max(0, freeAt - performance.now()));
+    while (time.monotonic() < freeAt) {
+      await time.sleep(Math.max(0, freeAt - time.monotonic()));
       if (request.socket.destroyed) throw clientDisconnected();
     }
     begunAt.set(request, activeMs());
@@ -78,6 +78,6 @@ export function limitReadTime(api: Api): void {
   });
   api.addHook('onSend', async (request) => {
     const begun = begunAt.get(request);
-    if (begun !== undefined) freeAt = performance.now() + activeMs() - begun;
+    if (begun !== undefined) freeAt = time.monotonic() + activeMs() - begun;
   });
 }

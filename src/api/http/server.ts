@@ -3,12 +3,13 @@
  * that errors are reported immediately, and again when a file was replaced.
  */
 
-import { readFileSync, statSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createSecureContext, type Server as TlsServer } from 'node:tls';
 import type { FastifyBaseLogger, FastifyInstance, RawServerDefault } from 'fastify';
 import type { ZodTypeProvider } from 'fastify-type-provider-zod';
 import { CodedError } from '../../base/program-error.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { type ListenAddress, listenAddressInvalid, listenError, openOnAddress, parseListenAddress } from '../../platform/listen.ts';
 import { type IssuerOptions, servedCertificate, type Tls } from './issued-certificate.ts';
 import { apiLimits } from './limits.ts';
@@ -50,9 +51,9 @@ export type ApiTlsErrorCode =
 /** Why the API cannot use TLS, with a remedy. */
 export class ApiTlsError extends CodedError<ApiTlsErrorCode> {}
 
-export function readTls({ cert_path: certPath, key_path: keyPath }: TlsPaths): Tls {
-  const cert = readPart('api.tls.cert_path', certPath);
-  const key = readPart('api.tls.key_path', keyPath);
+export function readTls(files: Files, { cert_path: certPath, key_path: keyPath }: TlsPaths): Tls {
+  const cert = readPart(files, 'api.tls.cert_path', certPath);
+  const key = readPart(files, 'api.tls.key_path', keyPath);
   attempt({ cert }, `${certPath} contains no PEM certificate`, 'set api.tls.cert_path to a PEM file that begins with the certificate');
   attempt({ key }, `${keyPath} contains no PEM private key`, 'set api.tls.key_path to a PEM file with the key, without a passphrase');
   attempt(
@@ -67,12 +68,12 @@ export function readTls({ cert_path: certPath, key_path: keyPath }: TlsPaths): T
  * Uses a renewed certificate from the next connection on. ACME clients replace files without notice, and not both at once, so an
  * unusable pair leaves the previous one in use.
  */
-export function followRenewals(api: Api, paths: TlsPaths, first: Tls, issuer: IssuerOptions): void {
+export function followRenewals(host: Host, api: Api, paths: TlsPaths, first: Tls, issuer: IssuerOptions): void {
   const { logger } = issuer;
   const server = api.server as unknown as TlsServer;
   const versionOf = (path: string) => {
     try {
-      const { ino, size, mtimeMs } = statSync(path);
+      const { ino, size, mtimeMs } = host.files.statSync(path);
       return `${ino} ${size} ${mtimeMs}`;
     } catch (error) {
       return (error as NodeJS.ErrnoException).code;
@@ -82,13 +83,13 @@ export function followRenewals(api: Api, paths: TlsPaths, first: Tls, issuer: Is
   let used = version();
   let failed = '';
   let inUse = first;
-  let served = servedCertificate(first, issuer);
+  let served = servedCertificate(host, first, issuer);
   // Before the listener that starts the handshake.
   server.prependListener('connection', () => {
     try {
       const found = version();
       if (found !== used) {
-        served = servedCertificate(readTls(paths), issuer);
+        served = servedCertificate(host, readTls(host.files, paths), issuer);
         used = found;
         logger.info({ path: paths.cert_path }, 'API certificate renewed');
       }
@@ -103,9 +104,9 @@ export function followRenewals(api: Api, paths: TlsPaths, first: Tls, issuer: Is
   });
 }
 
-function readPart(field: string, path: string): Buffer {
+function readPart(files: Files, field: string, path: string): Buffer {
   try {
-    return readFileSync(path);
+    return files.readFileSync(path);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     throw new ApiTlsError(

@@ -10,9 +10,10 @@
  *     no user: the connection is already closed       yes
  *     unknown: not Linux                              no
  */
-import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { addressBits, unmappedAddress } from '../../base/network-bits.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 
 type Connection = Pick<Socket, 'remoteAddress' | 'remotePort' | 'localAddress' | 'localPort'>;
 
@@ -22,15 +23,15 @@ const serviceAccounts = [
   [61_184, 65_534],
 ] as const;
 
-export async function isServiceAccount({
-  remoteAddress = '',
-  remotePort = 0,
-  localAddress = '',
-  localPort = 0,
-}: Connection): Promise<boolean> {
-  const tables = await readTables();
-  if (tables === '') return false;
-  return isServiceUser(socketOwnerIn(tables, [remoteAddress, remotePort], [localAddress, localPort]), process.getuid?.());
+/** Returns a function that tells whether a connection comes from a service account. */
+export function createServiceAccountLookup(host: Host): (connection: Connection) => Promise<boolean> {
+  // Empty on other systems. With 50,000 sockets the kernel takes a quarter of a second.
+  const readTables = oneAtATime(async () => (await Promise.all(['tcp', 'tcp6'].map((name) => readTable(host.files, name)))).join(''));
+  return async ({ remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 }) => {
+    const tables = await readTables();
+    if (tables === '') return false;
+    return isServiceUser(socketOwnerIn(tables, [remoteAddress, remotePort], [localAddress, localPort]), host.system.userId());
+  };
 }
 
 /** All rows of the table above except the last. `own`: this node's user. */
@@ -38,9 +39,6 @@ export function isServiceUser(user: number | undefined, own: number | undefined)
   if (user === undefined) return true;
   return user !== own && serviceAccounts.some(([from, to]) => user >= from && user <= to);
 }
-
-/** Empty on other systems. With 50,000 sockets the kernel takes a quarter of a second. */
-const readTables = oneAtATime(async () => (await Promise.all(['tcp', 'tcp6'].map(readTable))).join(''));
 
 /** Requests that arrive during a read share the next read, which starts after them. */
 export function oneAtATime<T>(read: () => Promise<T>): () => Promise<T> {
@@ -57,8 +55,8 @@ export function oneAtATime<T>(read: () => Promise<T>): () => Promise<T> {
   };
 }
 
-function readTable(name: string): Promise<string> {
-  return readFile(`/proc/self/net/${name}`, 'latin1').catch(() => '');
+function readTable(files: Files, name: string): Promise<string> {
+  return files.promises.readFile(`/proc/self/net/${name}`, 'latin1').catch(() => '');
 }
 
 type End = readonly [address: string, port: number];

@@ -10,11 +10,11 @@
  * The recent changes of many services are derived from a copy of their state, in slices, after DNS has published them. Later
  * changes queue behind them, so the list is the same as if all were derived at once.
  */
-import { setTimeout } from 'node:timers/promises';
 import type { Steps } from '../../base/steps.ts';
 import type { Listener } from '../../engine/engine.ts';
 import { createCheckpointJoiner } from '../../engine/log/joined-checkpoints.ts';
 import type { Event } from '../../events/event.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { answerText } from '../../projections/answers/answer-text.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
@@ -82,6 +82,7 @@ export interface RecentChangesOptions {
 
 /** Starts at the current position of the state. */
 export function createRecentChanges(
+  time: Time,
   state: State,
   { bytesMax = apiLimits.streamChangesBytesMax, isPublished = () => true }: RecentChangesOptions = {},
 ): RecentChanges {
@@ -158,15 +159,15 @@ export function createRecentChanges(
   }
 
   function* whilePublished(waitsUntil: number): Steps<void> {
-    for (; queue.length > 0 && (isPublished() || performance.now() > waitsUntil); yield) step();
+    for (; queue.length > 0 && (isPublished() || time.monotonic() > waitsUntil); yield) step();
   }
 
   async function deriveLater(): Promise<void> {
     isDeriving = true;
-    const waitsUntil = performance.now() + publishMsMax;
+    const waitsUntil = time.monotonic() + publishMsMax;
     while (queue.length > 0) {
-      await setTimeout(publishPollMs, undefined, { ref: false });
-      await runInSlices(whilePublished(waitsUntil));
+      await time.sleep(publishPollMs, { ref: false });
+      await runInSlices(time, whilePublished(waitsUntil));
     }
     isDeriving = false;
   }

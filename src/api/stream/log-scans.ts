@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
+import type { Time } from '../../platform/host/time.ts';
 import type { Identity } from '../http/authentication.ts';
 import { ApiError, clientDisconnected } from '../http/errors.ts';
 import { apiLimits } from '../http/limits.ts';
@@ -19,9 +20,9 @@ export interface LogScans {
   stream(identity: Identity, socket: Socket, scan: (pause: Turns['pause']) => AsyncGenerator<string>): Promise<Readable>;
 }
 
-export function createLogScans(): LogScans {
+export function createLogScans(time: Time): LogScans {
   const running = new Map<symbol, string>();
-  const slices = createTimeSlices(apiLimits.scanSliceMs);
+  const slices = createTimeSlices(time, apiLimits.scanSliceMs);
   const scans: LogScans = {
     slices,
     begin(identity, socket) {

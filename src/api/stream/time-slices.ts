@@ -3,6 +3,7 @@
  * length, so that at least half of the time remains for the rest of the node. Node accepts only one connection per turn of the
  * event loop, so turns must be short.
  */
+import type { Time } from '../../platform/host/time.ts';
 
 export interface TimeSlices {
   /** Adds a read. */
@@ -14,7 +15,7 @@ export interface Turns {
   pause(): Promise<void> | undefined;
 }
 
-export function createTimeSlices(sliceMs: number): TimeSlices {
+export function createTimeSlices(time: Time, sliceMs: number): TimeSlices {
   const waiting: (() => void)[] = [];
   let nextAt = 0;
   let isScheduled = false;
@@ -23,7 +24,7 @@ export function createTimeSlices(sliceMs: number): TimeSlices {
 
   function schedule(): void {
     isScheduled = waiting.length > 0;
-    if (isScheduled) setTimeout(next, Math.max(0, nextAt - performance.now()));
+    if (isScheduled) time.setTimeout(next, Math.max(0, nextAt - time.monotonic()));
   }
 
   function next(): void {
@@ -35,14 +36,14 @@ export function createTimeSlices(sliceMs: number): TimeSlices {
     join() {
       let sliceEnds = 0;
       const begin = () => {
-        sliceEnds = performance.now() + sliceMs;
+        sliceEnds = time.monotonic() + sliceMs;
         nextAt = sliceEnds + sliceMs;
         hasLoopTurned = false;
         setImmediate(() => (hasLoopTurned = true));
       };
       return {
         pause() {
-          const now = performance.now();
+          const now = time.monotonic();
           if (now < sliceEnds) return undefined;
           if (waiting.length === 0 && now >= nextAt && hasLoopTurned) return void begin();
           return new Promise((resolve) => {

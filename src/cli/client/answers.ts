@@ -1,6 +1,7 @@
 /** The DNS answers of a service, with their explanation. */
 
 import type { explanationSchema } from '../../history/shapes/explanation.ts';
+import type { Time } from '../../platform/host/time.ts';
 import type { NodeClient } from './client.ts';
 import type { Received } from './read-response.ts';
 
@@ -17,8 +18,8 @@ export interface AnswersQuery {
   readonly selection?: number | undefined;
 }
 
-export async function fetchExplanation(client: NodeClient, service: string, query: AnswersQuery = {}): Promise<ServiceAnswers> {
+export async function fetchExplanation(time: Time, client: NodeClient, service: string, query: AnswersQuery = {}): Promise<ServiceAnswers> {
   // Its schema is large, and many commands need it only to follow a drain.
-  const { getAnswers } = await import('../../api/operations/answers.ts');
+  const { getAnswers } = await time.waitFor(import('../../api/operations/answers.ts'));
   return client.call(getAnswers, { params: { service }, query });
 }

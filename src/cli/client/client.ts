@@ -5,7 +5,6 @@
 
 import assert from 'node:assert/strict';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
 import {
   type AnyRequest,
@@ -23,6 +22,7 @@ import { printable, printableLines } from '../../inputs/configuration/problem.ts
 import { isTimeout, type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
+import type { Io } from '../io.ts';
 import { clientLimits } from './limits.ts';
 import { isClosedByNode, NodeError, tlsRequired, unreachable } from './node-error.ts';
 import { Mismatch, type Received, readResponse } from './read-response.ts';
@@ -88,7 +88,7 @@ export interface ClientOptions {
   readonly skipsLaterGuards?: boolean;
 }
 
-export function createClient({ endpoint, token, ca, timeoutMs, signal, skipsLaterGuards }: ClientOptions): NodeClient {
+export function createClient(io: Io, { endpoint, token, ca, timeoutMs, signal, skipsLaterGuards }: ClientOptions): NodeClient {
   const commonHeaders = {
     accept: 'application/json',
     [compatibilityHeader]: noCompatibility,
@@ -101,8 +101,8 @@ export function createClient({ endpoint, token, ca, timeoutMs, signal, skipsLate
   /** `key`: of a command. */
   async function failureOf(error: unknown, withinMs: number, key?: string): Promise<NodeError> {
     if (isClosedByNode(error)) {
-      const { expectsTls } = await import('./tls-probe.ts');
-      if (await expectsTls(endpoint, timeoutMs)) return tlsRequired(endpoint);
+      const { expectsTls } = await io.time.waitFor(import('./tls-probe.ts'));
+      if (await expectsTls(io, endpoint, timeoutMs)) return tlsRequired(endpoint);
     }
     const failure = unreachable(endpoint, error, durationText(withinMs));
     if (key === undefined || !(isTimeout(error) || isClosedByNode(error))) return failure;
@@ -123,13 +123,13 @@ export function createClient({ endpoint, token, ca, timeoutMs, signal, skipsLate
     const { method = 'GET', body, key, timeoutMs: withinMs = timeoutMs } = options;
     const headers = { ...commonHeaders, ...(key !== undefined && { 'idempotency-key': key }) };
     const request = { method, headers, body, ca, timeoutMs: withinMs, signal, bytesMax: clientLimits.answerBytesMax };
-    const until = performance.now() + withinMs;
+    const until = io.time.monotonic() + withinMs;
     for (;;) {
-      const answer = await requestJson(urlOf(options), request).catch(async (error) => {
+      const answer = await requestJson(io, urlOf(options), request).catch(async (error) => {
         throw await failureOf(error, withinMs, key);
       });
-      if (answer.status !== tooManyRequests || performance.now() + clientLimits.retryAfterMs > until) return answer;
-      await setTimeout(clientLimits.retryAfterMs);
+      if (answer.status !== tooManyRequests || io.time.monotonic() + clientLimits.retryAfterMs > until) return answer;
+      await io.time.sleep(clientLimits.retryAfterMs);
     }
   }
 
@@ -137,7 +137,7 @@ export function createClient({ endpoint, token, ca, timeoutMs, signal, skipsLate
     endpoint,
     async open(options) {
       const timeout = Math.max(timeoutMs, clientLimits.downloadPauseMs);
-      const response = await openResponse(urlOf(options), { headers: commonHeaders, ca, timeout }).catch(async (error) => {
+      const response = await openResponse(io.network, urlOf(options), { headers: commonHeaders, ca, timeout }).catch(async (error) => {
         throw await failureOf(error, timeout);
       });
       const status = response.statusCode ?? 0;

@@ -4,6 +4,8 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { listEndpoints } from '../../api/operations/peers/peers.ts';
+import type { Timer } from '../../platform/host/time.ts';
+import type { Io } from '../io.ts';
 import { type Answer, type ClientOptions, createClient } from './client.ts';
 import { parseEndpoint } from './endpoint.ts';
 import { clientLimits } from './limits.ts';
@@ -25,16 +27,16 @@ export interface Responses {
 }
 
 /** Asks all nodes, but does not wait long for one that is down. */
-export async function requestLists(endpoints: readonly string[], options: Omit<ClientOptions, 'endpoint'>): Promise<Responses> {
+export async function requestLists(io: Io, endpoints: readonly string[], options: Omit<ClientOptions, 'endpoint'>): Promise<Responses> {
   const enough = new AbortController();
   const lists: OverwatchList[] = [];
-  let timer: NodeJS.Timeout | undefined;
-  const clients = endpoints.map((endpoint) => createClient({ ...options, endpoint, signal: enough.signal }));
+  let timer: Timer | undefined;
+  const clients = endpoints.map((endpoint) => createClient(io, { ...options, endpoint, signal: enough.signal }));
   const outcomes = await requestEach(clients, async (client) => {
     lists.push(await client.call(listEndpoints));
-    timer ??= setTimeout(() => enough.abort(), clientLimits.furtherListsMs);
+    timer ??= io.time.setTimeout(() => enough.abort(), clientLimits.furtherListsMs);
   });
-  clearTimeout(timer);
+  io.time.clear(timer);
   return { lists, errors: outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error])) };
 }
 

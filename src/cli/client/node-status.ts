@@ -3,6 +3,7 @@
 import { getLogStart } from '../../api/operations/events.ts';
 import { listServices } from '../../api/operations/services.ts';
 import { formatTime } from '../../base/format-time.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { fetchAgents, type ShownAgent, type ShownRejectedAgent } from './agents.ts';
 import { answerLine } from './answer-text.ts';
 import { fetchExplanation } from './answers.ts';
@@ -119,23 +120,31 @@ function unlessDiskFails(error: unknown): undefined {
 }
 
 /** The answers of all services of a node, by name, as text. In one request, because a node limits their rate. */
-export async function fetchAnswerTexts(client: NodeClient, services: readonly ServiceSummary[]): Promise<ReadonlyMap<string, string>> {
+export async function fetchAnswerTexts(
+  time: Time,
+  client: NodeClient,
+  services: readonly ServiceSummary[],
+): Promise<ReadonlyMap<string, string>> {
   try {
     const listed = await client.call(listServices, { query: { answers: true } });
     return new Map(listed.services.map(({ name, families }) => [name, answerLine(families ?? {})]));
   } catch (error) {
     // An earlier release does not know the parameter.
     if (!(error instanceof NodeError) || error.reason !== 'request-invalid') throw error;
-    return answerTextsOneByOne(client, services);
+    return answerTextsOneByOne(time, client, services);
   }
 }
 
-async function answerTextsOneByOne(client: NodeClient, services: readonly ServiceSummary[]): Promise<ReadonlyMap<string, string>> {
+async function answerTextsOneByOne(
+  time: Time,
+  client: NodeClient,
+  services: readonly ServiceSummary[],
+): Promise<ReadonlyMap<string, string>> {
   const texts = new Map<string, string>();
   const left = services.map(({ name }) => name);
   const fetchAnswers = async () => {
     for (let name = left.shift(); name !== undefined; name = left.shift()) {
-      texts.set(name, answerLine((await fetchExplanation(client, name)).families));
+      texts.set(name, answerLine((await fetchExplanation(time, client, name)).families));
     }
   };
   await Promise.all(Array.from({ length: clientLimits.concurrentRequestsMax }, fetchAnswers));

@@ -3,15 +3,16 @@
  * secrets. Those of health checks are left out, because each overwatch uses its own. A request with others, such as those of webhooks, is
  * read from its file again, and must have the same salted digest.
  */
-import { randomBytes, scryptSync } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { scryptSync } from 'node:crypto';
 import { z } from 'zod';
 import { applyConfiguration } from '../../api/operations/configuration/apply.ts';
 import { isSame, sorted } from '../../base/plain-data.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { redactSections } from '../../inputs/configuration/secrets.ts';
+import type { Files } from '../../platform/host/files.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { type Settings, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import type { Io } from '../io.ts';
 
 type Body = z.output<typeof applyConfiguration.body>;
 
@@ -61,14 +62,19 @@ interface Reviewed {
   readonly differences: readonly unknown[];
 }
 
-export function savePlan(path: string, { body: whole, prune, pruneNames }: ApplyRequest, { source, plan, differences }: Reviewed): void {
+export function savePlan(
+  io: Io,
+  path: string,
+  { body: whole, prune, pruneNames }: ApplyRequest,
+  { source, plan, differences }: Reviewed,
+): void {
   const body = withoutCheckSecrets(whole);
-  const salt = randomBytes(16).toString('hex');
+  const salt = io.randomness.bytes(16).toString('hex');
   const hasSecrets = (body.webhooks ?? []).length > 0 || !isSame(body, redactSections(body, undefined));
   const request = hasSecrets ? { secrets: { salt, digest: digestOf(body, salt), webhooks: body.webhooks !== undefined } } : { body };
   const content = { format, version, source, prune, prune_names: pruneNames, differences, request, plan };
   try {
-    writeFileSync(path, `${JSON.stringify(content, undefined, 2)}\n`);
+    io.files.writeFileSync(path, `${JSON.stringify(content, undefined, 2)}\n`);
   } catch (error) {
     throw new ProgramError(`cannot write the plan ${path}: ${(error as Error).message}`, 'name a file in a folder that you can write');
   }
@@ -76,10 +82,10 @@ export function savePlan(path: string, { body: whole, prune, pruneNames }: Apply
 
 const newPlan = 'make a new plan with --dry-run --save-plan';
 
-function parsedPlan(path: string): z.output<typeof planFile> {
+function parsedPlan(files: Files, path: string): z.output<typeof planFile> {
   let content: unknown;
   try {
-    content = parseJson(readFileSync(path, 'utf8'));
+    content = parseJson(files.readFileSync(path, 'utf8'));
   } catch (error) {
     throw new ProgramError(`cannot read the plan ${path}: ${(error as Error).message}`, newPlan);
   }
@@ -96,8 +102,13 @@ function parsedPlan(path: string): z.output<typeof planFile> {
 }
 
 /** `file`: the file that the plan was made of, if the user names it. `readBody` reads it. */
-export function readPlan(path: string, file: string | undefined, readBody: (file: string, webhooks: boolean) => Body): ApplyRequest {
-  const { source, prune, prune_names: pruneNames, plan, request } = parsedPlan(path);
+export function readPlan(
+  files: Files,
+  path: string,
+  file: string | undefined,
+  readBody: (file: string, webhooks: boolean) => Body,
+): ApplyRequest {
+  const { source, prune, prune_names: pruneNames, plan, request } = parsedPlan(files, path);
   if ('body' in request && file === undefined) return { body: { ...request.body, plan }, prune, pruneNames };
   const hasWebhooks = 'body' in request ? request.body.webhooks !== undefined : request.secrets.webhooks;
   const body = withoutCheckSecrets(readBody(file ?? source, hasWebhooks));

@@ -3,19 +3,20 @@
  * command definitions.
  */
 import { Argument, type Command, type Option } from 'commander';
+import type { Io } from '../io.ts';
 import { commandWith } from '../terminal/node-flags.ts';
 
 const shells = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 type Shell = keyof typeof shells;
 
-export function completionCommand(): Command {
+export function completionCommand(io: Io): Command {
   const examples = ['opengslb completion bash > /etc/bash_completion.d/opengslb', 'source <(opengslb completion zsh)'];
   return commandWith('completion', 'Print a completion script', ...examples)
     .addArgument(new Argument('<shell>', 'shell').choices(Object.keys(shells)))
     .action((shell: Shell, _flags: unknown, command: Command) => {
       let root = command;
       while (root.parent !== null) root = root.parent;
-      process.stdout.write(completionScript(shell, root));
+      io.stdout.write(completionScript(shell, root));
     });
 }
 

@@ -2,6 +2,8 @@
  * Which overwatches have applied a command that was sent to several nodes. Each node reports itself and its peers. Of several reports about
  * one overwatch, its own counts first, then that of a node that reached it. But an earlier release cannot report what it does not know.
  */
+
+import type { Time } from '../../platform/host/time.ts';
 import { type Confirmation, fetchChange, type Receipt } from '../client/changes.ts';
 import type { NodeClient } from '../client/client.ts';
 import { requestEach } from '../client/many-nodes.ts';
@@ -14,7 +16,7 @@ export interface Acceptance {
 }
 
 /** Returns a function that reads the statuses: first those of the receipts, then current ones. */
-export function confirmationReader(accepted: readonly Acceptance[]): () => Promise<readonly Confirmation[]> {
+export function confirmationReader(time: Time, accepted: readonly Acceptance[]): () => Promise<readonly Confirmation[]> {
   const receipts = new Map(accepted.map(({ client, receipt }) => [client, receipt]));
   const isChanged = accepted.some(({ receipt }) => receipt !== undefined);
   const firstLists = new Map<NodeClient, PeerList>();
@@ -24,9 +26,9 @@ export function confirmationReader(accepted: readonly Acceptance[]): () => Promi
     const receipt = receipts.get(client);
     if (receipt !== undefined) {
       const statuses = (isFirst && receipt.overwatches) || (await fetchChange(client, receipt.id)).overwatches;
-      return { statuses, list: accepted.length === 1 ? undefined : await peersOfAnyRelease(client) };
+      return { statuses, list: accepted.length === 1 ? undefined : await peersOfAnyRelease(time, client) };
     }
-    const list = await peersOfAnyRelease(client);
+    const list = await peersOfAnyRelease(time, client);
     const first = firstLists.get(client) ?? list;
     firstLists.set(client, first);
     return { statuses: [{ node: list.node, status: 'applied' }, ...(isChanged ? [] : syncStatuses(list, first))], list };

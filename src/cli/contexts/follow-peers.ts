@@ -7,7 +7,8 @@ import { newestList, type OverwatchList, type PinnedEndpoint, pinOf, requestList
 import { noneReachable } from '../client/many-nodes.ts';
 import { NodeError, unreachable } from '../client/node-error.ts';
 import { presentedCertificates } from '../client/tls-probe.ts';
-import type { ClientSettings } from './settings.ts';
+import type { Io } from '../io.ts';
+import type { ClientSettings } from './client-settings.ts';
 import { settingsPath } from './settings-path.ts';
 import { storeTrust } from './use-context.ts';
 
@@ -17,16 +18,17 @@ const pinsRemedy = 'run "opengslb context share" on an overwatch, which prints t
 
 /** The token is sent only over connections that are verified with a pinned certificate. */
 export async function discoverPeers(
+  io: Io,
   pinned: readonly PinnedEndpoint[],
   access: { readonly token: string; readonly timeoutMs: number },
   warn: Warn,
 ): Promise<Trust> {
-  const verified = await Promise.all(pinned.map((each) => verify(each, access.timeoutMs)));
+  const verified = await Promise.all(pinned.map((each) => verify(io, each, access.timeoutMs)));
   const failures = verified.filter((each) => each instanceof NodeError);
   const seeds = verified.filter((each): each is Seed => !(each instanceof NodeError));
   if (seeds.length === 0) throw noneReachable(failures);
   const endpoints = seeds.map(({ endpoint }) => endpoint);
-  const { lists, errors } = await requestLists(endpoints, { ...access, ca: seeds.map(({ certificate }) => certificate).join('') });
+  const { lists, errors } = await requestLists(io, endpoints, { ...access, ca: seeds.map(({ certificate }) => certificate).join('') });
   const list = newestList(lists) ?? lists[0];
   if (list === undefined) throw errors.find(({ kind }) => kind === 'rejected') ?? noneReachable(errors);
   requireAnnounced(list);
@@ -40,9 +42,9 @@ interface Seed {
   readonly certificate: string;
 }
 
-async function verify({ endpoint, pin }: PinnedEndpoint, timeoutMs: number): Promise<Seed | NodeError> {
+async function verify(io: Io, { endpoint, pin }: PinnedEndpoint, timeoutMs: number): Promise<Seed | NodeError> {
   try {
-    const certificate = (await presentedCertificates(endpoint, timeoutMs)).find((each) => pinOf(each) === pin);
+    const certificate = (await presentedCertificates(io, endpoint, timeoutMs)).find((each) => pinOf(each) === pin);
     if (certificate !== undefined) return { endpoint, certificate: certificate.toString() };
     return new NodeError('not-a-node', endpoint, `${endpoint} has another certificate than its fingerprint`, pinsRemedy);
   } catch (error) {
@@ -64,8 +66,14 @@ export function warnOfMissing({ overwatches }: OverwatchList, warn: Warn): void 
 }
 
 /** The present overwatches, which are stored for the next command. The first one has just responded. Without a list, nothing changes. */
-export async function followPeers(name: string, settings: ClientSettings, environment: Environment, warn: Warn): Promise<ClientSettings> {
-  const { lists, errors } = await requestLists(settings.endpoints, settings);
+export async function followPeers(
+  io: Io,
+  name: string,
+  settings: ClientSettings,
+  environment: Environment,
+  warn: Warn,
+): Promise<ClientSettings> {
+  const { lists, errors } = await requestLists(io, settings.endpoints, settings);
   if (lists.length === 0 && errors.every(({ kind }) => kind === 'unreachable'))
     warn(`no overwatch of the context ${name} responds. If all were replaced or have moved, ${pinsRemedy}`);
   const list = newestList(lists);
@@ -75,7 +83,7 @@ export async function followPeers(name: string, settings: ClientSettings, enviro
   const trust = trustIn(list);
   if (trust.ca !== settings.ca || String(trust.endpoints) !== String(settings.endpoints)) {
     try {
-      storeTrust(settingsPath(environment), name, trust, environment);
+      storeTrust(io, settingsPath(io.system, environment), name, trust, environment);
     } catch (error) {
       warn(`the overwatches have changed, but the context ${name} cannot be updated: ${describeError(error).message}`);
     }

@@ -3,7 +3,8 @@
  * like a configuration, so errors include file and line. Error messages never contain values, because a misplaced
  * value may be the token.
  */
-import { dirname, resolve } from 'node:path';
+
+import { dirname } from 'node:path';
 import { z } from 'zod';
 import { duration } from '../../base/values/scalars.ts';
 import type { Environment } from '../../inputs/configuration/environment.ts';
@@ -13,9 +14,11 @@ import { readDocument } from '../../inputs/configuration/read-document.ts';
 import { readSourceFile, type SourceFile } from '../../inputs/configuration/source-file.ts';
 import { locationAt, type MapTree, treeAt } from '../../inputs/configuration/tree.ts';
 import { modeRemedy } from '../../platform/file-modes.ts';
+import type { System } from '../../platform/host/system.ts';
 import { endpointExpected, parseEndpoint } from '../client/endpoint.ts';
 import { clientLimits } from '../client/limits.ts';
 import { isToken, tokenExpected } from '../client/token-format.ts';
+import type { Io } from '../io.ts';
 
 const context = z
   .strictObject({
@@ -84,23 +87,26 @@ export interface SettingsFile {
 }
 
 /** Throws a `ConfigurationError`. A missing file has no contexts. */
-export function readSettingsFile(path: string, environment: Environment): SettingsFile {
+export function readSettingsFile(io: Io, path: string, environment: Environment): SettingsFile {
   const problems = problemList();
   let missing = false;
-  const source = readSourceFile(path, (message, remedy, line = 1) => {
+  const source = readSourceFile(io, path, (message, remedy, line = 1) => {
     missing ||= message === 'file not found';
     problems.report({ file: path, line, column: 1, path: '', message, remedy });
   });
   if (missing) return { path, contexts: new Map(), text: '' };
   if (source === undefined) return problems.fail();
-  return parseSettings({ path, source, environment });
+  return parseSettings(io, { path, source, environment });
 }
 
 /** Parses a text before it is written to the file. */
-export function parseSettings({ path, source, environment }: { path: string; source: SourceFile; environment: Environment }): SettingsFile {
+export function parseSettings(
+  io: Io,
+  { path, source, environment }: { path: string; source: SourceFile; environment: Environment },
+): SettingsFile {
   const problems = problemList();
   const report: Report = ({ value: _, ...problem }: Problem) => problems.report(problem);
-  const { value, tree, warnings } = readDocument(settings, { text: source.text, file: path, environment, report }) ?? problems.fail();
+  const { value, tree, warnings } = readDocument(io, settings, { text: source.text, file: path, environment, report }) ?? problems.fail();
   const { context: current, contexts } = value;
   if (source.worldReadable) for (const name of Object.keys(contexts)) rejectReadableToken(tree, name, path, report);
   problems.failIfAny();
@@ -109,7 +115,7 @@ export function parseSettings({ path, source, environment }: { path: string; sou
     path,
     text: source.text,
     ...(warnings.length > 0 && { warnings }),
-    contexts: new Map(Object.entries(contexts).map(([name, written]) => [name, contextSettings(written, dirname(path))])),
+    contexts: new Map(Object.entries(contexts).map(([name, written]) => [name, contextSettings(io.system, written, dirname(path))])),
     ...(current !== undefined && { current }),
     ...(entry !== undefined && { currentLine: entry.keyLocation.line }),
   };
@@ -124,32 +130,32 @@ function rejectReadableToken(tree: MapTree, name: string, file: string, report: 
   report({ ...locationAt(tree, path), path: path.join('.'), message, remedy: modeRemedy(`run chmod 600 ${file}, or use token_file`) });
 }
 
-function contextSettings(written: z.output<typeof context>, folder: string): ContextSettings {
+function contextSettings(system: System, written: z.output<typeof context>, folder: string): ContextSettings {
   const { endpoints, token, token_file: tokenFile, ca_file: caFile, follow_peers: followsPeers, timeout } = written;
   return {
     endpoints: endpoints.map((text) => parseEndpoint(text) as string),
     ...(token && { token }),
-    ...(tokenFile !== undefined && { tokenFile: resolve(folder, tokenFile) }),
-    ...(caFile !== undefined && { caFile: resolve(folder, caFile) }),
+    ...(tokenFile !== undefined && { tokenFile: system.resolve(folder, tokenFile) }),
+    ...(caFile !== undefined && { caFile: system.resolve(folder, caFile) }),
     ...(followsPeers && { followsPeers }),
     ...(timeout !== undefined && { timeout }),
   };
 }
 
-export function readCaFile(path: string): string {
+export function readCaFile(io: Io, path: string): string {
   const problems = problemList();
   const report = (message: string, remedy: string) => problems.report({ file: path, line: 1, column: 1, path: '', message, remedy });
-  const text = readSourceFile(path, report, 'PEM file')?.text;
+  const text = readSourceFile(io, path, report, 'PEM file')?.text;
   if (text?.includes('-----BEGIN CERTIFICATE-----') === false) report('contains no PEM certificate', 'correct ca_file of the context');
   problems.failIfAny();
   return text ?? '';
 }
 
 /** Reads a file that contains one token. */
-export function readTokenFile(path: string): string {
+export function readTokenFile(io: Io, path: string): string {
   const location = { file: path, line: 1, column: 1, path: '' };
   const problems = problemList();
-  const source = readSourceFile(path, (message, remedy) => problems.report({ ...location, message, remedy }));
+  const source = readSourceFile(io, path, (message, remedy) => problems.report({ ...location, message, remedy }));
   problems.failIfAny();
   const token = source?.text.trim() ?? '';
   if (source?.worldReadable)

@@ -9,7 +9,6 @@
  * A context's token is sent only to the nodes of that context: with nodes given by URL, the file is not opened.
  */
 
-import { existsSync } from 'node:fs';
 import { closestMatch } from '../../base/closest-match.ts';
 import { canonicalDuration, durationMs, durationPattern, durationText } from '../../base/values/duration.ts';
 import type { Environment } from '../../inputs/configuration/environment.ts';
@@ -17,6 +16,8 @@ import { truncateText } from '../../platform/truncate-text.ts';
 import { endpointExpected, parseEndpoint } from '../client/endpoint.ts';
 import { clientLimits } from '../client/limits.ts';
 import { isToken, tokenExpected } from '../client/token-format.ts';
+import type { Io } from '../io.ts';
+import type { ClientSettings } from './client-settings.ts';
 import { SettingsError } from './settings-error.ts';
 import type { ContextSettings, SettingsFile } from './settings-file.ts';
 import { settingsPath } from './settings-path.ts';
@@ -29,20 +30,6 @@ export interface ClientFlags {
   readonly context?: string;
 }
 
-export interface ClientSettings {
-  readonly endpoints: readonly string[];
-  readonly token?: string;
-  /** The trusted certificates, in PEM. Omitted: those of the system. */
-  readonly ca?: string;
-  readonly timeoutMs: number;
-  /** The name of the context, if it has `follow_peers`. */
-  readonly following?: string;
-  /** The source of the node selection, for messages: `--api`, `context production`. */
-  readonly source: string;
-  /** About the settings file. */
-  readonly warnings?: readonly string[];
-}
-
 interface Nodes {
   readonly endpoints: readonly string[];
   readonly source: string;
@@ -51,11 +38,11 @@ interface Nodes {
 }
 
 /** Rejects with a `SettingsError`, or a `ConfigurationError` for a file. */
-export async function clientSettings(flags: ClientFlags, environment: Environment): Promise<ClientSettings> {
-  const { context, endpoints, source, warnings } = await selectNodes(flags, environment);
-  const token = await selectToken(flags, environment, context);
+export async function clientSettings(io: Io, flags: ClientFlags, environment: Environment): Promise<ClientSettings> {
+  const { context, endpoints, source, warnings } = await selectNodes(io, flags, environment);
+  const token = await selectToken(io, flags, environment, context);
   const timeoutMs = selectTimeout(flags, environment, context);
-  const ca = context?.caFile && (await import('./settings-file.ts')).readCaFile(context.caFile);
+  const ca = context?.caFile && (await io.time.waitFor(import('./settings-file.ts'))).readCaFile(io, context.caFile);
   return {
     endpoints,
     source,
@@ -68,20 +55,24 @@ export async function clientSettings(flags: ClientFlags, environment: Environmen
 }
 
 /** The nodes of the first source that names any. */
-async function selectNodes(flags: ClientFlags, environment: Environment): Promise<Nodes> {
-  const byFlag = await explicitNodes({ api: flags.api, apiName: '--api', context: flags.context, contextName: '--context' }, environment);
+async function selectNodes(io: Io, flags: ClientFlags, environment: Environment): Promise<Nodes> {
+  const byFlag = await explicitNodes(
+    io,
+    { api: flags.api, apiName: '--api', context: flags.context, contextName: '--context' },
+    environment,
+  );
   if (byFlag !== undefined) return byFlag;
   const { OPENGSLB_API: api, OPENGSLB_CONTEXT: context } = environment;
   const written = api?.split(/[\s,]+/).filter((text) => text !== '');
   const variables = { api: written, apiName: 'OPENGSLB_API', context, contextName: 'OPENGSLB_CONTEXT' };
-  return (await explicitNodes(variables, environment)) ?? defaultContext(await readSettings(environment)) ?? localNode;
+  return (await explicitNodes(io, variables, environment)) ?? defaultContext(await readSettings(io, environment)) ?? localNode;
 }
 
 /** Its parser takes long to load, so it is loaded only if there is a file. */
-async function readSettings(environment: Environment): Promise<SettingsFile> {
-  const path = settingsPath(environment);
-  if (!existsSync(path)) return { path, contexts: new Map(), text: '' };
-  return (await import('./settings-file.ts')).readSettingsFile(path, environment);
+async function readSettings(io: Io, environment: Environment): Promise<SettingsFile> {
+  const path = settingsPath(io.system, environment);
+  if (!io.files.existsSync(path)) return { path, contexts: new Map(), text: '' };
+  return (await io.time.waitFor(import('./settings-file.ts'))).readSettingsFile(io, path, environment);
 }
 
 const localNode: Nodes = { endpoints: ['http://127.0.0.1:8080'], source: 'default' };
@@ -94,13 +85,14 @@ interface NodeOptions {
 }
 
 async function explicitNodes(
+  io: Io,
   { api = [], apiName, context = '', contextName }: NodeOptions,
   environment: Environment,
 ): Promise<Nodes | undefined> {
   if (api.length > 0 && context !== '') {
     throw new SettingsError(`${apiName} and ${contextName} exclude each other`, 'use only one of them');
   }
-  if (context !== '') return inContext(await readSettings(environment), context, contextName);
+  if (context !== '') return inContext(await readSettings(io, environment), context, contextName);
   if (api.length === 0) return undefined;
   if (api.length > clientLimits.endpointsMax) {
     throw new SettingsError(`${apiName}: more than ${clientLimits.endpointsMax} nodes`, 'use fewer nodes');
@@ -139,6 +131,7 @@ function defaultContext(file: SettingsFile): Nodes | undefined {
 }
 
 async function selectToken(
+  io: Io,
   flags: ClientFlags,
   environment: Environment,
   context: ContextSettings | undefined,
@@ -148,7 +141,9 @@ async function selectToken(
     if (isToken(token)) return token;
     throw new SettingsError(`${flags.token === undefined ? 'OPENGSLB_TOKEN' : '--token'} is not a valid token`, tokenExpected);
   }
-  return context?.tokenFile === undefined ? context?.token : (await import('./settings-file.ts')).readTokenFile(context.tokenFile);
+  return context?.tokenFile === undefined
+    ? context?.token
+    : (await io.time.waitFor(import('./settings-file.ts'))).readTokenFile(io, context.tokenFile);
 }
 
 function selectTimeout(flags: ClientFlags, environment: Environment, context: ContextSettings | undefined): number {

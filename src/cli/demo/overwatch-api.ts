@@ -3,6 +3,7 @@
 import { getAnswers } from '../../api/operations/answers.ts';
 import { type AnyRequest, filledPath, type Operation, type RequestOf, type ResponseOf } from '../../api/operations/operation.ts';
 import { clearOverride, setOverride } from '../../api/operations/override-changes.ts';
+import { machine } from '../../platform/host/machine.ts';
 import { requestJson } from '../../platform/http-request.ts';
 import { DemoError } from './demo-error.ts';
 
@@ -30,7 +31,7 @@ export function overwatchApi(origin: string): OverwatchApi {
   async function command<O extends Operation>(operation: O, request: RequestOf<O>): Promise<void> {
     const { params, body } = request as AnyRequest;
     const [method, path] = [operation.method, filledPath(operation.path, params)];
-    const { status, bytes } = await requestJson(`${url}${path}`, { method, body, ...limits }).catch((error: Error) => {
+    const { status, bytes } = await requestJson(machine, `${url}${path}`, { method, body, ...limits }).catch((error: Error) => {
       throw new DemoError('rejected', `the overwatch did not respond to ${method} ${path}`, 'run the demo again', error);
     });
     if (status < 300) return;
@@ -45,7 +46,7 @@ export function overwatchApi(origin: string): OverwatchApi {
     url,
     async serverStatuses(service) {
       try {
-        const response = await requestJson(`${url}${filledPath(getAnswers.path, { service })}`, limits);
+        const response = await requestJson(machine, `${url}${filledPath(getAnswers.path, { service })}`, limits);
         if (response.status !== 200) return undefined;
         const { candidates } = response.json() as ResponseOf<typeof getAnswers>;
         return candidates

@@ -1,5 +1,6 @@
 /** Reads the drain status of a wait from all overwatches. An agent need not have enrolled at each: the others are asked for its addresses. */
 import { getDrainStatus } from '../../api/operations/drains/drain-status.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { type DrainStatus, firstExpiry, mergedFindings, slowest, union } from '../../projections/waits/drain-status.ts';
 import type { Report, Wait } from '../../projections/waits/wait-result.ts';
 import { type NodeClient, unlessUnknown } from '../client/client.ts';
@@ -15,15 +16,15 @@ export interface DrainReports {
   readonly errors: readonly NodeError[];
 }
 
-export async function drainReports(overwatches: readonly NodeClient[], wait: Wait): Promise<DrainReports> {
+export async function drainReports(time: Time, overwatches: readonly NodeClient[], wait: Wait): Promise<DrainReports> {
   const { scope } = wait;
-  const first = await requestEach(overwatches, (client) => statusOf(client, wait));
+  const first = await requestEach(overwatches, (client) => statusOf(time, client, wait));
   const lacksAgent = (outcome: NodeOutcome<unknown> | undefined) => outcome?.ok === false && outcome.error.reason === 'unknown-agent';
   const listed = first.flatMap((outcome) => (outcome.ok ? [outcome.value.addresses] : []));
   const addresses = [...new Set([...(('agent' in scope && scope.addresses) || []), ...listed.flatMap(({ names }) => names)])];
   const areKnown = (listed.length > 0 || addresses.length > 0) && listed.every(({ count, names }) => count === names.length);
   const strangers = areKnown ? overwatches.filter((_, index) => lacksAgent(first[index])) : [];
-  const second = addresses.length === 0 ? [] : await requestEach(strangers, (client) => statusOf(client, wait, addresses));
+  const second = addresses.length === 0 ? [] : await requestEach(strangers, (client) => statusOf(time, client, wait, addresses));
   const outcomes = [...first.filter((outcome) => !areKnown || !lacksAgent(outcome)), ...second];
   return {
     reports: outcomes.flatMap((outcome) => (outcome.ok ? [{ node: outcome.endpoint, status: outcome.value }] : [])),
@@ -32,7 +33,7 @@ export async function drainReports(overwatches: readonly NodeClient[], wait: Wai
 }
 
 /** `addresses`: instead of the agent. */
-async function statusOf(client: NodeClient, wait: Wait, addresses?: readonly string[]): Promise<DrainStatus> {
+async function statusOf(time: Time, client: NodeClient, wait: Wait, addresses?: readonly string[]): Promise<DrainStatus> {
   const { direction, scope } = wait;
   const targets =
     addresses === undefined ? [targetOf(wait)] : inGroups(addresses, inQueryMax.addresses).map((each) => ({ addresses: each }));
@@ -40,7 +41,7 @@ async function statusOf(client: NodeClient, wait: Wait, addresses?: readonly str
   for (const target of targets) {
     for (const services of scope.services === undefined ? [undefined] : inGroups(scope.services, inQueryMax.services)) {
       const part = await unlessUnknown(client.call(getDrainStatus, { query: { direction, ...target, services } }));
-      if (part === undefined) return joined(await statusOfEarlierRelease(client, wait));
+      if (part === undefined) return joined(await statusOfEarlierRelease(time, client, wait));
       parts.push(part);
     }
   }

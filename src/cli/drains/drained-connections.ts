@@ -4,6 +4,7 @@
  */
 
 import { listConnections } from '../../api/operations/connections.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { WaitScope } from '../../projections/waits/drain-status.ts';
 import { fetchExplanation } from '../client/answers.ts';
@@ -30,8 +31,8 @@ export interface DrainedConnections {
 /** A later overwatch replaces the measurement of an earlier one only if its own is newer by this much. */
 const newerByMs = 3_000;
 
-export async function drainedConnections(overwatches: readonly NodeClient[], scope: WaitScope): Promise<DrainedConnections> {
-  const outcomes = await requestEach(overwatches, (client) => connectionsOf(client, scope));
+export async function drainedConnections(time: Time, overwatches: readonly NodeClient[], scope: WaitScope): Promise<DrainedConnections> {
+  const outcomes = await requestEach(overwatches, (client) => connectionsOf(time, client, scope));
   const best = new Map<string, ServerConnections>();
   for (const server of outcomes.flatMap((outcome) => (outcome.ok ? outcome.value : []))) {
     const other = best.get(serverText(server));
@@ -59,10 +60,10 @@ export function serverText({ service, address, port }: Pick<ServerConnections, '
   return `${endpointText(address, port)} of ${service}`;
 }
 
-async function connectionsOf(client: NodeClient, scope: WaitScope): Promise<readonly ServerConnections[]> {
+async function connectionsOf(time: Time, client: NodeClient, scope: WaitScope): Promise<readonly ServerConnections[]> {
   const all: ServerConnections[] = [];
   for (const query of filtersOf(scope)) {
-    const askedAt = performance.now();
+    const askedAt = time.monotonic();
     const { at, servers } = await client.call(listConnections, { query });
     for (const server of servers) {
       const ageMs = server.state === 'measured' && server.measured_at !== null ? Date.parse(at) - Date.parse(server.measured_at) : Infinity;
@@ -87,12 +88,13 @@ function coveredBy(scope: WaitScope): (server: ServerConnections) => boolean {
 
 /** The first of these servers that the overwatch answers with; if there is none, how long resolvers may still cache them. */
 export async function firstAnswered(
+  time: Time,
   client: NodeClient,
   servers: readonly ServerConnections[],
 ): Promise<{ readonly server?: ServerConnections; readonly ttlSeconds: number }> {
   let ttlSeconds = 0;
   for (const server of servers) {
-    const { candidates, ttl, cached_seconds: cached = ttl } = await fetchExplanation(client, server.service);
+    const { candidates, ttl, cached_seconds: cached = ttl } = await fetchExplanation(time, client, server.service);
     if (candidates.some(({ address, answers }) => answers && address === server.address)) return { server, ttlSeconds };
     ttlSeconds = Math.max(ttlSeconds, cached);
   }

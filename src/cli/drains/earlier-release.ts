@@ -2,6 +2,8 @@
  * The drain status of an overwatch without `GET /drain-status`, from the routes that it has. They show only the selected names, so the
  * result has no `others`, and the result does not call a machine safe to stop.
  */
+
+import type { Time } from '../../platform/host/time.ts';
 import { type Direction, type DrainStatus, type Finding, someNames } from '../../projections/waits/drain-status.ts';
 import * as found from '../../projections/waits/findings.ts';
 import type { Wait } from '../../projections/waits/wait-result.ts';
@@ -15,7 +17,7 @@ const nothing = { findings: [], moving: null, publishing: false, others: null, m
 const lasting = (seconds: number) => ({ ttl_seconds: seconds, cached_seconds: seconds });
 
 /** One part for each name, or group of names. */
-export async function statusOfEarlierRelease(client: NodeClient, { direction, scope }: Wait): Promise<readonly DrainStatus[]> {
+export async function statusOfEarlierRelease(time: Time, client: NodeClient, { direction, scope }: Wait): Promise<readonly DrainStatus[]> {
   if ('region' in scope) return ofRegion(client, direction, scope.region, scope.services);
   if ('address' in scope && scope.services === undefined) {
     const message = `${client.endpoint} has a release that cannot tell which names lead to ${scope.address}`;
@@ -29,7 +31,7 @@ export async function statusOfEarlierRelease(client: NodeClient, { direction, sc
         );
   const parts: DrainStatus[] = [];
   for (const service of new Set(servers.map((server) => server.service))) {
-    const { candidates, ttl, cached_seconds: cached = ttl } = await fetchExplanation(client, service);
+    const { candidates, ttl, cached_seconds: cached = ttl } = await fetchExplanation(time, client, service);
     const addresses = someNames(servers.flatMap((server) => (server.service === service ? [server.address] : [])));
     const own = candidates.filter(({ address }) => addresses.names.includes(address));
     const findings = own.flatMap((each) => findingOf(direction, service, each, candidates) ?? []).slice(0, 1);

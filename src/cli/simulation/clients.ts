@@ -1,15 +1,16 @@
 /**
- * Clients of a simulation. Each uses a resolver, which caches answers for their TTL and asks the next overwatch if one does not answer or
- * returns SERVFAIL. Once a second, each client connects to the first address that its resolver returns for each service.
+ * Clients of a simulation. Each uses a resolver, which sends DNS queries, caches answers for their TTL, and asks the next overwatch if one
+ * does not answer or returns SERVFAIL. Once a second, each client connects to the first address that its resolver returns for each service.
  */
+import { isIPv6 } from 'node:net';
+import { getOrCreate } from '../../base/maps.ts';
 import type { RandomSource } from '../../platform/clock.ts';
-import type { ServiceAnswer } from '../../projections/answers/answers.ts';
-import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
-import type { Network, Party } from './network.ts';
-import type { SimulatedOverwatch } from './overwatch.ts';
-import { type Endpoint, partyOf, type Servers } from './servers.ts';
+import type { Io } from '../io.ts';
+import { clientsParty, type Parties } from './parties.ts';
+import { type Lookup, lookUp } from './world/dns-client.ts';
+import type { ServiceEndpoint } from './world/servers.ts';
+import type { World } from './world/world.ts';
 
-const clientsParty: Party = ['clients'];
 const clientCount = 8;
 /** A client gives up after this time. */
 const clientTimeoutMs = 5_000;
@@ -28,91 +29,81 @@ export interface ClientExperience {
 }
 
 export interface ClientsOptions {
+  readonly world: World;
+  readonly parties: Parties;
   readonly services: readonly string[];
-  /** The server of a service at this address; undefined: there is none. */
-  readonly serverOf: (service: string, address: string) => Endpoint | undefined;
-  readonly overwatches: readonly SimulatedOverwatch[];
-  readonly servers: Servers;
-  readonly network: Network;
+  readonly endpoints: readonly ServiceEndpoint[];
+  readonly overwatches: readonly { readonly name: string }[];
   readonly random: RandomSource;
 }
 
-interface CachedAnswer {
-  readonly addresses: readonly string[];
-  readonly until: number;
+/** The cache of one resolver for one service. */
+interface Cache {
+  address: string | undefined;
+  until: number;
+  /** The times of the requests that wait for the running lookup. */
+  readonly waiting: number[];
 }
 
 export interface Clients {
   readonly experiences: readonly ClientExperience[];
-  /** One request of each client to each service. */
-  request(now: number): void;
+  /** Begins one request of each client to each service. */
+  request(): void;
 }
 
-export function createClients({ services, serverOf, overwatches, servers, network, random }: ClientsOptions): Clients {
-  const experiences = services.map(
-    (service): ClientExperience => ({ service, requests: 0, failed: 0, unresolved: 0, firstFailure: null, lastFailure: null }),
-  );
-  const caches = Array.from({ length: clientCount }, () => new Map<string, CachedAnswer>());
+export function createClients({ world, parties, services, endpoints, overwatches, random }: ClientsOptions): Clients {
+  const machine = world.addMachine({ name: clientsParty, addresses: [parties.addressOf(clientsParty)] });
+  const nameservers = overwatches.map(({ name }) => parties.addressOf(name));
+  const serversOf = new Map<string, ServiceEndpoint[]>();
+  for (const endpoint of endpoints) getOrCreate(serversOf, endpoint.service, () => []).push(endpoint);
+  const users = services.map((service) => ({
+    experience: { service, requests: 0, failed: 0, unresolved: 0, firstFailure: null, lastFailure: null } as ClientExperience,
+    caches: Array.from({ length: clientCount }, (): Cache => ({ address: undefined, until: 0, waiting: [] })),
+  }));
+  let resolvers: Io | undefined;
+  const child = machine.start((io) => new Promise(() => (resolvers = io)));
 
-  /** Resolvers select a nameserver at random, and then the next ones. */
-  function resolve(service: string, now: number): CachedAnswer | undefined {
-    const first = Math.floor(overwatches.length * random());
-    for (const index of overwatches.keys()) {
-      const overwatch = overwatches[(first + index) % overwatches.length] as SimulatedOverwatch;
-      if (!network.isConnected(clientsParty, overwatch.party)) continue;
-      const answer = overwatch.answerOf(service);
-      const addresses = answer === undefined ? [] : selectedAddresses(answer, random);
-      if (answer !== undefined && addresses.length > 0) return { addresses, until: now + 1_000 * answer.ttlSeconds };
+  /** Resolvers select a nameserver at random, and then the next ones. Clients prefer IPv4. */
+  async function resolve(io: Io, service: string): Promise<Lookup | undefined> {
+    const hasIpv6 = serversOf.get(service)?.some(({ address }) => isIPv6(address));
+    const first = Math.floor(nameservers.length * random());
+    for (const nameserver of [...nameservers.slice(first), ...nameservers.slice(0, first)]) {
+      for (const type of hasIpv6 ? (['A', 'AAAA'] as const) : (['A'] as const)) {
+        const lookup = await lookUp(io, nameserver, service, type);
+        if (lookup.addresses.length > 0) return lookup;
+        if (lookup.rcode === undefined) break;
+      }
     }
     return undefined;
   }
 
-  function isServed(service: string, address: string, now: number): boolean {
-    const server = serverOf(service, address);
-    if (server === undefined || !network.isConnected(clientsParty, partyOf(server))) return false;
-    const { status, afterMs } = servers.respond(server, now);
-    return status === 200 && afterMs < clientTimeoutMs;
+  function connect(experience: ClientExperience, address: string | undefined, at: number): void {
+    const server = serversOf.get(experience.service)?.find((each) => each.address === address);
+    const response = server && machine.request(server);
+    if (response?.status === 200 && response.afterMs < clientTimeoutMs) return;
+    experience[address === undefined ? 'unresolved' : 'failed'] += 1;
+    experience.firstFailure = Math.min(experience.firstFailure ?? at, at);
+    experience.lastFailure = Math.max(experience.lastFailure ?? at, at);
+  }
+
+  async function refresh(cache: Cache, experience: ClientExperience): Promise<void> {
+    const lookup = await resolve(resolvers as Io, experience.service);
+    cache.address = lookup?.addresses[0];
+    cache.until = (cache.waiting.at(-1) as number) + 1_000 * (lookup?.ttlSeconds ?? 0);
+    for (const at of cache.waiting.splice(0)) connect(experience, cache.address, at);
   }
 
   return {
-    experiences,
-    request(now) {
-      for (const cache of caches) {
-        for (const experience of experiences) {
-          const { service } = experience;
-          let cached = cache.get(service);
-          if (cached === undefined || cached.until <= now) {
-            cached = resolve(service, now);
-            if (cached === undefined) cache.delete(service);
-            else cache.set(service, cached);
-          }
+    experiences: users.map(({ experience }) => experience),
+    request() {
+      const now = world.now();
+      for (const { experience, caches } of users) {
+        for (const cache of caches) {
           experience.requests += 1;
-          const [address] = cached?.addresses ?? [];
-          if (address !== undefined && isServed(service, address, now)) continue;
-          if (address === undefined) experience.unresolved += 1;
-          else experience.failed += 1;
-          experience.firstFailure ??= now;
-          experience.lastFailure = now;
+          if (cache.until > now) connect(experience, cache.address, now);
+          else if (cache.waiting.push(now) === 1) child.lifetime.after(0, () => void refresh(cache, experience));
         }
       }
     },
   };
-}
-
-/** The addresses of one answer: IPv4 if the name has it. */
-function selectedAddresses({ families }: ServiceAnswer, random: RandomSource): readonly string[] {
-  for (const family of [families.A, families.AAAA]) {
-    const addresses = family !== undefined && family.answerSet.variants.length > 0 ? selectVariant(family.answerSet, random) : [];
-    if (addresses.length > 0) return addresses;
-  }
-  return [];
-}
-
-function selectVariant({ variants }: AnswerSet, random: RandomSource): readonly string[] {
-  let value = random() * variants.reduce((sum, { weight }) => sum + weight, 0);
-  for (const { weight, addresses } of variants) {
-    value -= weight;
-    if (value < 0) return addresses;
-  }
-  return variants.at(-1)?.addresses ?? [];
 }

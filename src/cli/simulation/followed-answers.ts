@@ -37,11 +37,14 @@ interface AnswersOptions {
   readonly name: string;
   readonly state: State;
   readonly now: () => number;
+  /** Of the previous process, so that only differences are reported after a restart. Undefined: there was none. */
   readonly known: ReadonlyMap<string, KnownAnswer> | undefined;
+  /** Whether the log of that process has exactly the events that it had applied. */
+  readonly mustBeEqual: boolean;
 }
 
 /** Keeps the current answers, as the DNS answer table does: once for all events of a batch. */
-export function followAnswers({ name, state, now, changed, known: before }: AnswersOptions): Answers {
+export function followAnswers({ name, state, now, changed, known: before, mustBeEqual }: AnswersOptions): Answers {
   const known = new Map(before);
   /** Services whose answers may have changed, with the first cause. */
   const due = new Map<string, string>();
@@ -58,7 +61,7 @@ export function followAnswers({ name, state, now, changed, known: before }: Answ
     due.clear();
   };
   for (const service of servicesOf(state.configuration)) due.set(service, 'restart');
-  update(before !== undefined);
+  update(mustBeEqual);
   return {
     known,
     of: (service) => known.get(service)?.answer,

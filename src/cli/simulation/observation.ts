@@ -9,11 +9,11 @@ import type { EffectiveStatus } from '../../projections/servers/effective-status
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import type { SimulatedAgent } from './agent.ts';
-import type { Network } from './network.ts';
-import type { SimulatedOverwatch } from './overwatch.ts';
-import type { PublishedZone } from './published-zone.ts';
-import { type Condition, type Endpoint, partyOf, type Servers, type ServiceEndpoint } from './servers.ts';
+import type { PublishedZone } from './publishing/published-zone.ts';
+import type { ScenarioAgent } from './scenario-agent.ts';
+import type { ScenarioOverwatch } from './scenario-overwatch.ts';
+import type { Condition, Endpoint, ServiceEndpoint } from './world/servers.ts';
+import type { World } from './world/world.ts';
 
 export interface ObservedServer {
   readonly address: string;
@@ -73,16 +73,14 @@ export interface Observer {
   overrideSet(overwatch: string, command: SetOverride): void;
   overrideCleared(overwatch: string, command: Pick<SetOverride, 'service' | 'address' | 'port'>): void;
   /** Undefined: the overwatch does not run, or does not have the service. */
-  observe(overwatch: SimulatedOverwatch, service: string): ObservedService | undefined;
+  observe(overwatch: ScenarioOverwatch, service: string): ObservedService | undefined;
 }
 
 export interface ObserverOptions {
-  readonly now: () => number;
-  readonly overwatches: readonly SimulatedOverwatch[];
-  readonly servers: Servers;
-  readonly network: Network;
+  readonly world: World;
+  readonly overwatches: readonly ScenarioOverwatch[];
   readonly zone: PublishedZone | undefined;
-  readonly agents: readonly SimulatedAgent[];
+  readonly agents: readonly ScenarioAgent[];
   readonly endpoints: readonly ServiceEndpoint[];
   /** Whether a step lasts at present. */
   readonly isDisturbed: () => boolean;
@@ -98,7 +96,9 @@ interface SeenCondition {
 }
 
 export function createObserver(options: ObserverOptions): Observer {
-  const { now, overwatches, servers, network, zone, agents, endpoints, isDisturbed, appliedTtl } = options;
+  const { world, overwatches, zone, agents, endpoints, isDisturbed, appliedTtl } = options;
+  const { now, servers, network } = world;
+  const reachesServers = ({ name }: ScenarioOverwatch) => servers.all.some((server) => network.reachesServer(name, server));
   /** overwatch -> timeout and endpoint -> condition */
   const seen = new Map<string, Map<string, SeenCondition>>();
   const byEndpoint = new Map(servers.all.map((server) => [endpointText(server.address, server.port), server]));
@@ -118,30 +118,30 @@ export function createObserver(options: ObserverOptions): Observer {
     // An overwatch that reaches no server leaves the lease to another one.
     const roles = overwatches
       .filter(({ isRunning }) => isRunning)
-      .map(({ party }) => (network.isConnected(party, ['servers']) ? zone?.roleOf(party) : 'standby'));
+      .map((overwatch) => (reachesServers(overwatch) ? zone?.roleOf(overwatch) : 'standby'));
     return roles.includes('writer') && !roles.includes('blocked');
   };
   const overrideKey = (overwatch: string, { service, address }: Pick<SetOverride, 'service' | 'address'>) =>
     `${overwatch} ${service} ${address}`;
 
-  function conditionOf(overwatch: SimulatedOverwatch, server: Endpoint, timeoutMs: number): SeenCondition {
+  function conditionOf(overwatch: ScenarioOverwatch, server: Endpoint, timeoutMs: number): SeenCondition {
     const conditions = getOrCreate(seen, overwatch.name, () => new Map<string, SeenCondition>());
     return getOrCreate(conditions, `${timeoutMs} ${endpointText(server.address, server.port)}`, () => ({
       condition: currentCondition(overwatch, server, timeoutMs),
       since: now(),
     }));
   }
-  function currentCondition(overwatch: SimulatedOverwatch, server: Endpoint, timeoutMs: number): Condition {
-    return network.isConnected(overwatch.party, partyOf(server)) ? servers.conditionOf(server, timeoutMs) : 'fails';
+  function currentCondition(overwatch: ScenarioOverwatch, server: Endpoint, timeoutMs: number): Condition {
+    return network.reachesServer(overwatch.name, server) ? servers.conditionOf(server, timeoutMs) : 'fails';
   }
 
   return {
     update() {
       quietSince = now();
       for (const agent of agents) {
-        for (const { name, party, isRunning } of overwatches) {
+        for (const { name, isRunning } of overwatches) {
           const key = `${name} ${agent.name}`;
-          const isDrained = isRunning && agent.isDraining && network.isConnected(party, agent.party);
+          const isDrained = isRunning && agent.isDraining && network.isOpen(agent.name, name, 'gossip');
           if (!isDrained) drains.delete(key);
           else if (!drains.has(key)) drains.set(key, now());
         }
@@ -189,8 +189,8 @@ export function createObserver(options: ObserverOptions): Observer {
           return { address, port, condition, forMs, brokenForMs, absentForMs, drainedForMs, ...limitsOf(state, server), status, override };
         });
       // An overwatch that is cut off does not know since when a server has failed.
-      const isJudge = now() - writableSince > takeoverMs && network.isConnected(overwatch.party, ['servers']);
-      const published = isJudge ? (zone?.records.get(service) ?? []) : undefined;
+      const isJudge = now() - writableSince > takeoverMs && reachesServers(overwatch);
+      const published = isJudge ? zone?.addressesOf(service) : undefined;
       const missing = endpoints.filter(
         (endpoint) =>
           endpoint.service === service && !observed.some(({ address, port }) => address === endpoint.address && port === endpoint.port),

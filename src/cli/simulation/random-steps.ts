@@ -2,7 +2,7 @@
 import type { RandomSource } from '../../platform/clock.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { overwatchNames, type Scenario, type Step } from './scenario.ts';
-import type { Endpoint } from './servers.ts';
+import type { Endpoint } from './world/servers.ts';
 
 const second = 1_000;
 /** No step begins before the first health checks. */

@@ -8,7 +8,8 @@ import { formatProblem, type Path, type Problem, pathText, problemList, quoted }
 import { readDocument } from '../../inputs/configuration/read-document.ts';
 import { folderOf, readArgumentFile } from '../../inputs/configuration/source-file.ts';
 import { locationAt, type MapTree } from '../../inputs/configuration/tree.ts';
-import { publishingParties } from './published-zone.ts';
+import { machine } from '../../platform/host/machine.ts';
+import { clientsParty, leaseStoreParty, partyGroups, zoneParty } from './parties.ts';
 import { anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
 import { actionOf, serversOfStep, simulatedEndpointsOf } from './steps.ts';
 
@@ -38,19 +39,19 @@ export function readScenario(source: string): ReadScenario {
   const file = isName ? resolve(shippedFolder, `${source}.yaml`) : source;
   const problems = problemList('scenario');
   const remedyOfName = `the scenarios are ${shippedScenarios().join(', ')}`;
-  const text = readArgumentFile(file, (message, remedy, line = 1) =>
+  const text = readArgumentFile(machine, file, (message, remedy, line = 1) =>
     problems.report({ file: isName ? source : file, line, column: 1, path: '', message, remedy: isName ? remedyOfName : remedy }),
   )?.text;
   if (text === undefined) return problems.fail();
   const { value, tree, warnings } =
-    readDocument(schema, { text, file, environment: process.env, report: problems.report }) ?? problems.fail();
+    readDocument(machine, schema, { text, file, environment: process.env, report: problems.report }) ?? problems.fail();
   problems.failIfAny();
   const empty = tree.entries.size === 0 ? [formatProblem({ ...tree.location, path: '', message: 'is empty, so nothing fails' })] : [];
   const late = value.steps.flatMap(({ at }, index) => (at > value.duration ? [['steps', index, 'at']] : []));
   const neverRuns = { message: 'is after the end of the scenario, so the step never runs', remedy: 'increase duration' };
   return {
     scenario: value,
-    configurationPath: value.configuration === undefined ? undefined : resolve(folderOf(file), value.configuration),
+    configurationPath: value.configuration === undefined ? undefined : resolve(folderOf(machine.system, file), value.configuration),
     warnings: [
       ...warnings,
       ...empty,
@@ -70,7 +71,7 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
   const overwatches = overwatchNames(scenario);
   const agents = scenario.agents.map(({ name }) => name);
   const nodes = [...overwatches, ...agents];
-  const parties = [...nodes, 'overwatches', 'agents', 'servers', 'clients', ...publishingParties];
+  const parties = [...nodes, ...partyGroups(scenario, endpoints).keys(), clientsParty, zoneParty, leaseStoreParty];
   const unknown = (path: Path, name: string, kind: string, known: readonly string[]): Problem => {
     const intended = closestMatch(name, known);
     const remedy = intended === undefined ? `known are ${known.slice(0, 10).join(', ')}` : `did you mean ${intended}?`;

@@ -1,41 +1,36 @@
 /**
- * Runs a scenario on virtual time. Only the world is simulated: time, network, disks, servers and clients. One seed always leads to the same
- * events, byte for byte.
+ * Runs a scenario in the simulated world (`world/`), where overwatches and agents are processes as on a machine. One seed always leads to
+ * the same events, byte for byte.
  *
- *     steps ──> world ──> overwatches (real code) ──> answers ──> clients
- *                 └──────── truth ──> guarantees <──────┘
+ *     steps ──> world ──> nodes ──> DNS ──> clients
+ *                 └─ truth ─> guarantees <── answers
  */
 
+import assert from 'node:assert/strict';
 import type { EventLog } from '../../engine/log/log.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { publishers as publishersSchema } from '../../events/settings/publishers.ts';
 import { stateAt } from '../../history/past-state.ts';
-import { numberSecrets } from '../../inputs/configuration/secrets.ts';
-import { virtualClock } from '../../platform/clock.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { digest } from '../../projections/digest.ts';
 import { shown } from '../../projections/explain/timeline.ts';
-import { createAgent } from './agent.ts';
 import { type ClientExperience, createClients } from './clients.ts';
 import type { AnswerChange } from './followed-answers.ts';
-import { createGossip } from './gossip.ts';
 import { type GuaranteeId, isSettled, type Violation, violationsOf } from './guarantees.ts';
-import { createNetwork } from './network.ts';
-import { createObserver } from './observation.ts';
-import { createOverwatch, type SimulatedOverwatch } from './overwatch.ts';
-import { createPeers } from './peers.ts';
-import { createPublishedZone } from './published-zone.ts';
+import { startInstallation } from './installation.ts';
+import { createObserver, type Observer } from './observation.ts';
+import { createParties } from './parties.ts';
 import { randomSteps } from './random-steps.ts';
-import { overwatchNames, type Scenario, type Step } from './scenario.ts';
-import { seededRandom } from './seeded-random.ts';
-import { createServers } from './servers.ts';
+import type { Scenario, Step } from './scenario.ts';
+import type { ScenarioOverwatch } from './scenario-overwatch.ts';
 import { createSteps, simulatedEndpointsOf } from './steps.ts';
+import { seededRandom } from './world/seeded-random.ts';
+import { createWorld, type World } from './world/world.ts';
 
 /** The first health checks fill the answers. The timeline begins with the result. */
 const startMs = 1_000;
 
-/** Every simulation begins at this time, so that a seed always leads to the same log. */
-const beginning = Date.UTC(2026, 0, 1);
+/** A step that takes longer has met a fault of a node. */
+const stepMsMax = 300_000;
 
 export interface SimulationOptions {
   readonly scenario: Scenario;
@@ -43,7 +38,7 @@ export interface SimulationOptions {
   readonly configuration: Configuration;
   readonly seed: number;
   /** Called once in each simulated second, before the guarantees are checked. `afterMs`: since the beginning. */
-  readonly onSecond?: (afterMs: number, overwatches: readonly SimulatedOverwatch[]) => void;
+  readonly onSecond?: (afterMs: number, overwatches: readonly ScenarioOverwatch[]) => void;
 }
 
 export interface StepEntry {
@@ -63,123 +58,125 @@ export interface SimulationReport {
   readonly logs: readonly EventLog[];
 }
 
-export async function simulate({ scenario, seed, onSecond = () => {}, ...options }: SimulationOptions): Promise<SimulationReport> {
-  const configuration = numberSecrets(configurationFor(scenario, options.configuration));
-  const clock = virtualClock(beginning);
-  const end = beginning + scenario.duration;
-  const settings = configuration.configuration;
-  const services = settings.domains.map(({ name }) => name);
-  const endpoints = simulatedEndpointsOf(settings, scenario);
-  const network = createNetwork();
-  const all = new Map(endpoints.map(({ address, port }) => [`${address} ${port}`, { address, port }]));
-  const servers = createServers([...all.values()], seededRandom(seed, 'servers'));
+type Violated = (guarantee: GuaranteeId, overwatch: string, service: string | null, reason: string) => void;
+
+export async function simulate({ scenario, configuration, seed, onSecond = () => {} }: SimulationOptions): Promise<SimulationReport> {
+  const world = createWorld({ seed });
+  const [from, to] = [world.now(), world.now() + scenario.duration];
+  const services = configuration.domains.map(({ name }) => name);
+  const endpoints = simulatedEndpointsOf(configuration, scenario);
+  for (const endpoint of endpoints) world.servers.add(endpoint);
+  const parties = createParties(scenario, endpoints);
   const timeline: (AnswerChange | StepEntry)[] = [];
   const violations = new Map<string, Violation>();
+  let phase: 'start' | 'scenario' | 'end' = 'start';
 
-  const violated = (guarantee: GuaranteeId, overwatch: string, service: string | null, reason: string) => {
+  const violated: Violated = (guarantee, overwatch, service, reason) => {
     const key = `${guarantee} ${overwatch} ${service}`;
-    if (!violations.has(key)) violations.set(key, { at: clock.now(), guarantee, overwatch, service, reason });
+    if (!violations.has(key)) violations.set(key, { at: Math.min(world.now(), to), guarantee, overwatch, service, reason });
   };
-  const changed = (change: AnswerChange) => {
-    if (clock.now() >= beginning + startMs) timeline.push(change);
+  const note = (step: string): void => void timeline.push({ at: world.now(), step });
+  const changed = (change: AnswerChange): void => {
+    if (phase === 'scenario') timeline.push(change);
     if (change.isRestart) violated('restart-keeps-answers', change.overwatch, change.service, 'the answer after the restart differs');
   };
-  const gossip = createGossip(clock, network);
-  const zone = scenario.publish && createPublishedZone({ clock, network, isConditional: scenario.publish.conditional_updates });
-  const joinPeers = scenario.steps.some(({ apply }) => apply) ? createPeers(overwatchNames(scenario), network) : undefined;
-  const world = { joinPeers, clock, seed, zone, network, servers, configuration, gossip, hasAgents: scenario.agents.length > 0, changed };
-  const overwatches = overwatchNames(scenario).map((name, index) => createOverwatch(index, name, world));
-  const agents = scenario.agents.map((agent) => createAgent(agent, overwatches.length, world));
-  const observer = createObserver({
-    now: clock.now,
-    overwatches,
-    servers,
-    network,
-    zone,
-    agents,
-    endpoints,
-    isDisturbed: () => steps.running > 0,
-    appliedTtl: () => steps.appliedTtl,
-  });
-  const clients = createClients({
-    services,
-    overwatches,
-    servers,
-    network,
-    random: seededRandom(seed, 'clients'),
-    serverOf: (service, address) => endpoints.find((server) => server.service === service && server.address === address),
-  });
+  const installation = await settled(world, startInstallation(world, { scenario, configuration, parties }, changed));
+  const { overwatches } = installation;
+  const scene = { ...installation, world, parties, endpoints };
+  const observer = createObserver({ ...scene, isDisturbed: () => steps.running > 0, appliedTtl: () => steps.appliedTtl });
+  const steps = createSteps({ ...scene, observer, note, random: seededRandom(seed, 'steps') });
+  const clients = createClients({ ...scene, services, random: seededRandom(seed, 'clients') });
+  const judge = createJudge(observer, overwatches, services, violated);
 
-  /** Answers that need no check before they change. */
-  const settled = new Map<string, ServiceAnswer>();
-  function checkGuarantees(): void {
-    for (const overwatch of overwatches) {
-      for (const service of services) {
-        const key = `${overwatch.name} ${service}`;
-        const answer = overwatch.answerOf(service);
-        if (answer === undefined || settled.get(key) === answer) continue;
-        const observed = observer.observe(overwatch, service);
-        if (observed === undefined) continue;
-        for (const { guarantee, reason } of violationsOf(observed)) violated(guarantee, overwatch.name, service, reason);
-        if (isSettled(observed)) settled.set(key, answer);
-      }
+  let nextSecond = from + startMs * Math.max(1, Math.ceil((world.now() - from) / startMs));
+  /** `isDone`: of a step that is under way. The observer does not know the truth until then, so nothing is judged. */
+  async function moveTo(time: number, isDone?: () => boolean): Promise<void> {
+    for (; nextSecond <= Math.min(time, to); nextSecond += 1_000) {
+      if (await world.scheduler.runUntil(nextSecond, isDone)) return;
+      if (phase === 'start') timeline.push(...firstAnswers(overwatches, services, nextSecond));
+      phase = 'scenario';
+      onSecond(nextSecond - from, overwatches);
+      clients.request();
+      if (isDone === undefined) judge.check();
     }
+    await world.scheduler.runUntil(time, isDone);
   }
-  const update = () => {
-    settled.clear();
-    observer.update();
-  };
-  const steps = createSteps({
-    clock,
-    overwatches,
-    agents,
-    servers,
-    endpoints,
-    network,
-    zone,
-    observer,
-    random: seededRandom(seed, 'steps'),
-  });
 
   const chance = endpoints.length === 0 ? [] : randomSteps(scenario, endpoints, seededRandom(seed, 'random steps'));
-
-  const second = () => {
-    const now = clock.now();
-    onSecond(now - beginning, overwatches);
-    gossip.probe();
-    clients.request(now);
-    checkGuarantees();
-    if (now + 1_000 <= end) clock.schedule(now + 1_000, second);
-  };
-
-  for (const node of [...overwatches, ...agents]) await node.start();
-  clock.schedule(beginning + startMs, () => {
-    for (const { name, answerOf } of overwatches) {
-      for (const service of services) {
-        const answer = answerOf(service);
-        if (answer === undefined) continue;
-        const change = { at: clock.now(), overwatch: name, service, from: null, to: shown(answer), isRestart: false };
-        timeline.push({ ...change, cause: 'first health checks' });
-      }
-    }
-    second();
-  });
   for (const { at, step, isBegin } of momentsOf([...scenario.steps, ...chance], scenario.duration)) {
-    await clock.moveTo(beginning + at);
-    timeline.push({ at: clock.now(), step: steps.describe(step, isBegin) });
-    await (isBegin ? steps.begin(step) : steps.end(step));
-    update();
+    await moveTo(from + at);
+    note(steps.describe(step, isBegin));
+    await settled(world, isBegin ? steps.begin(step) : steps.end(step), moveTo);
+    judge.update();
   }
-  await clock.moveTo(end);
+  await moveTo(to);
+  phase = 'end';
 
-  const logs: EventLog[] = [];
-  for (const overwatch of overwatches) {
-    const { log, state } = await overwatch.stop();
-    logs.push(log);
+  const ends = await settled(world, Promise.all(overwatches.map((overwatch) => overwatch.stop())));
+  for (const { log, state } of ends) {
     const replayed = await stateAt(log, { at: state.at }, { isRunning: true });
-    if (digest(replayed) !== digest(state)) violated('replay-agrees', overwatch.name, null, 'the state after a replay differs');
+    if (digest(replayed) !== digest(state)) violated('replay-agrees', log.node, null, 'the state after a replay differs');
   }
-  return { from: beginning, to: end, timeline, clients: clients.experiences, violations: [...violations.values()], logs };
+  return { from, to, timeline, clients: clients.experiences, violations: [...violations.values()], logs: ends.map(({ log }) => log) };
+}
+
+/** Moves the time until the work has ended. */
+async function settled<T>(
+  world: World,
+  work: Promise<T>,
+  moveTo: (time: number, isDone: () => boolean) => Promise<unknown> = world.scheduler.runUntil,
+): Promise<T> {
+  let isDone = false;
+  void Promise.allSettled([work]).then(() => (isDone = true));
+  await moveTo(world.now() + stepMsMax, () => isDone);
+  assert(isDone, 'the nodes of a simulation respond');
+  return work;
+}
+
+function* firstAnswers(overwatches: readonly ScenarioOverwatch[], services: readonly string[], at: number): Generator<AnswerChange> {
+  for (const { name: overwatch, answerOf } of overwatches) {
+    for (const service of services) {
+      const answer = answerOf(service);
+      if (answer !== undefined)
+        yield { at, overwatch, service, from: null, to: shown(answer), isRestart: false, cause: 'first health checks' };
+    }
+  }
+}
+
+interface Judge {
+  /** Checks the guarantees. */
+  check(): void;
+  /** Call it after each step. */
+  update(): void;
+}
+
+function createJudge(
+  observer: Observer,
+  overwatches: readonly ScenarioOverwatch[],
+  services: readonly string[],
+  violated: Violated,
+): Judge {
+  /** Answers that need no check before they change. */
+  const unchanging = new Map<string, ServiceAnswer>();
+  return {
+    check() {
+      for (const overwatch of overwatches) {
+        for (const service of services) {
+          const key = `${overwatch.name} ${service}`;
+          const answer = overwatch.answerOf(service);
+          if (answer === undefined || unchanging.get(key) === answer) continue;
+          const observed = observer.observe(overwatch, service);
+          if (observed === undefined) continue;
+          for (const { guarantee, reason } of violationsOf(observed)) violated(guarantee, overwatch.name, service, reason);
+          if (isSettled(observed)) unchanging.set(key, answer);
+        }
+      }
+    },
+    update() {
+      unchanging.clear();
+      observer.update();
+    },
+  };
 }
 
 interface StepMoment {
@@ -195,14 +192,4 @@ function momentsOf(steps: readonly Step[], durationMs: number): readonly StepMom
     ...(step.for === undefined ? [] : [{ at: step.at + step.for, step, isBegin: false }]),
   ]);
   return moments.filter(({ at }) => at <= durationMs).sort((a, b) => a.at - b.at || Number(a.isBegin) - Number(b.isBegin));
-}
-
-/** Without requests to other hosts, and with a token for each service of an agent. */
-function configurationFor({ agents, publish }: Scenario, { overwatch, ...configuration }: Configuration): Configuration {
-  const services = agents.flatMap(({ backends }) => backends.map(({ service }) => service));
-  const tokens = Object.fromEntries(services.map((service) => [service, `simulated token of ${service}`]));
-  const { vantage_points: _, ...validation } = overwatch.validation;
-  const zone = { zone: publish?.zone, policy: 'sync', server: '198.51.100.53', tsig: { name: 'simulated', secret: 'simulated' } };
-  const publishers = publishersSchema.parse(publish === undefined ? {} : { dns_update: [zone] });
-  return { ...configuration, publishers, overwatch: { ...overwatch, validation, agent_tokens: { ...tokens, ...overwatch.agent_tokens } } };
 }

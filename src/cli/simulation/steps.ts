@@ -6,27 +6,29 @@ import type { ChangeAtRunTime, Command, SetOverride } from '../../commands/comma
 import { isRejection } from '../../commands/command.ts';
 import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import type { Clock, RandomSource } from '../../platform/clock.ts';
+import type { RandomSource } from '../../platform/clock.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
-import type { SimulatedAgent } from './agent.ts';
-import { mistypedPath } from './checks.ts';
-import type { Network } from './network.ts';
 import type { Observer } from './observation.ts';
-import type { SimulatedOverwatch } from './overwatch.ts';
-import type { PublishedZone } from './published-zone.ts';
+import type { Parties } from './parties.ts';
+import type { PublishedZone } from './publishing/published-zone.ts';
 import { type ActionName, actionNames, allServers, anyServer, otherServers, type Scenario, type Step } from './scenario.ts';
-import type { Disturbance, Endpoint, Servers, ServiceEndpoint } from './servers.ts';
+import type { ScenarioAgent } from './scenario-agent.ts';
+import type { ScenarioOverwatch } from './scenario-overwatch.ts';
+import type { Disturbance, Endpoint, ServiceEndpoint } from './world/servers.ts';
+import { mistypedPath } from './world/servers.ts';
+import type { World } from './world/world.ts';
 
 export interface StepsOptions {
-  readonly clock: Pick<Clock, 'now'>;
-  readonly overwatches: readonly SimulatedOverwatch[];
-  readonly agents: readonly SimulatedAgent[];
-  readonly servers: Servers;
+  readonly world: World;
+  readonly parties: Parties;
+  readonly overwatches: readonly ScenarioOverwatch[];
+  readonly agents: readonly ScenarioAgent[];
   readonly endpoints: readonly ServiceEndpoint[];
-  readonly network: Network;
   /** Undefined: nothing is published. */
   readonly zone: PublishedZone | undefined;
   readonly observer: Observer;
+  /** Adds a line to the timeline. */
+  readonly note: (text: string) => void;
   readonly random: RandomSource;
 }
 
@@ -36,6 +38,7 @@ export interface Steps {
   /** The TTL of the last file that an overwatch has accepted. */
   readonly appliedTtl: number | undefined;
   describe(step: Step, isBegin: boolean): string;
+  /** Both settle while the world runs. */
   begin(step: Step): Promise<void>;
   end(step: Step): Promise<void>;
 }
@@ -56,19 +59,25 @@ export function serversOfStep<E extends Endpoint>(text: string, endpoints: reado
   return endpoints.filter(({ address, port }) => text === address || text === endpointText(address, port));
 }
 
-export function createSteps({ clock, overwatches, agents, servers, endpoints, network, zone, observer, random }: StepsOptions): Steps {
+export function createSteps({ world, parties, overwatches, agents, endpoints, zone, observer, note, random }: StepsOptions): Steps {
+  const { servers, network } = world;
   const running = new Map<Step, End>();
   let appliedTtl: number | undefined;
   const any = servers.all[Math.floor(servers.all.length * random())];
   const select = (text: string) => serversOfStep(text, servers.all, any);
-  const overwatchOf = (name: string) => overwatches.find((overwatch) => overwatch.name === name) as SimulatedOverwatch;
+  const overwatchOf = (name: string) => overwatches.find((overwatch) => overwatch.name === name) as ScenarioOverwatch;
   const disturb = (text: string, disturbance: Disturbance) => servers.disturb(select(text), disturbance);
 
-  /** A command of a person goes to every overwatch, as the command line sends it. */
-  async function executeEverywhere(command: Command, actor: Actor, accepted: (overwatch: string) => void): Promise<void> {
+  /** A command of a person goes to every overwatch, as the command line sends it. Resolves to the rejections. */
+  async function executeEverywhere(command: Command, actor: Actor, accepted: (overwatch: string) => void): Promise<readonly string[]> {
+    const rejections: string[] = [];
     for (const overwatch of overwatches) {
-      if (overwatch.state !== undefined && !isRejection(await overwatch.execute(command, actor))) accepted(overwatch.name);
+      const outcome = await overwatch.execute(command, actor);
+      if (outcome === undefined) continue;
+      if (isRejection(outcome)) rejections.push(`${overwatch.name} rejects the change: ${outcome.rejected}`);
+      else accepted(overwatch.name);
     }
+    return rejections;
   }
 
   async function override({ server, action, service, by, reason, expires_in: expires }: NonNullable<Step['override']>): Promise<End> {
@@ -102,7 +111,8 @@ export function createSteps({ clock, overwatches, agents, servers, endpoints, ne
     const changeAll = async (change: ChangeAtRunTime['change']): Promise<void> => {
       for (const name of new Set(region === allServers ? known : [region])) {
         const command = { kind: 'changeAtRunTime', subject: 'region', name, change, force: false } as const;
-        await executeEverywhere(command, { kind: 'human', name: 'operator' }, () => {});
+        const rejections = await executeEverywhere(command, { kind: 'human', name: 'operator' }, () => {});
+        if (change.action === 'update') rejections.forEach(note);
       }
     };
     await changeAll({ action: 'update', settings: { health_check: { path: mistypedPath } } });
@@ -111,6 +121,7 @@ export function createSteps({ clock, overwatches, agents, servers, endpoints, ne
 
   async function apply({ node, ttl }: NonNullable<Step['apply']>): Promise<undefined> {
     if (await overwatchOf(node).applyTtl(ttl)) appliedTtl = ttl;
+    else note(`${node} does not accept the file`);
   }
 
   /** Undefined: the step does not last. */
@@ -129,12 +140,14 @@ export function createSteps({ clock, overwatches, agents, servers, endpoints, ne
       }
       case 'flapping': {
         const { server, every } = step.flapping as NonNullable<Step['flapping']>;
-        return disturb(server, { kind: 'flapping', everyMs: every, since: clock.now() });
+        return disturb(server, { kind: 'flapping', everyMs: every, since: world.now() });
       }
-      case 'partition':
-        return network.separate(...(step.partition as NonNullable<Step['partition']>));
+      case 'partition': {
+        const [one, other] = step.partition as NonNullable<Step['partition']>;
+        return network.cut({ from: parties.membersOf(one), to: parties.membersOf(other) });
+      }
       case 'crash': {
-        const node = [...overwatches, ...agents].find(({ name: known }) => known === step.crash) as SimulatedOverwatch | SimulatedAgent;
+        const node = [...overwatches, ...agents].find(({ name: known }) => known === step.crash) as ScenarioOverwatch | ScenarioAgent;
         node.crash();
         return () => (node.isRunning ? undefined : node.start());
       }

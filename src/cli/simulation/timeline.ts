@@ -16,6 +16,11 @@ export interface MergedChange {
 /** Changes further apart are shown as separate entries, because each may have its own cause. */
 const togetherMs = 10_000;
 
+/** Overwatches list the servers of agents in the order in which these have reached them. */
+function inFixedOrder(key: string, value: unknown): unknown {
+  return key === 'addresses' ? (value as readonly object[]).map((entry) => JSON.stringify(entry)).sort() : value;
+}
+
 export function mergeTimeline(entries: readonly (AnswerChange | StepEntry)[]): readonly (MergedChange | StepEntry)[] {
   const merged: (MergedChange | StepEntry)[] = [];
   /** The last entry of each service and change. */
@@ -27,7 +32,7 @@ export function mergeTimeline(entries: readonly (AnswerChange | StepEntry)[]): r
       continue;
     }
     const { at, overwatch, service, from, to, cause } = entry;
-    const key = JSON.stringify([service, from, to]);
+    const key = JSON.stringify([service, from, to], inFixedOrder);
     const known = open.get(key);
     const place = JSON.stringify([service, overwatch]);
     const changedAt = lastChanges.get(place) ?? Number.NEGATIVE_INFINITY;

@@ -1,7 +1,5 @@
 /** Sends commands to the agent of this host over its control socket, and prints its status. */
 
-import { existsSync, lstatSync } from 'node:fs';
-import { setTimeout } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { getOrCreate } from '../../base/maps.ts';
 import {
@@ -22,11 +20,13 @@ import {
 } from '../../nodes/agent/control/control-socket.ts';
 import { agentFolder, hostPath, inAgentFolder } from '../../platform/host-path.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
+import type { Io } from '../io.ts';
+import { style } from './colours.ts';
 import { findingExitCode, laterLines } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printStep } from './follow-move.ts';
 import { printJson } from './node-flags.ts';
-import { columns, plain, style } from './table.ts';
+import { columns, plain } from './table.ts';
 
 export interface AgentFlags {
   readonly config?: string;
@@ -35,8 +35,9 @@ export interface AgentFlags {
 }
 
 /** `join` writes the first; beside it, the second is that of an overwatch. */
-const defaultConfigurations = ['/etc/opengslb/agent.yaml', '/etc/opengslb/config.yaml'].map((path) => hostPath(path));
-export const defaultAgentConfiguration = (): string | undefined => defaultConfigurations.find((path) => existsSync(path));
+const defaultConfigurations = ['/etc/opengslb/agent.yaml', '/etc/opengslb/config.yaml'];
+export const defaultAgentConfiguration = (io: Io): string | undefined =>
+  defaultConfigurations.map((path) => hostPath(path, io.env)).find((path) => io.files.existsSync(path));
 
 export function withAgentFlags(command: Command): Command {
   return command
@@ -54,25 +55,26 @@ const pollMs = 50;
  * overwatch accepts the agent, or one has not received the change: then DNS still returns the backends.
  */
 export async function sendAndShow(
+  io: Io,
   { config, socket, json, wait }: AgentFlags & { readonly wait?: true },
   request: ControlRequest,
   done?: string,
 ): Promise<AgentStatus> {
-  const path = socketOf(socket, config);
-  let status = await withReadableErrors(() => requestAgentStatus(path, request));
+  const path = socketOf(io, socket, config);
+  let status = await withReadableErrors(() => requestAgentStatus(io, path, request));
   const isPending = () => done !== undefined && status.overwatches.some(({ reached, current }) => reached && !current);
-  for (const until = performance.now() + acknowledgeTimeoutMs; isPending() && performance.now() < until; await setTimeout(pollMs))
-    status = await withReadableErrors(() => requestAgentStatus(path, { command: 'status' }));
-  if (json && wait) printStep(true, 'accepted', status, '');
-  else if (json) printJson(status);
-  else process.stdout.write(`${done === undefined ? '' : `${style.good(done)}\n\n`}${agentStatusText(status)}\n`);
+  for (const until = io.time.monotonic() + acknowledgeTimeoutMs; isPending() && io.time.monotonic() < until; await io.time.sleep(pollMs))
+    status = await withReadableErrors(() => requestAgentStatus(io, path, { command: 'status' }));
+  if (json && wait) printStep(io, true, 'accepted', status, '');
+  else if (json) printJson(io, status);
+  else io.stdout.write(`${done === undefined ? '' : `${style.good(done)}\n\n`}${agentStatusText(io, status)}\n`);
   if (status.kubernetes !== undefined) {
     const reason = notReadyReason(status);
     if (reason !== undefined) throw new CommandFailure(reason, exitCodes.unreachable, 'see above what to do');
     return status;
   }
   // With --wait, 0 means that the server is safe to stop.
-  const exitCode = wait ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
+  const exitCode = wait ? exitCodes.unreachable : findingExitCode(io, exitCodes.unreachable);
   // A drain has no effect on a rejected backend, which may be a server of the overwatch's own file.
   const isComplete = request.command === 'status' || acceptingOverwatches(status).some(({ problem }) => problem === null);
   if (!isAccepted(status) || !isComplete) throw new CommandFailure(notAccepted, exitCode, 'see above what to do for each overwatch');
@@ -81,21 +83,21 @@ export async function sendAndShow(
 }
 
 /** The agent's unit has a folder of its own for the paths below /var/lib/opengslb. Only root can look into it. */
-function socketOf(socket: string | undefined, config: string | undefined): string {
-  const path = socket ?? configuredSocket(config);
-  const hasOwnFolder = lstatSync(agentFolder, { throwIfNoEntry: false }) !== undefined;
-  return hasOwnFolder && !existsSync(path) ? inAgentFolder(path) : path;
+function socketOf(io: Io, socket: string | undefined, config: string | undefined): string {
+  const path = socket ?? configuredSocket(io, config);
+  const hasOwnFolder = io.files.lstatSync(agentFolder, { throwIfNoEntry: false }) !== undefined;
+  return hasOwnFolder && !io.files.existsSync(path) ? inAgentFolder(path) : path;
 }
 
 /** Without a setting, the default socket path of the packages is used. */
-function configuredSocket(config: string | undefined): string {
-  const file = config ?? defaultAgentConfiguration();
-  return file === undefined ? controlPath({ state_dir: defaultStateFolder }) : controlPathIn(file, process.env);
+function configuredSocket(io: Io, config: string | undefined): string {
+  const file = config ?? defaultAgentConfiguration(io);
+  return file === undefined ? controlPath({ state_dir: defaultStateFolder(io.env) }) : controlPathIn(io, file, io.env);
 }
 
 /** The agent's gossip keys after the request. */
-export function keysFromAgent({ config, socket }: AgentFlags, request: ControlRequest) {
-  return withReadableErrors(() => requestAgentKeys(socketOf(socket, config), request));
+export function keysFromAgent(io: Io, { config, socket }: AgentFlags, request: ControlRequest) {
+  return withReadableErrors(() => requestAgentKeys(io, socketOf(io, socket, config), request));
 }
 
 async function withReadableErrors<T>(send: () => Promise<T>): Promise<T> {
@@ -108,7 +110,7 @@ async function withReadableErrors<T>(send: () => Promise<T>): Promise<T> {
   }
 }
 
-function agentStatusText(status: AgentStatus): string {
+function agentStatusText(io: Io, status: AgentStatus): string {
   const { agent, version, boot, backends, drains, overwatches, latency, tailscale, docker, kubernetes } = status;
   const accepting = acceptingOverwatches({ overwatches }).length;
   const acceptance = `accepted by ${accepting} of ${overwatches.length} overwatches`;
@@ -137,7 +139,7 @@ function agentStatusText(status: AgentStatus): string {
     ...drainLines,
     '',
     columns(['service', 'backend', 'health', 'weight', 'details'], backendRows),
-    ...laterLines(connectionLines(backends)),
+    ...laterLines(io, connectionLines(backends)),
     ...containerLines(docker),
     '',
     columns(['overwatch', 'name', 'connection', 'sent', 'acknowledged', 'claims'], overwatchRows),

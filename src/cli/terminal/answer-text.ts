@@ -2,7 +2,8 @@
 import type { ShownAnswer, ShownFamily, TimelineEntry } from '../../projections/explain/timeline.ts';
 import { textOfRegions, textsByRegion, unavailableText, unresolvedNameTexts } from '../client/answer-text.ts';
 import type { ServiceSummary } from '../client/node-api.ts';
-import { plain, style } from './table.ts';
+import { style } from './colours.ts';
+import { plain } from './table.ts';
 
 /** `127.0.0.21 127.0.0.22`, with weights where they differ, and the tier where it is not the healthy one. */
 export function shownAnswerText(answer: ShownAnswer | null, behind?: string): string {

@@ -5,7 +5,6 @@
  */
 
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
 import { parseTarget } from '../../api/operations/targets.ts';
 import { getOrCreate } from '../../base/maps.ts';
@@ -22,6 +21,8 @@ import { withPeers } from '../client/peers.ts';
 import { type Acceptance, confirmationReader } from '../comparison/confirmations.ts';
 import { clientSettings } from '../contexts/settings.ts';
 import { movedPrimariesNotes } from '../drains/primary-text.ts';
+import type { Io } from '../io.ts';
+import { style } from './colours.ts';
 import { laterLines } from './compatibility.ts';
 import { confirmationRows, requireApplied, requireCurrentReleases, requireMember, waitForAll } from './confirmations.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
@@ -30,7 +31,7 @@ import type { IdleFlags } from './idle-wait.ts';
 import { type NodeFlags, printJson, warn, withNodeFlags } from './node-flags.ts';
 import { nodesOf } from './node-selection.ts';
 import { remedyOf } from './remedies.ts';
-import { columns, plain, plainLines, style } from './table.ts';
+import { columns, plain, plainLines } from './table.ts';
 import { warnOfZones, zoneWarningsIn } from './zone-warnings.ts';
 
 export interface ChangeFlags extends NodeFlags, IdleFlags {
@@ -100,18 +101,18 @@ export function withLocalFlag(command: Command): Command {
   return command.option('--only-this-node', 'override of the selected overwatch, which its peers do not receive');
 }
 
-export async function applyToNodes<Preview extends DryRun>(flags: ChangeFlags, change: Change<Preview>): Promise<void> {
+export async function applyToNodes<Preview extends DryRun>(io: Io, flags: ChangeFlags, change: Change<Preview>): Promise<void> {
   const { apply, preview, follow, notes, clients: given, summary } = change;
-  const clients = given ?? (await nodesOf(flags));
+  const clients = given ?? (await nodesOf(io, flags));
   const { json = false, wait = false } = flags;
   if (wait && flags.dryRun) throw new CommandFailure('--wait and --dry-run exclude each other', exitCodes.usage, 'use one of them');
   if (flags.onlyThisNode && clients.length > 1)
     throw new CommandFailure(`--only-this-node requires one node, not ${clients.length}`, exitCodes.usage, 'select it with --api URL');
   if (flags.dryRun) {
     assert(preview !== undefined, 'a command with --dry-run needs a preview, so that it never applies the change');
-    return showPreview(flags, await requestEach(clients, preview), change);
+    return showPreview(io, flags, await requestEach(clients, preview), change);
   }
-  const key = flags.key ?? randomUUID();
+  const key = flags.key ?? io.randomness.uuid();
   const unreachable = flags.force || clients.length === 1 || preview === undefined ? new Map() : await checkLocalGuards(clients, preview);
   const sent = await requestEach(clients, async (client): Promise<Executed> => {
     if (unreachable.has(client)) throw unreachable.get(client);
@@ -125,10 +126,10 @@ export async function applyToNodes<Preview extends DryRun>(flags: ChangeFlags, c
   const accepted = sent.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const outcomes = sent.map((outcome) => (outcome.ok ? { ...outcome, value: resultOf(outcome.value, accepted) } : outcome));
   const { client: holder, receipt: { id } = {} } = accepted.find(({ receipt }) => receipt !== undefined) ?? {};
-  const read = confirmationReader(accepted);
+  const read = confirmationReader(io.time, accepted);
   const isAwaited = wait && accepted.length === clients.length;
   const readOnce = async () => (id ? read() : []);
-  const overwatches = isAwaited ? await waitForAll(read, (await clientSettings(flags, process.env)).timeoutMs) : await readOnce();
+  const overwatches = isAwaited ? await waitForAll(io, read, (await clientSettings(io, flags, io.env)).timeoutMs) : await readOnce();
 
   const results = outcomes.map((outcome) => (outcome.ok ? { ...where(outcome), result: outcome.value } : failed(outcome)));
   const told = accepted.find(({ receipt }) => receipt?.change)?.receipt?.change;
@@ -142,19 +143,23 @@ export async function applyToNodes<Preview extends DryRun>(flags: ChangeFlags, c
   };
   const head = id === undefined ? '' : `change ${id}${flags.onlyThisNode ? ', only on this node' : ''}: `;
   const shared = confirmationRows(overwatches).map((row, index) => `${index === 0 ? head : '  '}${row}`);
-  const text = [...summaryLines(summary, outcomes), resultRows(outcomes), ...laterLines(shared), style.dim(`idempotency key ${key}`)].join(
-    '\n',
-  );
+  const text = [
+    ...summaryLines(summary, outcomes),
+    resultRows(outcomes),
+    ...laterLines(io, shared),
+    style.dim(`idempotency key ${key}`),
+  ].join('\n');
   const followed = wait ? follow : undefined;
-  if (followed !== undefined && !change.followsAside) printStep(json, 'accepted', details, text);
-  else if (json) printJson(details);
-  else process.stdout.write(`${text}\n`);
-  warnOfZones([ofZones]);
-  warnOfTrial({ trial });
-  movedPrimariesNotes(moved).forEach(warn);
+  if (followed !== undefined && !change.followsAside) printStep(io, json, 'accepted', details, text);
+  else if (json) printJson(io, details);
+  else io.stdout.write(`${text}\n`);
+  warnOfZones(io, [ofZones]);
+  warnOfTrial(io, { trial });
+  for (const text of movedPrimariesNotes(moved)) warn(io, text);
   // The change has applied, whether or not its notes can be read.
   if (notes !== undefined && holder !== undefined && id !== undefined)
-    for (const outcome of await requestEach([holder], (client) => notes(client, id))) if (outcome.ok) outcome.value.forEach(warn);
+    for (const outcome of await requestEach([holder], (client) => notes(client, id)))
+      if (outcome.ok) for (const text of outcome.value) warn(io, text);
 
   const prefix = followed === undefined ? '' : `${change.failedText ?? notSafe}: `;
   // A node of the context that lacks the operation is such an overwatch, not a failure of its own.
@@ -163,8 +168,8 @@ export async function applyToNodes<Preview extends DryRun>(flags: ChangeFlags, c
   failIfAny(outcomes, { retry: retryText(key, outcomes, overwatches.length - accepted.length), wait, prefix });
   requireMember(overwatches, prefix);
   if (wait) requireApplied(overwatches, prefix);
-  const move = await followed?.(await withPeers(clients));
-  if (move !== undefined) await followMove(clients, { ...move, isAside: change.followsAside === true }, json, flags);
+  const move = await followed?.(await withPeers(io, clients));
+  if (move !== undefined) await followMove(io, clients, { ...move, isAside: change.followsAside === true }, json, flags);
 }
 
 interface Executed extends Acceptance {
@@ -223,12 +228,13 @@ function resultRows(outcomes: readonly NodeOutcome<string>[]): string {
 }
 
 function showPreview<Preview extends DryRun>(
+  io: Io,
   flags: ChangeFlags,
   outcomes: readonly NodeOutcome<Preview>[],
   { summary, previewText }: Change<Preview>,
 ): void {
   if (flags.json)
-    printJson({
+    printJson(io, {
       dry_run: outcomes.map((outcome) => (outcome.ok ? { ...where(outcome), ...outcome.value } : failed(outcome))),
       ...summary?.fields,
     });
@@ -242,12 +248,15 @@ function showPreview<Preview extends DryRun>(
         : distinctTexts(outcomes, previewText);
     const notes = [
       ...shifts,
-      ...new Set(outcomes.flatMap((outcome) => (outcome.ok ? [...trialLines(outcome.value), ...readinessLines(outcome.value)] : []))),
+      ...new Set(outcomes.flatMap((outcome) => (outcome.ok ? [...trialLines(outcome.value), ...readinessLines(io, outcome.value)] : []))),
     ];
-    process.stdout.write(`${[...summaryLines(summary, outcomes), table, ...(notes.length === 0 ? [] : ['', ...notes])].join('\n')}\n`);
+    io.stdout.write(`${[...summaryLines(summary, outcomes), table, ...(notes.length === 0 ? [] : ['', ...notes])].join('\n')}\n`);
   }
-  warnOfZones(outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : [])));
-  new Set(outcomes.flatMap((outcome) => (outcome.ok ? movedPrimariesNotes(outcome.value) : []))).forEach((note) => void warn(note));
+  warnOfZones(
+    io,
+    outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : [])),
+  );
+  new Set(outcomes.flatMap((outcome) => (outcome.ok ? movedPrimariesNotes(outcome.value) : []))).forEach((note) => void warn(io, note));
   failIfAny(outcomes);
 }
 
@@ -277,8 +286,11 @@ export function movedQueriesText({ moved, moved_at_least: least, queries, second
   return `moves ${share} of the queries of ${during} (${queries})`;
 }
 
-export function readinessLines({ readiness = [] }: Pick<DryRun, 'readiness'>): readonly string[] {
-  return laterLines(readiness.map((sentence) => `${style.odd('readiness:')} ${plain(sentence)}`));
+export function readinessLines(io: Io, { readiness = [] }: Pick<DryRun, 'readiness'>): readonly string[] {
+  return laterLines(
+    io,
+    readiness.map((sentence) => `${style.odd('readiness:')} ${plain(sentence)}`),
+  );
 }
 
 type WithTrial = { readonly trial?: DryRun['trial'] | undefined };
@@ -288,8 +300,8 @@ export function trialLines({ trial = [] }: WithTrial): readonly string[] {
 }
 
 /** Of a change that was accepted. */
-export function warnOfTrial({ trial = [] }: WithTrial): void {
-  for (const { passed, servers, summary } of trial) if (passed < servers) warn(summary);
+export function warnOfTrial(io: Io, { trial = [] }: WithTrial): void {
+  for (const { passed, servers, summary } of trial) if (passed < servers) warn(io, summary);
 }
 
 interface FailureOptions {

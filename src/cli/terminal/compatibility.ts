@@ -6,25 +6,30 @@ import { type OldBehavior, oldBehaviors } from '../../base/compatibility/old-beh
 import { oldFlagDefaults, oldFlags } from '../../base/compatibility/old-inputs.ts';
 import { oldJson } from '../../base/compatibility/old-outputs.ts';
 import { type Translation, translate } from '../../base/compatibility/translation.ts';
+import type { Io } from '../io.ts';
 
-/** Of the running command; a process runs only one. Undefined: the mode is off, or the command has no old output. */
-let translation: Translation | undefined;
 /** The running command. Undefined: the mode is off. */
-let oldCommand: string | undefined;
+function oldCommand(io: Io): string | undefined {
+  return releaseIn(io.env) && io.invocation.command;
+}
+
+/** Of the running command. Undefined: the mode is off, or the command has no old output. */
+function oldOutput(io: Io): Translation | undefined {
+  return hasOldWords(releaseIn(io.env)) ? oldJson[io.invocation.command ?? ''] : undefined;
+}
 
 /** `commands`: the root and all its descendants. */
-export function addCompatibility(root: Command, commands: readonly Command[]): void {
+export function addCompatibility(io: Io, root: Command, commands: readonly Command[]): void {
   for (const command of commands) for (const [flag, old] of Object.entries(oldFlags[pathOf(command)] ?? {})) addOldFlag(command, flag, old);
   root.hook('preAction', (_root, command) => {
-    const written = process.env[compatibilityVariable];
-    const release = releaseIn(process.env);
+    const written = io.env[compatibilityVariable];
+    const release = releaseIn(io.env);
     if (written && release === undefined) {
       const remedy = `Set it to ${oldReleases.join(' or ')}, or unset it.`;
       root.error(`error: ${compatibilityVariable} has the unknown value ${JSON.stringify(written)}. ${remedy}`);
     }
-    oldCommand = release && pathOf(command);
-    translation = hasOldWords(release) ? oldJson[pathOf(command)] : undefined;
-    for (const [name, value] of Object.entries(oldFlagDefaults[oldCommand ?? ''] ?? {}))
+    io.invocation.command = pathOf(command);
+    for (const [name, value] of Object.entries(oldFlagDefaults[oldCommand(io) ?? ''] ?? {}))
       if (command.getOptionValueSource(name) === 'default') command.setOptionValue(name, value);
   });
 }
@@ -48,21 +53,22 @@ function addOldFlag(command: Command, flag: string, oldFlag: string): void {
 }
 
 /** The output of `--json` as it is printed. */
-export function jsonOutput<T>(value: T): T {
+export function jsonOutput<T>(io: Io, value: T): T {
+  const translation = oldOutput(io);
   return translation === undefined ? value : (translate(value, translation) as T);
 }
 
 /** The exit code of a command that did its work and found a problem. For the first release, that was a success. */
-export function findingExitCode(exitCode: number): number {
-  return translation === undefined ? exitCode : 0;
+export function findingExitCode(io: Io, exitCode: number): number {
+  return oldOutput(io) === undefined ? exitCode : 0;
 }
 
 /** Whether the running command has this behavior of an earlier release. */
-export function restores(behavior: OldBehavior): boolean {
-  return oldBehaviors[behavior].some((command) => command === oldCommand);
+export function restores(io: Io, behavior: OldBehavior): boolean {
+  return oldBehaviors[behavior].some((command) => command === oldCommand(io));
 }
 
 /** Lines of standard output that earlier releases did not print. */
-export function laterLines(lines: readonly string[]): readonly string[] {
-  return restores('short-output') ? [] : lines;
+export function laterLines(io: Io, lines: readonly string[]): readonly string[] {
+  return restores(io, 'short-output') ? [] : lines;
 }

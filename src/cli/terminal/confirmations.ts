@@ -8,12 +8,14 @@
  *     on a removed overwatch only             1, at once, also without --wait
  *     too new for the release of one          3, also without --wait
  */
-import { setTimeout } from 'node:timers/promises';
+
 import { confirmationLines, confirmationText } from '../../history/change-text.ts';
 import type { Confirmation } from '../client/changes.ts';
+import type { Io } from '../io.ts';
+import { style } from './colours.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { progress } from './progress.ts';
-import { plain, style } from './table.ts';
+import { plain } from './table.ts';
 
 const queryEveryMs = 500;
 
@@ -39,14 +41,18 @@ export function requireCurrentReleases(overwatches: readonly Confirmation[], pre
   throw new CommandFailure(message, exitCodes.unreachable, `upgrade them; ${afterUpgrade}. The change stays in effect on the others`);
 }
 
-export async function waitForAll(read: () => Promise<readonly Confirmation[]>, timeoutMs: number): Promise<readonly Confirmation[]> {
-  const line = progress();
-  const until = performance.now() + timeoutMs;
+export async function waitForAll(
+  io: Io,
+  read: () => Promise<readonly Confirmation[]>,
+  timeoutMs: number,
+): Promise<readonly Confirmation[]> {
+  const line = progress(io);
+  const until = io.time.monotonic() + timeoutMs;
   try {
-    for (; ; await setTimeout(queryEveryMs)) {
+    for (; ; await io.time.sleep(queryEveryMs)) {
       const overwatches = await read();
       const others = notApplied(overwatches);
-      const leftMs = until - performance.now();
+      const leftMs = until - io.time.monotonic();
       if (others.every(isTooOld) || !others.every(isPending) || isOnRemovedNode(overwatches) || leftMs <= 0) return overwatches;
       line.show(() => `accepted; waiting for ${plain(others.map(({ node }) => node).join(', '))}: ${Math.ceil(leftMs / 1_000)} s left`);
     }

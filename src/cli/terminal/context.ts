@@ -9,24 +9,32 @@ import { clientSettings } from '../contexts/settings.ts';
 import { type ContextSettings, contextName, readSettingsFile, type SettingsFile } from '../contexts/settings-file.ts';
 import { settingsPath } from '../contexts/settings-path.ts';
 import { setFollowingContext, useContext } from '../contexts/use-context.ts';
+import type { Io } from '../io.ts';
+import { style } from './colours.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from './node-flags.ts';
 import { currentSettings, requestOne } from './node-selection.ts';
-import { columns, plain, style } from './table.ts';
+import { columns, plain } from './table.ts';
 
 interface JsonFlag {
   readonly json?: true;
 }
 
-export function contextCommand(): Command {
+export function contextCommand(io: Io): Command {
   return commandWith('context', 'Manage contexts', 'opengslb context list', 'opengslb context use production')
     .addCommand(
       commandWith('list', 'List contexts', 'opengslb context list')
         .option('--json', 'output as JSON')
-        .action(({ json }: JsonFlag) => list(readSettingsFile(settingsPath(process.env), process.env), json)),
+        .action(({ json }: JsonFlag) => list(io, readSettingsFile(io, settingsPath(io.system, io.env), io.env), json)),
     )
-    .addCommand(withNodeFlags(commandWith('show', 'Show the selected nodes', 'opengslb context show')).action(show))
-    .addCommand(withNodeFlags(commandWith('share', 'Print the command for another host', 'opengslb context share')).action(share))
+    .addCommand(
+      withNodeFlags(commandWith('show', 'Show the selected nodes', 'opengslb context show')).action((flags: NodeFlags) => show(io, flags)),
+    )
+    .addCommand(
+      withNodeFlags(commandWith('share', 'Print the command for another host', 'opengslb context share')).action((flags: NodeFlags) =>
+        share(io, flags),
+      ),
+    )
     .addCommand(
       commandWith('add', 'Add a context for all overwatches', 'opengslb context add production https://192.0.2.53:8080#FINGERPRINT < token')
         .argument('<name>', 'context name')
@@ -34,20 +42,22 @@ export function contextCommand(): Command {
         .option('--token <token>', 'API token (default: OPENGSLB_TOKEN, or standard input)')
         .option('--timeout <duration>', 'timeout of a request (default: 10s)')
         .option('--json', 'output as JSON')
-        .action(add),
+        .action((name: string, nodes: readonly string[], flags: Pick<NodeFlags, 'token' | 'timeout' | 'json'>) =>
+          add(io, name, nodes, flags),
+        ),
     )
     .addCommand(
       commandWith('use', 'Select the default context', 'opengslb context use production')
         .argument('<name>', 'context name')
         .action((name: string) => {
-          useContext(settingsPath(process.env), name, process.env);
-          process.stdout.write(`default context: ${name}\n`);
+          useContext(io, settingsPath(io.system, io.env), name, io.env);
+          io.stdout.write(`default context: ${name}\n`);
         }),
     );
 }
 
-function list(file: SettingsFile, json: true | undefined): void {
-  file.warnings?.forEach(warn);
+function list(io: Io, file: SettingsFile, json: true | undefined): void {
+  for (const text of file.warnings ?? []) warn(io, text);
   const shown = [...file.contexts].map(([name, context]) => ({
     name,
     current: name === file.current,
@@ -56,15 +66,15 @@ function list(file: SettingsFile, json: true | undefined): void {
     timeout: context.timeout ?? null,
   }));
   if (json) {
-    printJson({ file: file.path, contexts: shown });
+    printJson(io, { file: file.path, contexts: shown });
     return;
   }
   if (shown.length === 0) {
-    process.stdout.write(`no contexts in ${file.path}\n`);
+    io.stdout.write(`no contexts in ${file.path}\n`);
     return;
   }
   const rows = shown.map(({ name, current, endpoints, token }) => [current ? style.good('*') : '', name, endpoints.join(' '), token]);
-  process.stdout.write(`${columns(['default', 'context', 'nodes', 'token'], rows)}\n`);
+  io.stdout.write(`${columns(['default', 'context', 'nodes', 'token'], rows)}\n`);
 }
 
 /** The source of the token, never its value. */
@@ -72,32 +82,32 @@ function tokenSource({ token, tokenFile }: ContextSettings): string {
   return tokenFile ?? (token === undefined ? 'none' : 'in the settings file');
 }
 
-async function show(flags: NodeFlags): Promise<void> {
-  const { endpoints, source, timeoutMs, token } = await currentSettings(flags);
+async function show(io: Io, flags: NodeFlags): Promise<void> {
+  const { endpoints, source, timeoutMs, token } = await currentSettings(io, flags);
   if (flags.json) {
-    printJson({ source, endpoints, token: token !== undefined, timeout_ms: timeoutMs });
+    printJson(io, { source, endpoints, token: token !== undefined, timeout_ms: timeoutMs });
     return;
   }
   const tokenText = token === undefined ? 'none' : 'set';
-  process.stdout.write(`${endpoints.join('\n')}\n${style.dim(`source: ${source}; token: ${tokenText}; timeout: ${timeoutMs / 1000} s`)}\n`);
+  io.stdout.write(`${endpoints.join('\n')}\n${style.dim(`source: ${source}; token: ${tokenText}; timeout: ${timeoutMs / 1000} s`)}\n`);
 }
 
-async function share(flags: NodeFlags): Promise<void> {
-  const list = await requestOne(flags, (client) => client.call(listEndpoints));
+async function share(io: Io, flags: NodeFlags): Promise<void> {
+  const list = await requestOne(io, flags, (client) => client.call(listEndpoints));
   requireAnnounced(list);
-  warnOfMissing(list, warn);
+  warnOfMissing(list, (text) => warn(io, text));
   const nodes = pinnedEndpoints(list);
   const command = `opengslb context add production ${nodes.map(quoted).join(' ')}`;
-  if (flags.json) printJson({ nodes, command });
+  if (flags.json) printJson(io, { nodes, command });
   else
-    process.stdout.write(`${plain(command)}
+    io.stdout.write(`${plain(command)}
 `);
 }
 
 /** The brackets of an IPv6 address are a pattern for a shell. */
 const quoted = (node: string): string => (node.includes('[') ? `'${node}'` : node);
 
-async function add(name: string, nodes: readonly string[], flags: Pick<NodeFlags, 'token' | 'timeout' | 'json'>): Promise<void> {
+async function add(io: Io, name: string, nodes: readonly string[], flags: Pick<NodeFlags, 'token' | 'timeout' | 'json'>): Promise<void> {
   if (!contextName.test(name)) throw new CommandFailure('invalid context name', exitCodes.usage, 'use letters, digits, dots and dashes');
   const pinned = nodes.map((node) => {
     const parsed = parsePinnedEndpoint(node);
@@ -108,23 +118,23 @@ async function add(name: string, nodes: readonly string[], flags: Pick<NodeFlags
       'copy the line of "opengslb context share"',
     );
   });
-  const { token: given, timeoutMs } = await clientSettings({ ...flags, api: pinned.map(({ endpoint }) => endpoint) }, process.env);
-  const token = given ?? (await enteredToken());
-  const trust = await discoverPeers(pinned, { token, timeoutMs }, warn);
-  const file = settingsPath(process.env);
-  const isDefault = setFollowingContext(file, name, trust, token, process.env);
-  if (flags.json) return printJson({ file, name, current: isDefault, endpoints: trust.endpoints });
+  const { token: given, timeoutMs } = await clientSettings(io, { ...flags, api: pinned.map(({ endpoint }) => endpoint) }, io.env);
+  const token = given ?? (await enteredToken(io));
+  const trust = await discoverPeers(io, pinned, { token, timeoutMs }, (text) => warn(io, text));
+  const file = settingsPath(io.system, io.env);
+  const isDefault = setFollowingContext(io, file, name, trust, token, io.env);
+  if (flags.json) return printJson(io, { file, name, current: isDefault, endpoints: trust.endpoints });
   const selection = isDefault ? '' : ` --context ${name}`;
-  process.stdout.write(`${plain(`Added the context ${name} with ${trust.endpoints.join(', ')}. Try: opengslb status${selection}`)}\n`);
+  io.stdout.write(`${plain(`Added the context ${name} with ${trust.endpoints.join(', ')}. Try: opengslb status${selection}`)}\n`);
 }
 
-async function enteredToken(): Promise<string> {
-  if (process.stdin.isTTY) process.stderr.write('Enter the API token: ');
+async function enteredToken(io: Io): Promise<string> {
+  if (io.stdin.isTTY) io.stderr.write('Enter the API token: ');
   // Without an output, a terminal does not echo.
-  const lines = createInterface({ input: process.stdin, terminal: process.stdin.isTTY === true });
+  const lines = createInterface({ input: io.stdin, terminal: io.stdin.isTTY === true });
   const { value = '' } = await lines[Symbol.asyncIterator]().next();
   lines.close();
-  if (process.stdin.isTTY) process.stderr.write('\n');
+  if (io.stdin.isTTY) io.stderr.write('\n');
   if (isToken(value.trim())) return value.trim();
   const remedy = 'create one with "opengslb tokens create", and pass it in OPENGSLB_TOKEN or on standard input';
   throw new CommandFailure('no valid API token was given', exitCodes.usage, remedy);

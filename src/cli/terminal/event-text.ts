@@ -4,7 +4,8 @@ import { familyOf } from '../../projections/answers/address-family.ts';
 import { type Concern, describeEvent } from '../../projections/explain/events.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { ShownEvent } from '../client/node-api.ts';
-import { moment, plain, style } from './table.ts';
+import { style } from './colours.ts';
+import { moment, plain } from './table.ts';
 
 /** The description of a known event type; for unknown types, the event itself. */
 function sentenceOf(event: ShownEvent, about?: Concern): string {

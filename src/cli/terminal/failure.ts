@@ -4,8 +4,10 @@ import { describeError, ProgramError } from '../../base/program-error.ts';
 import { ConfigurationError } from '../../inputs/configuration/problem.ts';
 import { NodeError, type NodeErrorKind } from '../client/node-error.ts';
 import { SettingsError } from '../contexts/settings-error.ts';
+import type { Io } from '../io.ts';
+import { stderrStyle } from './colours.ts';
 import { remedyOf } from './remedies.ts';
-import { plainLines, stderrStyle } from './table.ts';
+import { plainLines } from './table.ts';
 
 export const exitCodes = { done: 0, failed: 1, usage: 2, unreachable: 3, difference: 4, aborted: 5, unknown: 6, notIdle: 7 } as const;
 
@@ -28,13 +30,13 @@ const codesOfNodeErrors: Readonly<Record<NodeErrorKind, number>> = {
  * Prints a failure and returns its exit code. An error without a remedy is an internal error and is printed with its
  * stack.
  */
-export function reportFailure(error: unknown): number {
+export function reportFailure(io: Io, error: unknown): number {
   const { message, stack } = error as Error;
   const remedy = error instanceof NodeError ? remedyOf(error) : describeError(error).remedy;
   const exitCode = exitCodeOf(error);
   const expected = remedy !== undefined || exitCode !== undefined || isSystemError(error);
-  process.stderr.write(`${stderrStyle.bad('opengslb:')} ${plainLines(expected ? message : (stack ?? String(error)))}\n`);
-  if (remedy !== undefined && remedy !== '') process.stderr.write(`  ${stderrStyle.dim('what to do:')} ${plainLines(remedy)}\n`);
+  io.stderr.write(`${stderrStyle.bad('opengslb:')} ${plainLines(expected ? message : (stack ?? String(error)))}\n`);
+  if (remedy !== undefined && remedy !== '') io.stderr.write(`  ${stderrStyle.dim('what to do:')} ${plainLines(remedy)}\n`);
   return exitCode ?? exitCodes.failed;
 }
 

@@ -11,7 +11,8 @@
  *
  * For servers that leave or return, `projections/waits/wait-result.ts` decides about problems and the last sentence. With `--idle`, a drain is followed further: `idle-wait.ts`.
  */
-import { setTimeout } from 'node:timers/promises';
+
+import type { Time } from '../../platform/host/time.ts';
 import { type WaitScope, waitScopeText } from '../../projections/waits/drain-status.ts';
 import { type Claim, type Wait, waitResultOf } from '../../projections/waits/wait-result.ts';
 import type { NodeClient } from '../client/client.ts';
@@ -21,11 +22,13 @@ import type { NodeError } from '../client/node-error.ts';
 import { allOverwatches } from '../client/peers.ts';
 import { type ClientFlags, clientSettings } from '../contexts/settings.ts';
 import { drainReports } from '../drains/drain-reports.ts';
+import type { Io } from '../io.ts';
+import { style } from './colours.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { createIdleWait, type IdleFlags } from './idle-wait.ts';
 import { warn } from './node-flags.ts';
 import { progress } from './progress.ts';
-import { plain, style } from './table.ts';
+import { plain } from './table.ts';
 
 /** How often the nodes are queried. */
 const queryEveryMs = 1_000;
@@ -105,6 +108,7 @@ export function returnOf(scope: WaitScope): FollowedMove {
 }
 
 export async function followMove(
+  io: Io,
   clients: readonly NodeClient[],
   move: FollowedMove,
   json: boolean,
@@ -112,58 +116,58 @@ export async function followMove(
 ): Promise<void> {
   const { words } = move;
   const scope = 'wait' in move && move.wait.direction === 'drain' ? move.wait.scope : undefined;
-  const line = progress();
+  const line = progress(io);
   const interrupt = () => {
     line.clear();
-    warn(words.failed === notSafe ? `${notSafe} yet; ${words.continues}` : words.continues);
-    process.exit(interrupted);
+    warn(io, words.failed === notSafe ? `${notSafe} yet; ${words.continues}` : words.continues);
+    io.exit(interrupted);
   };
   const print = (step: string, details: object, text: string) => {
     line.clear();
-    if (move.isAside) process.stderr.write(`${text}\n`);
-    else printStep(json, step, details, text);
+    if (move.isAside) io.stderr.write(`${text}\n`);
+    else printStep(io, json, step, details, text);
   };
   const failure = (message: string, code: number, remedy: string) =>
     new CommandFailure(`${words.failed}: ${plain(message)}`, code, `${remedy}\n    only the waiting has ended: ${words.continues}`);
   const note = (text: string) => {
     line.clear();
-    warn(text);
+    warn(io, text);
   };
-  const isLive = !json && process.stderr.isTTY;
-  const idle = flags.idle && scope !== undefined ? createIdleWait(scope, flags, { print, note, isLive, failure }) : undefined;
+  const isLive = !json && io.stderr.isTTY === true;
+  const idle = flags.idle && scope !== undefined ? createIdleWait(io.time, scope, flags, { print, note, isLive, failure }) : undefined;
   let failures = 0;
-  const startedAt = performance.now();
+  const startedAt = io.time.monotonic();
   let timeoutMs: number | undefined;
   /** Whether the problem of the view may still end in time. It is named once, because its counts change. */
   const mayEnd = async ({ awaited }: ViewOfAll): Promise<boolean> => {
     if (awaited === undefined) return false;
     if (timeoutMs === undefined) {
-      ({ timeoutMs } = await clientSettings(flags, process.env));
+      ({ timeoutMs } = await clientSettings(io, flags, io.env));
       note(`waiting up to ${timeoutMs / 1_000} s: ${awaited}`);
     }
-    return performance.now() < startedAt + timeoutMs;
+    return io.time.monotonic() < startedAt + timeoutMs;
   };
   /** Shows the time until `endsAt`, and queries the nodes again after a second, or then. */
   const nextView = async (task: string, endsAt: number): Promise<ViewOfAll> => {
-    for (const next = Math.min(performance.now() + queryEveryMs, endsAt); performance.now() < next; await setTimeout(refreshMs))
+    for (const next = Math.min(io.time.monotonic() + queryEveryMs, endsAt); io.time.monotonic() < next; await io.time.sleep(refreshMs))
       line.show(() => {
-        const left = Number.isFinite(endsAt) && `waiting until ${task}: ${Math.ceil((endsAt - performance.now()) / 1_000)} s left`;
+        const left = Number.isFinite(endsAt) && `waiting until ${task}: ${Math.ceil((endsAt - io.time.monotonic()) / 1_000)} s left`;
         return [left, idle?.text()].filter(Boolean).join('; ');
       });
-    const next = await viewOfAll(clients, move);
+    const next = await viewOfAll(io, clients, move);
     const isUnreachable = next.failure?.exitCode === exitCodes.unreachable;
     failures = isUnreachable ? failures + 1 : 0;
     if (next.failure !== undefined && (isUnreachable ? failures === failuresMax : !next.mayPass && !(await mayEnd(next))))
       throw next.failure;
     return next;
   };
-  process.once('SIGINT', interrupt);
+  const stopListening = io.signals.on('SIGINT', interrupt);
   try {
-    let view = await viewOfAll(clients, move);
-    for (const until = performance.now() + peerDelayMsMax; view.isOfPeer && view.awaited === undefined && performance.now() < until; ) {
+    let view = await viewOfAll(io, clients, move);
+    for (const until = io.time.monotonic() + peerDelayMsMax; view.isOfPeer && view.awaited === undefined && io.time.monotonic() < until; ) {
       line.show(() => 'waiting for peers');
-      await setTimeout(queryEveryMs / 2);
-      view = await viewOfAll(clients, move);
+      await io.time.sleep(queryEveryMs / 2);
+      view = await viewOfAll(io, clients, move);
     }
     if (view.failure !== undefined && !view.mayPass && !(await mayEnd(view))) throw view.failure;
     if (scope !== undefined) for (const text of await pastDrainNotes(view.overwatches, scope, idle !== undefined)) note(text);
@@ -174,12 +178,12 @@ export async function followMove(
         const { seconds = 1, percent = printed, text = '' } = view.moving ?? {};
         if (percent !== printed) print('step', { percent }, plain(`${percent} % ${text}`));
         printed = percent;
-        view = await nextView(view.awaited === undefined ? 'the last step' : 'the next query', performance.now() + 1_000 * seconds);
+        view = await nextView(view.awaited === undefined ? 'the last step' : 'the next query', io.time.monotonic() + 1_000 * seconds);
         if (failures === 0) await idle?.read(view.overwatches, Infinity);
       }
       const { applied } = words;
       if (applied === undefined) break;
-      const appliedAt = performance.now();
+      const appliedAt = io.time.monotonic();
       let { ttlSeconds } = view;
       const expiresAt = () => appliedAt + (ttlSeconds === 0 ? 0 : 1_000 * ttlSeconds + roundingMs);
       const nodes = view.overwatches.length === 1 ? 'the overwatch' : `all ${view.overwatches.length} overwatches`;
@@ -189,7 +193,7 @@ export async function followMove(
         `${applied} ${nodes}; resolvers may cache ${words.failed === notSafe ? 'it' : 'earlier answers'} for ${ttlSeconds} s`,
       );
       // The last query must succeed.
-      while (view.moving === undefined && (performance.now() < expiresAt() || failures > 0)) {
+      while (view.moving === undefined && (io.time.monotonic() < expiresAt() || failures > 0)) {
         view = await nextView('caches expire', expiresAt());
         ttlSeconds = Math.max(ttlSeconds, view.ttlSeconds);
         if (failures === 0) await idle?.read(view.overwatches, Infinity);
@@ -205,7 +209,7 @@ export async function followMove(
     print(words.steps[1], ...lastStep(move, view.claim, idle?.result()));
   } finally {
     line.clear();
-    process.off('SIGINT', interrupt);
+    stopListening();
   }
 }
 
@@ -267,8 +271,8 @@ async function separateViews(overwatches: readonly NodeClient[], viewOf: (client
 }
 
 /** `doubts`: the number of overwatches that are not read. */
-async function judgedViews(overwatches: readonly NodeClient[], wait: Wait, doubts: number): Promise<Views> {
-  const { reports, errors } = await drainReports(overwatches, wait);
+async function judgedViews(time: Time, overwatches: readonly NodeClient[], wait: Wait, doubts: number): Promise<Views> {
+  const { reports, errors } = await drainReports(time, overwatches, wait);
   const result = waitResultOf(wait, reports, doubts + errors.length);
   const obstacles = 'obstacle' in result ? [result.obstacle] : [];
   return {
@@ -281,12 +285,12 @@ async function judgedViews(overwatches: readonly NodeClient[], wait: Wait, doubt
   };
 }
 
-async function viewOfAll(clients: readonly NodeClient[], move: FollowedMove): Promise<ViewOfAll> {
+async function viewOfAll(io: Io, clients: readonly NodeClient[], move: FollowedMove): Promise<ViewOfAll> {
   const { words } = move;
-  const { overwatches, doubts } = await allOverwatches(clients);
+  const { overwatches, doubts } = await allOverwatches(io, clients);
   // A node that has just failed would cost a second timeout.
   const responding = overwatches.filter(({ endpoint }) => !doubts.some((doubt) => doubt.endpoint === endpoint));
-  const read = 'wait' in move ? judgedViews(responding, move.wait, doubts.length) : separateViews(responding, move.viewOf);
+  const read = 'wait' in move ? judgedViews(io.time, responding, move.wait, doubts.length) : separateViews(responding, move.viewOf);
   const { problems, errors, ...views } = await read;
   const all = { overwatches, ...views };
   const failed = (at: string, message: string, code: number, remedy: string): ViewOfAll => ({
@@ -312,6 +316,6 @@ async function viewOfAll(clients: readonly NodeClient[], move: FollowedMove): Pr
 }
 
 /** With `--json`, one line per step. */
-export function printStep(json: boolean, step: string, details: object, text: string): void {
-  process.stdout.write(json ? `${JSON.stringify({ step, ...details })}\n` : `${text}\n`);
+export function printStep(io: Io, json: boolean, step: string, details: object, text: string): void {
+  io.stdout.write(json ? `${JSON.stringify({ step, ...details })}\n` : `${text}\n`);
 }

@@ -9,6 +9,7 @@
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { durationMs } from '../../base/values/duration.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { counted } from '../../projections/problems/words.ts';
 import type { WaitScope } from '../../projections/waits/drain-status.ts';
 import type { NodeClient } from '../client/client.ts';
@@ -70,11 +71,11 @@ interface IdleOutput {
   readonly failure: (message: string, exitCode: number, remedy: string) => CommandFailure;
 }
 
-export function createIdleWait(scope: WaitScope, flags: IdleFlags, { print, note, isLive, failure }: IdleOutput): IdleWait {
+export function createIdleWait(time: Time, scope: WaitScope, flags: IdleFlags, { print, note, isLive, failure }: IdleOutput): IdleWait {
   const { idleTimeout = timeoutDefault, quietTime } = flags;
   const activityOf = createDrainActivity(quietTime === undefined ? undefined : Math.ceil(durationMs(quietTime) / 1_000));
   let activity = activityOf([], 0, 0);
-  const startedAt = performance.now();
+  const startedAt = time.monotonic();
   let nextReadAt = 0;
   let printed = { at: -Infinity, networks: '' };
   /** Until when resolvers may cache the server for another name. */
@@ -95,7 +96,7 @@ export function createIdleWait(scope: WaitScope, flags: IdleFlags, { print, note
     sharing: readonly ServerConnections[],
     isDue: boolean,
   ): Promise<boolean> {
-    const outcomes = await requestEach(overwatches, (client) => firstAnswered(client, sharing));
+    const outcomes = await requestEach(overwatches, (client) => firstAnswered(time, client, sharing));
     const found = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
     const [server] = found.flatMap((each) => each.server ?? []);
     if (server !== undefined) {
@@ -104,7 +105,7 @@ export function createIdleWait(scope: WaitScope, flags: IdleFlags, { print, note
       if (isDue) throw failure(message, exitCodes.failed, remedy);
       if (sharedUntil !== Infinity) note(`${message}; ${remedy}`);
       sharedUntil = Infinity;
-    } else if (sharedUntil === Infinity) sharedUntil = performance.now() + 1_000 * Math.max(0, ...found.map((each) => each.ttlSeconds));
+    } else if (sharedUntil === Infinity) sharedUntil = time.monotonic() + 1_000 * Math.max(0, ...found.map((each) => each.ttlSeconds));
     return found.length === outcomes.length;
   }
 
@@ -122,20 +123,20 @@ export function createIdleWait(scope: WaitScope, flags: IdleFlags, { print, note
 
   return {
     async read(overwatches, cachesExpireAt) {
-      if (performance.now() < nextReadAt) return false;
-      const { servers, sharing, errors } = await drainedConnections(overwatches, scope);
+      if (time.monotonic() < nextReadAt) return false;
+      const { servers, sharing, errors } = await drainedConnections(time, overwatches, scope);
       const outdated = errors.find(({ reason }) => reason === 'unknown-route');
       if (outdated !== undefined)
         throw failure(`${outdated.endpoint} has a release that counts no connections`, exitCodes.unknown, `upgrade it. ${withoutIdle}`);
       const rejected = errors.find(({ kind }) => kind !== 'unreachable');
       if (rejected !== undefined) throw failure(rejected.message, exitCodes.unreachable, rejected.remedy);
       if (errors.length === 0) requireMeasurable(servers);
-      const now = performance.now();
+      const now = time.monotonic();
       activity = activityOf(servers, now, cachesExpireAt);
       if (errors.length === 0 && servers.length === 0 && activity.unmeasured.length === 0)
         throw failure('no overwatch lists a server of this drain', exitCodes.unknown, 'list the servers with "opengslb servers list"');
       const isComplete = (await followSharing(overwatches, sharing, now >= cachesExpireAt)) && errors.length === 0;
-      nextReadAt = performance.now() + pauseMsPerServer * (servers.length + sharing.length);
+      nextReadAt = time.monotonic() + pauseMsPerServer * (servers.length + sharing.length);
       if (activity.isIdle && isComplete && now >= sharedUntil) return true;
       const lost = activity.unmeasured.filter(({ forMs }) => forMs > unmeasuredMsMax);
       if (lost.length > 0) {

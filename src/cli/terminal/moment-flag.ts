@@ -3,6 +3,7 @@ import { InvalidArgumentError } from 'commander';
 import { formatTime } from '../../base/format-time.ts';
 import type { MomentProblem } from '../../history/moments/calendar-time.ts';
 import { canonicalMoment, type Edge, fixedMoment, parseTime, restorePlus } from '../../history/moments/parse-moment.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 
 /** Checks a moment and returns it unchanged: what "now" is depends on the node or recording. */
@@ -18,20 +19,20 @@ export function acceptedMoment<T>(text: string, read: T | MomentProblem): T {
 }
 
 /** A moment as it is sent to a node, which may be of an older release. */
-export function nodeMoment<T extends string | undefined>(text: T, edge: Edge = 'start'): string | T {
-  return text === undefined ? text : acceptedMoment<string>(text, canonicalMoment(text, Date.now(), edge));
+export function nodeMoment<T extends string | undefined>(time: Time, text: T, edge: Edge = 'start'): string | T {
+  return text === undefined ? text : acceptedMoment<string>(text, canonicalMoment(text, time.wall(), edge));
 }
 
 /** A time by the clock of this machine, in RFC 3339. */
-export function canonicalTime(text: string, edge?: Edge): string {
-  return formatTime(acceptedMoment(text, parseTime(text, Date.now(), edge)).at);
+export function canonicalTime(time: Time, text: string, edge?: Edge): string {
+  return formatTime(acceptedMoment(text, parseTime(text, time.wall(), edge)).at);
 }
 
 /** `from` and `to` of a database URL in RFC 3339. A year or a month is its first day. */
-export function withCanonicalTimes(url: string): string {
+export function withCanonicalTimes(time: Time, url: string): string {
   return url.replace(/(?<=[?&])(from|to)=[^&]*/g, (pair, name: string) => {
     const value = new URLSearchParams(pair).get(name) ?? '';
     const text = /^\d{4}(-\d\d)?$/.test(value) ? `${value}-01-01`.slice(0, 10) : restorePlus(value);
-    return `${name}=${canonicalTime(text, name === 'to' ? 'end' : 'start')}`;
+    return `${name}=${canonicalTime(time, text, name === 'to' ? 'end' : 'start')}`;
   });
 }

@@ -3,7 +3,8 @@
 import { shiftTargetText } from '../../projections/explain/traffic-moves.ts';
 import { endpointText, targetText } from '../../projections/servers/endpoint.ts';
 import type { ShownAddressDrain, ShownDrain, ShownFreeze, ShownMove, ShownShift } from '../client/moves.ts';
-import { filledColumns, momentOf, plain, style, styledStatus } from './table.ts';
+import { style } from './colours.ts';
+import { filledColumns, momentOf, plain, styledStatus } from './table.ts';
 
 const commonHeads = ['next step', 'set by', 'since', 'expires', 'reason'];
 

@@ -1,21 +1,20 @@
 /** Writes the result of a command to a new file. The file has a temporary name until it is complete, because a part can look valid. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { linkSync, lstatSync, renameSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { removeAtExit } from '../../platform/remove-at-exit.ts';
+import type { Files } from '../../platform/host/files.ts';
+import { syncFolder } from '../../platform/synced-files.ts';
+import type { Io } from '../io.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 
 export type Write = (content: string | Uint8Array) => Promise<unknown>;
 
 /** Creates the file, readable by this user only, if the action succeeds. An existing file is an error. */
-export async function withNewFile<T>(path: string, action: (write: Write) => Promise<T>): Promise<T> {
-  rejectExisting(path);
-  const partial = join(dirname(path), `opengslb-${randomBytes(6).toString('hex')}.partial`);
-  const remove = removeAtExit(partial);
+export async function withNewFile<T>(io: Io, path: string, action: (write: Write) => Promise<T>): Promise<T> {
+  rejectExisting(io.files, path);
+  const partial = join(dirname(path), `opengslb-${io.randomness.bytes(6).toString('hex')}.partial`);
+  const remove = io.removeAtExit(partial);
   try {
-    const file = await open(partial, 'wx', 0o600).catch((error: Error) => {
+    const file = await io.files.promises.open(partial, 'wx', 0o600).catch((error: Error) => {
       throw Object.assign(error, { message: error.message.replace(partial, () => path) });
     });
     let result: T;
@@ -25,7 +24,7 @@ export async function withNewFile<T>(path: string, action: (write: Write) => Pro
     } finally {
       await file.close();
     }
-    publish(partial, path);
+    publish(io.files, partial, path);
     return result;
   } finally {
     await remove();
@@ -33,24 +32,27 @@ export async function withNewFile<T>(path: string, action: (write: Write) => Pro
 }
 
 /** Writes to a new file, or to standard output for `-`. */
-export function withOutput<T>(path: string, action: (write: Write) => Promise<T>): Promise<T> {
-  return path === '-'
-    ? action(async (content) => process.stdout.write(content) || once(process.stdout, 'drain'))
-    : withNewFile(path, action);
+export function withOutput<T>(io: Io, path: string, action: (write: Write) => Promise<T>): Promise<T> {
+  return path === '-' ? action(async (content) => io.stdout.write(content) || once(io.stdout, 'drain')) : withNewFile(io, path, action);
 }
 
 /** Unlike a rename, a link never replaces a file. Some file systems, such as FAT, have no links. */
-function publish(partial: string, path: string): void {
+function publish(files: Files, partial: string, path: string): void {
   try {
-    linkSync(partial, path);
+    files.linkSync(partial, path);
   } catch {
-    rejectExisting(path);
-    renameSync(partial, path);
+    rejectExisting(files, path);
+    files.renameSync(partial, path);
+  }
+  try {
+    syncFolder(files, dirname(path));
+  } catch {
+    // The file is complete, even if this user cannot read the folder or its file system cannot sync one.
   }
 }
 
-function rejectExisting(path: string): void {
-  if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
+function rejectExisting(files: Files, path: string): void {
+  if (files.lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
   throw new CommandFailure(
     `${path} already exists`,
     exitCodes.failed,

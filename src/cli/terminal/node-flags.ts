@@ -3,8 +3,10 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { canonicalDuration, durationPattern } from '../../base/values/duration.ts';
 import type { ClientFlags } from '../contexts/settings.ts';
+import type { Io } from '../io.ts';
+import { stderrStyle } from './colours.ts';
 import { jsonOutput } from './compatibility.ts';
-import { plain, stderrStyle } from './table.ts';
+import { plain } from './table.ts';
 
 export interface NodeFlags extends ClientFlags {
   readonly json?: true;
@@ -37,10 +39,10 @@ export function durationFlag(text: string): string {
 }
 
 /** Prints a note. It may contain text of others, such as a file: control characters are shown, not executed. */
-export function warn(text: string): void {
-  process.stderr.write(`${stderrStyle.odd('note:')} ${plain(text)}\n`);
+export function warn(io: Io, text: string): void {
+  io.stderr.write(`${stderrStyle.odd('note:')} ${plain(text)}\n`);
 }
 
-export function printJson(value: unknown): void {
-  process.stdout.write(`${JSON.stringify(jsonOutput(value), null, 2)}\n`);
+export function printJson(io: Io, value: unknown): void {
+  io.stdout.write(`${JSON.stringify(jsonOutput(io, value), null, 2)}\n`);
 }

@@ -2,31 +2,32 @@
 
 import { type ClientOptions, createClient, type NodeClient } from '../client/client.ts';
 import { requestFirst } from '../client/many-nodes.ts';
-import { type ClientFlags, type ClientSettings, clientSettings } from '../contexts/settings.ts';
+import type { ClientSettings } from '../contexts/client-settings.ts';
+import { type ClientFlags, clientSettings } from '../contexts/settings.ts';
+import type { Io } from '../io.ts';
 import { restores } from './compatibility.ts';
 import { warn } from './node-flags.ts';
 
-/** A command may select its nodes several times, but asks for the overwatches once. */
-let followed: Promise<ClientSettings> | undefined;
-
-export async function currentSettings(flags: ClientFlags): Promise<ClientSettings> {
-  const settings = await clientSettings(flags, process.env);
-  settings.warnings?.forEach(warn);
+export async function currentSettings(io: Io, flags: ClientFlags): Promise<ClientSettings> {
+  const settings = await clientSettings(io, flags, io.env);
+  for (const text of settings.warnings ?? []) warn(io, text);
   const { following } = settings;
   if (following === undefined) return settings;
-  followed ??= import('../contexts/follow-peers.ts').then(({ followPeers }) => followPeers(following, settings, process.env, warn));
-  return followed;
+  io.invocation.followed ??= io.time
+    .waitFor(import('../contexts/follow-peers.ts'))
+    .then(({ followPeers }) => followPeers(io, following, settings, io.env, (text) => warn(io, text)));
+  return io.invocation.followed;
 }
 
-export async function nodesOf(flags: ClientFlags): Promise<readonly NodeClient[]> {
-  const { endpoints, token, ca, timeoutMs } = await currentSettings(flags);
+export async function nodesOf(io: Io, flags: ClientFlags): Promise<readonly NodeClient[]> {
+  const { endpoints, token, ca, timeoutMs } = await currentSettings(io, flags);
   return endpoints.map((endpoint) => {
-    const options: ClientOptions = { endpoint, timeoutMs, ca, skipsLaterGuards: restores('fewer-guards') };
-    return createClient(token === undefined ? options : { ...options, token });
+    const options: ClientOptions = { endpoint, timeoutMs, ca, skipsLaterGuards: restores(io, 'fewer-guards') };
+    return createClient(io, token === undefined ? options : { ...options, token });
   });
 }
 
 /** Queries the first reachable node; unreachable ones are reported on stderr. */
-export async function requestOne<T>(flags: ClientFlags, send: (client: NodeClient) => Promise<T>): Promise<T> {
-  return requestFirst(await nodesOf(flags), send, ({ message }) => warn(`${message}; trying the next node`));
+export async function requestOne<T>(io: Io, flags: ClientFlags, send: (client: NodeClient) => Promise<T>): Promise<T> {
+  return requestFirst(await nodesOf(io, flags), send, ({ message }) => warn(io, `${message}; trying the next node`));
 }

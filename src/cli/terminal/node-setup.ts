@@ -1,7 +1,5 @@
 /** What `init` and `join` share: their flags and prompts, the report of the written files, and the start of the node. */
 
-import { hostname } from 'node:os';
-import { resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { z } from 'zod';
@@ -20,6 +18,7 @@ import { agentFolder, hostPath, sharedFolder } from '../../platform/host-path.ts
 import { readSettingsFile } from '../contexts/settings-file.ts';
 import { settingsPath } from '../contexts/settings-path.ts';
 import { addContext } from '../contexts/use-context.ts';
+import type { Io } from '../io.ts';
 import { laterLines } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printJson, warn } from './node-flags.ts';
@@ -86,17 +85,17 @@ export function withSetupFlags(command: Command): Command {
 }
 
 /** Asks on a terminal for the value of a missing flag. */
-export async function asked<T>(flag: string, question: string, parse: (text: string) => T): Promise<T> {
+export async function asked<T>(io: Io, flag: string, question: string, parse: (text: string) => T): Promise<T> {
   const missing = new CommandFailure(`${flag} is required`, exitCodes.usage, `add ${flag} with the ${question}`);
-  if (!process.stdin.isTTY || !process.stderr.isTTY) throw missing;
-  const terminal = createInterface({ input: process.stdin, output: process.stderr, prompt: `Enter the ${question}: ` });
+  if (!io.stdin.isTTY || !io.stderr.isTTY) throw missing;
+  const terminal = createInterface({ input: io.stdin, output: io.stderr, prompt: `Enter the ${question}: ` });
   try {
     terminal.prompt();
     for await (const line of terminal) {
       try {
         return parse(line.trim());
       } catch (error) {
-        process.stderr.write(`${describeError(error).message}\n`);
+        io.stderr.write(`${describeError(error).message}\n`);
         terminal.prompt();
       }
     }
@@ -107,38 +106,40 @@ export async function asked<T>(flag: string, question: string, parse: (text: str
 }
 
 /** That of the systemd units. */
-const defaultConfig = (mode: Mode): string => hostPath(`/etc/opengslb/${mode === 'agent' ? 'agent' : 'config'}.yaml`);
+const defaultConfig = (env: NodeJS.ProcessEnv, mode: Mode): string =>
+  hostPath(`/etc/opengslb/${mode === 'agent' ? 'agent' : 'config'}.yaml`, env);
 
 /** The data directories that the unit works with, the default first. None: no unit is started. */
-function foldersOfUnit(mode: Mode, { config, start, foreground, containers }: SetupFlags): readonly string[] {
-  const hasOtherConfig = config !== undefined && resolve(config) !== defaultConfig(mode);
-  if (!start || foreground || containers || hasOtherConfig || !canUseSystemd()) return [];
-  return mode === 'agent' && !agentSharesFolder() ? [agentFolder, sharedFolder] : [sharedFolder];
+function foldersOfUnit(io: Io, mode: Mode, { config, start, foreground, containers }: SetupFlags): readonly string[] {
+  const hasOtherConfig = config !== undefined && io.system.resolve(config) !== defaultConfig(io.env, mode);
+  if (!start || foreground || containers || hasOtherConfig || !canUseSystemd(io)) return [];
+  return mode === 'agent' && !agentSharesFolder(io.files, io.systemd) ? [agentFolder, sharedFolder] : [sharedFolder];
 }
 
-const startsUnit = (mode: Mode, { dataDir }: NewNode, flags: SetupFlags): boolean => foldersOfUnit(mode, flags).includes(dataDir);
+const startsUnit = (io: Io, mode: Mode, { dataDir }: NewNode, flags: SetupFlags): boolean =>
+  foldersOfUnit(io, mode, flags).includes(dataDir);
 
 /** Throws unless the node can be set up on this host. */
-export async function newNodeOf(mode: Mode, flags: SetupFlags): Promise<NewNode> {
+export async function newNodeOf(io: Io, mode: Mode, flags: SetupFlags): Promise<NewNode> {
   const { dnsPort: dns = 53, apiPort: api = 8080, peerPort: peer = 8443, gossipPort: gossip = 7946 } = flags;
   if (mode === 'overwatch' && new Set([dns, api, peer, gossip]).size < 4)
     throw new CommandFailure('two listeners have the same port', exitCodes.usage, 'select a different port for each');
   if (flags.privateAddress !== undefined && !flags.containers)
     throw new CommandFailure('--private-address is the address of containers', exitCodes.usage, 'add --containers, or leave it out');
-  const ownAddress = flags.address ?? (await asked('--address', 'IP address at which clients reach this host', reachable));
+  const ownAddress = flags.address ?? (await asked(io, '--address', 'IP address at which clients reach this host', reachable));
   const node = {
-    name: flags.name ?? hostname(),
+    name: flags.name ?? io.name,
     address: ownAddress,
     listen: flags.listen ?? ownAddress,
     ports: { dns, api, peer, gossip },
-    config: resolve(flags.config ?? defaultConfig(mode)),
-    dataDir: resolve(flags.dataDir ?? foldersOfUnit(mode, flags)[0] ?? hostPath(sharedFolder)),
+    config: io.system.resolve(flags.config ?? defaultConfig(io.env, mode)),
+    dataDir: io.system.resolve(flags.dataDir ?? foldersOfUnit(io, mode, flags)[0] ?? hostPath(sharedFolder, io.env)),
   };
-  if (mode === 'overwatch') readSettingsFile(settingsPath(process.env), process.env);
-  await checkHost(node, mode === 'agent' ? ['gossip'] : ['dns', 'api', 'peer', 'gossip']);
-  if (flags.containers) await checkContainerHost(node);
-  if (startsUnit(mode, node, flags)) newUnit(mode);
-  return mode === 'agent' ? node : { ...node, metricsAddress: await freeMetricsAddress(node) };
+  if (mode === 'overwatch') readSettingsFile(io, settingsPath(io.system, io.env), io.env);
+  await checkHost(io, node, mode === 'agent' ? ['gossip'] : ['dns', 'api', 'peer', 'gossip']);
+  if (flags.containers) await checkContainerHost(io, node);
+  if (startsUnit(io, mode, node, flags)) newUnit(io.files, mode, io.systemd);
+  return mode === 'agent' ? node : { ...node, metricsAddress: await freeMetricsAddress(io.network, node) };
 }
 
 export interface Setup {
@@ -153,17 +154,17 @@ export interface Setup {
 }
 
 /** Writes the files, starts a unit, and prints what is left to do. */
-export function completeSetup(setup: Setup, flags: SetupFlags): void {
+export async function completeSetup(io: Io, setup: Setup, flags: SetupFlags): Promise<void> {
   const { mode, node, files, nameserver, replaced } = setup;
-  const notes = [...(setup.notes ?? []), ...(flags.containers ? laterLines(privateNetworkNotes(flags.privateAddress)) : [])];
+  const notes = [...(setup.notes ?? []), ...(flags.containers ? laterLines(io, privateNetworkNotes(io.files, flags.privateAddress)) : [])];
   const { name, config, dataDir } = node;
-  writeFiles(node, files);
-  for (const note of notes) warn(note);
-  const context = 'context' in files ? addContext(settingsPath(process.env), name, files.context, process.env) : undefined;
+  writeFiles(io.files, node, files);
+  for (const note of notes) warn(io, note);
+  const context = 'context' in files ? addContext(io, settingsPath(io.system, io.env), name, files.context, io.env) : undefined;
   const startCommand = flags.containers ? 'docker compose up --detach' : `opengslb ${mode} --config ${config}`;
-  const { zones } = readWritten(config, mode, startCommand).dns;
+  const { zones } = readWritten(io, config, mode, startCommand).dns;
   const { head, records: delegation } = delegationOf(setup, zones);
-  const unit = startsUnit(mode, node, flags) ? startUnit(mode) : null;
+  const unit = startsUnit(io, mode, node, flags) ? await startUnit(io.files, mode, io.systemd) : null;
 
   const withoutUnit = flags.foreground ? `Starting the ${mode} ${name}.` : `The ${mode} is not running. Start it: ${startCommand}`;
   const selection = context?.isDefault === false ? ` --context ${context.name}` : '';
@@ -171,7 +172,7 @@ export function completeSetup(setup: Setup, flags: SetupFlags): void {
     `Wrote ${config}${files.agent ? ` and ${files.agent.path}` : ''}, and secrets in ${dataDir}.`,
     ...(context === undefined
       ? []
-      : [`Added the context ${context.name} to ${settingsPath(process.env)}. Try: opengslb status${selection}`]),
+      : [`Added the context ${context.name} to ${settingsPath(io.system, io.env)}. Try: opengslb status${selection}`]),
     unit === null ? withoutUnit : `Started ${unit}.`,
     ...replacementLines(setup),
     ...(delegation.length === 0 && replaced?.address !== node.address ? [] : ['', head, ...delegation.map((line) => `  ${line}`)]),
@@ -179,8 +180,8 @@ export function completeSetup(setup: Setup, flags: SetupFlags): void {
       ? [`Then add the DS record that this prints: opengslb dnssec ds --zone ${zones[0]?.name}${selection}`]
       : []),
   ];
-  if (flags.json) printJson({ mode, name, config, data_dir: dataDir, context: context?.name ?? null, unit, delegation, notes });
-  else process.stdout.write(`${lines.map(plain).join('\n')}\n`);
+  if (flags.json) printJson(io, { mode, name, config, data_dir: dataDir, context: context?.name ?? null, unit, delegation, notes });
+  else io.stdout.write(`${lines.map(plain).join('\n')}\n`);
 }
 
 /** The records that the parent zone needs, and the sentence before them. */
@@ -211,11 +212,11 @@ function replacementLines({ files, replaced }: Setup): readonly string[] {
 }
 
 /** The settings of an inviter may name files that this host lacks. */
-function readWritten(path: string, mode: Mode, startCommand: string) {
+function readWritten(io: Io, path: string, mode: Mode, startCommand: string) {
   try {
-    return readConfiguration({ path, mode, environment: process.env }).configuration;
+    return readConfiguration(io, { path, mode, environment: io.env }).configuration;
   } catch (error) {
-    warn(`the node is set up, but cannot start yet. Correct the following, then run: ${startCommand}`);
+    warn(io, `the node is set up, but cannot start yet. Correct the following, then run: ${startCommand}`);
     throw error;
   }
 }

@@ -1,7 +1,8 @@
 /** Overrides as a table. */
 import { targetText } from '../../projections/servers/endpoint.ts';
 import type { ShownOverride } from '../client/node-api.ts';
-import { filledColumns, momentOf, plain, style, styledStatus } from './table.ts';
+import { style } from './colours.ts';
+import { filledColumns, momentOf, plain, styledStatus } from './table.ts';
 
 export function overrideRows(overrides: readonly ShownOverride[]): string {
   const rows = overrides.map((override) => {

@@ -1,4 +1,5 @@
 /** Commands about the past ask a running node, or read a recorded log with `--log`. */
+
 import { dirname, join } from 'node:path';
 import type { Command } from 'commander';
 import { formatTime } from '../../base/format-time.ts';
@@ -13,6 +14,7 @@ import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import { version } from '../../platform/version.ts';
 import type { NodeClient } from '../client/client.ts';
 import type { ShownEvent } from '../client/node-api.ts';
+import type { Io } from '../io.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { acceptedMoment, withCanonicalTimes } from './moment-flag.ts';
 import { type NodeFlags, warn, withNodeFlags } from './node-flags.ts';
@@ -99,17 +101,18 @@ export interface RecordedLog extends HistoryQueries {
 
 /** `origin` is the URL of the node, or the path of the log. */
 export async function askPast<T>(
+  io: Io,
   flags: PastFlags,
   ofNode: (client: NodeClient) => Promise<T>,
   ofLog: (log: RecordedLog) => Promise<T>,
 ): Promise<{ readonly origin: string; readonly found: T }> {
-  if (flags.log === undefined) return requestOne(flags, async (client) => ({ origin: client.endpoint, found: await ofNode(client) }));
-  const opened = await openRecordedLog(flags.log, { skipBad: false });
-  const line = progress();
+  if (flags.log === undefined) return requestOne(io, flags, async (client) => ({ origin: client.endpoint, found: await ofNode(client) }));
+  const opened = await openRecordedLog(io, flags.log, { skipBad: false });
+  const line = progress(io);
   try {
     const { source, log } = opened;
     const pause = () => void line.show(() => `reading ${opened.name}${readShareText(opened.progress())}`);
-    const restore = log && restoreIn(flags.log, log);
+    const restore = log && restoreIn(io, flags.log, log);
     const past = createHistoryQueries(source, { pause, version, ...(restore !== undefined && { restore }) });
     return { origin: opened.name, found: await ofLog({ ...past, source, moment: (text, edge) => knownMoment(text, opened, edge) }) };
   } finally {
@@ -134,22 +137,22 @@ export async function recordedEvents(source: EventSource, positions: readonly nu
   return found;
 }
 
-export function warnOfUncheckedEnd(name: string): void {
-  warn(`the end of ${name} cannot be checked: only bundles, and complete exports since version 0.2, state their last position`);
+export function warnOfUncheckedEnd(io: Io, name: string): void {
+  warn(io, `the end of ${name} cannot be checked: only bundles, and complete exports since version 0.2, state their last position`);
 }
 
 /** The driver is loaded only for a database. */
-export async function openRecordedLog(path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
+export async function openRecordedLog(io: Io, path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
   if (!/^postgres(ql)?:\/\//.test(path)) {
-    const opened = await openReplaySource(path, options);
+    const opened = await openReplaySource(io, path, options);
     const close = () => {
-      if (opened.mayBeCut?.()) warnOfUncheckedEnd(opened.name);
+      if (opened.mayBeCut?.()) warnOfUncheckedEnd(io, opened.name);
       return opened.close();
     };
     return { ...opened, close };
   }
-  const { openPostgresSource } = await import('../../outputs/exporters/postgres-source.ts');
-  return openPostgresSource(withCanonicalTimes(path), options);
+  const { openPostgresSource } = await io.time.waitFor(import('../../outputs/exporters/postgres-source.ts'));
+  return openPostgresSource(io.network, withCanonicalTimes(io.time, path), options);
 }
 
 export function readShareText(bytes: { readonly read: number; readonly all: number } | undefined): string {
@@ -157,13 +160,13 @@ export function readShareText(bytes: { readonly read: number; readonly all: numb
 }
 
 /** Snapshots of the node in `path`, its data directory or the log in it. Undefined: this user cannot read the key that authenticates them. */
-export function restoreIn(path: string, log: EventLog): ReturnType<typeof nearestSnapshot> | undefined {
+export function restoreIn(io: Io, path: string, log: EventLog): ReturnType<typeof nearestSnapshot> | undefined {
   for (const folder of [path, dirname(path)]) {
     try {
-      const key = readPrivateFile(join(folder, 'secrets', 'redaction.key'), 32);
+      const key = readPrivateFile(io, join(folder, 'secrets', 'redaction.key'), 32);
       if (key instanceof Buffer)
         return nearestSnapshot(
-          openSnapshotFolder(join(folder, 'snapshots'), key, () => {}),
+          openSnapshotFolder(io.files, join(folder, 'snapshots'), key, () => {}),
           log,
         );
     } catch {

@@ -1,6 +1,7 @@
 /** Problems as lines of `status` and `status --all`. */
 import type { SeenProblem } from '../client/problems/problems.ts';
-import { plain, style } from './table.ts';
+import { style } from './colours.ts';
+import { plain } from './table.ts';
 
 /** Longer lists are for `--json`: the status fits on a screen. */
 export const problemsShown = 10;

@@ -1,4 +1,5 @@
 /** A progress line for long tasks. It appears only on a terminal, and only after the first second. */
+import type { Io } from '../io.ts';
 
 export interface Progress {
   /** Shows as much of the text as fits into one line, at most ten times per second. */
@@ -10,18 +11,18 @@ export interface Progress {
 const quietMs = 1000;
 const betweenMs = 100;
 
-export function progress(): Progress {
-  let next = Date.now() + quietMs;
+export function progress(io: Io): Progress {
+  let next = io.time.wall() + quietMs;
   let shown = false;
   return {
     show(text) {
-      if (!process.stderr.isTTY || Date.now() < next) return;
-      next = Date.now() + betweenMs;
+      if (!io.stderr.isTTY || io.time.wall() < next) return;
+      next = io.time.wall() + betweenMs;
       shown = true;
-      process.stderr.write(`\r\x1b[2K${text().slice(0, (process.stderr.columns || Infinity) - 1)}`);
+      io.stderr.write(`\r\x1b[2K${text().slice(0, (io.stderr.columns || Infinity) - 1)}`);
     },
     clear() {
-      if (shown) process.stderr.write('\r\x1b[2K');
+      if (shown) io.stderr.write('\r\x1b[2K');
       shown = false;
     },
   };

@@ -1,19 +1,7 @@
-/**
- * Colours and columns for terminal output. Colours are used only if the output is a terminal and NO_COLOR is not set.
- */
+/** Columns, times and safe text for terminal output. */
 import { stripVTControlCharacters } from 'node:util';
-import picocolors from 'picocolors';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
-
-function paints(stream: NodeJS.WriteStream) {
-  const colours = picocolors.createColors(stream.isTTY === true && !process.env.NO_COLOR);
-  return { good: colours.green, bad: colours.red, odd: colours.yellow, strong: colours.bold, dim: colours.dim } as const;
-}
-
-/** For standard output. */
-export const style = paints(process.stdout);
-/** For standard error, which may have another destination. */
-export const stderrStyle = paints(process.stderr);
+import { style } from './colours.ts';
 
 const printableAscii = /^[ -~]*$/;
 const emoji = /\p{Regional_Indicator}{2}|\p{Emoji_Modifier_Base}\p{Emoji_Modifier}?|\p{Emoji}\ufe0f|\p{Emoji_Presentation}/gu;

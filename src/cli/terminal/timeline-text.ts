@@ -1,7 +1,8 @@
 /** Changed answers as text for a terminal. */
 import type { TimelineEntry } from '../../projections/explain/timeline.ts';
 import { changedAnswerText } from './answer-text.ts';
-import { moment, plain, style } from './table.ts';
+import { style } from './colours.ts';
+import { moment, plain } from './table.ts';
 
 /** Two lines, so that many addresses and a long reason both fit a terminal. */
 export function entryLines(entry: TimelineEntry, begin: number): string {

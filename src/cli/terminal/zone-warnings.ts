@@ -1,5 +1,6 @@
 /** What a node reports about the effect of a change on its zones. It goes to standard error, which earlier releases left to notes. */
 import type { DryRun } from '../client/node-api.ts';
+import type { Io } from '../io.ts';
 import { warn } from './node-flags.ts';
 
 export type ZoneWarnings = Pick<DryRun, 'zone_warnings' | 'zone_warnings_omitted'>;
@@ -10,10 +11,10 @@ export function zoneWarningsIn({ zone_warnings, zone_warnings_omitted }: ZoneWar
 }
 
 /** Each once: nodes differ only in their queries. */
-export function warnOfZones(responses: readonly ZoneWarnings[]): void {
+export function warnOfZones(io: Io, responses: readonly ZoneWarnings[]): void {
   const lines = responses.flatMap(({ zone_warnings: listed = [], zone_warnings_omitted: omitted }) => [
     ...listed.map(({ message, remedy }) => `${message}; ${remedy}`),
     ...(omitted === undefined ? [] : [`${omitted} more warnings about the zones are not shown`]),
   ]);
-  new Set(lines).forEach(warn);
+  for (const text of new Set(lines)) warn(io, text);
 }

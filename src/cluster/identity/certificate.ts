@@ -5,16 +5,7 @@
  */
 // Before `toLegacyObject`, which on Node 20 loads a part of this module first, and so leaves it without `createSecureContext`.
 import 'node:tls';
-import {
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-  randomBytes,
-  sign,
-  X509Certificate,
-} from 'node:crypto';
+import { createHash, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import {
   AlgorithmIdentifier,
@@ -49,6 +40,7 @@ import {
   Validity,
   Version,
 } from '@peculiar/asn1-x509';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { identityLimits } from './limits.ts';
 
 export type Role = 'agent' | 'overwatch';
@@ -125,8 +117,6 @@ interface CertificateOptions {
   readonly now: number;
   /** Default: a new key. */
   readonly privateKey?: KeyObject;
-  /** Makes a certificate that can be repeated, for simulations. Default: a random serial number, and a random signature. */
-  readonly repeatable?: { readonly serial: Uint8Array; readonly sign: (bytes: Uint8Array) => Uint8Array };
 }
 
 const commonNameType = '2.5.4.3';
@@ -135,14 +125,17 @@ const ecdsaWithSha256 = '1.2.840.10045.4.3.2';
 const validBeforeMs = 60 * 60 * 1000;
 
 /** For signatures and key agreement, valid for one year. It is not a CA certificate. */
-export function makeCertificate({ role, id, now, privateKey = newPrivateKey(), repeatable }: CertificateOptions): OwnCertificate {
+export function makeCertificate(
+  randomness: Randomness,
+  { role, id, now, privateKey = randomness.privateKey('P-256') }: CertificateOptions,
+): OwnCertificate {
   const notBefore = now - validBeforeMs;
   const extensions = [
     extension(id_ce_basicConstraints, new BasicConstraints({ cA: false })),
     extension(id_ce_keyUsage, new KeyUsage(KeyUsageFlags.digitalSignature | KeyUsageFlags.keyAgreement)),
   ];
   const notAfter = notBefore + identityLimits.certificateLifeMs;
-  return selfSigned(commonNameOf(role, id), { notBefore, notAfter, extensions, privateKey, repeatable });
+  return selfSigned(randomness, commonNameOf(role, id), { notBefore, notAfter, extensions, privateKey });
 }
 
 const authorityName = 'opengslb-authority';
@@ -150,7 +143,7 @@ const authorityName = 'opengslb-authority';
 const noExpiry = Date.UTC(9999, 11, 31, 23, 59, 59);
 
 /** What clients of the API of one overwatch trust. It is valid at any time, and for these IP addresses only. A server can present it too. */
-export function makeAuthority(id: string, addresses: readonly string[]): OwnCertificate {
+export function makeAuthority(randomness: Randomness, id: string, addresses: readonly string[]): OwnCertificate {
   const networks = addresses.map((address) => ({ iPAddress: `${address}/${address.includes(':') ? 128 : 32}` }));
   const permitted = [{ dNSName: 'invalid' }, ...networks].map((name) => new GeneralSubtree({ base: new GeneralName(name) }));
   const extensions = [
@@ -160,9 +153,14 @@ export function makeAuthority(id: string, addresses: readonly string[]): OwnCert
     extension(id_ce_subjectAltName, new SubjectAlternativeName(addresses.map((iPAddress) => new GeneralName({ iPAddress }))), false),
     extension(id_ce_extKeyUsage, new ExtendedKeyUsage([id_kp_serverAuth]), false),
     // A replacement has the same name.
-    extension(id_ce_subjectKeyIdentifier, new SubjectKeyIdentifier(randomBytes(20)), false),
+    extension(id_ce_subjectKeyIdentifier, new SubjectKeyIdentifier(randomness.bytes(20)), false),
   ];
-  return selfSigned(`${authorityName}-${id}`, { notBefore: 0, notAfter: noExpiry, extensions, privateKey: newPrivateKey() });
+  return selfSigned(randomness, `${authorityName}-${id}`, {
+    notBefore: 0,
+    notAfter: noExpiry,
+    extensions,
+    privateKey: randomness.privateKey('P-256'),
+  });
 }
 
 /** Whether it is from `makeAuthority`, or was made with its name. Other certificates are those of operators, whose clients may pin them. */
@@ -172,6 +170,7 @@ export function isOwnAuthority({ ca, subject, issuer, publicKey }: X509Certifica
 
 /** For the addresses of the authority, and with its key. */
 export function issueServerCertificate(
+  randomness: Randomness,
   authority: X509Certificate,
   privateKey: KeyObject,
   notBefore: number,
@@ -187,7 +186,7 @@ export function issueServerCertificate(
     ...withId(id_ce_subjectAltName),
     ...keyIdentifiers.map((keyIdentifier) => extension(id_ce_authorityKeyIdentifier, new AuthorityKeyIdentifier({ keyIdentifier }), false)),
   ];
-  return new X509Certificate(encode(nameOf('opengslb-api'), issuer, { notBefore, notAfter, extensions, privateKey }));
+  return new X509Certificate(encode(randomness, nameOf('opengslb-api'), issuer, { notBefore, notAfter, extensions, privateKey }));
 }
 
 interface Contents {
@@ -196,20 +195,24 @@ interface Contents {
   readonly extensions: readonly Extension[];
   /** Of the subject, and of the issuer. */
   readonly privateKey: KeyObject;
-  readonly repeatable?: CertificateOptions['repeatable'];
 }
 
-function selfSigned(commonName: string, contents: Contents): OwnCertificate {
-  const certificate = readCertificate(encode(nameOf(commonName), nameOf(commonName), contents));
+function selfSigned(randomness: Randomness, commonName: string, contents: Contents): OwnCertificate {
+  const certificate = readCertificate(encode(randomness, nameOf(commonName), nameOf(commonName), contents));
   if (certificate === undefined) throw new Error(`cannot create a certificate for the name ${JSON.stringify(commonName)}`);
   return { ...certificate, privateKey: contents.privateKey };
 }
 
-function encode(subject: Name, issuer: Name, { notBefore, notAfter, extensions, privateKey, repeatable }: Contents): Uint8Array {
+function encode(
+  randomness: Randomness,
+  subject: Name,
+  issuer: Name,
+  { notBefore, notAfter, extensions, privateKey }: Contents,
+): Uint8Array {
   const algorithm = new AlgorithmIdentifier({ algorithm: ecdsaWithSha256 });
   const signed = new TBSCertificate({
     version: Version.v3,
-    serialNumber: serialNumber(repeatable?.serial ?? randomBytes(16)),
+    serialNumber: serialNumber(randomness.bytes(16)),
     signature: algorithm,
     issuer,
     subject,
@@ -218,7 +221,7 @@ function encode(subject: Name, issuer: Name, { notBefore, notAfter, extensions, 
     extensions: new Extensions([...extensions]),
   });
   const bytes = new Uint8Array(AsnConvert.serialize(signed));
-  const signatureValue = ownBuffer(repeatable?.sign(bytes) ?? sign('sha256', bytes, privateKey));
+  const signatureValue = ownBuffer(randomness.signature(bytes, privateKey));
   return new Uint8Array(
     AsnConvert.serialize(new AsnCertificate({ tbsCertificate: signed, signatureAlgorithm: algorithm, signatureValue })),
   );
@@ -226,12 +229,6 @@ function encode(subject: Name, issuer: Name, { notBefore, notAfter, extensions, 
 
 /** From 2050 on, the encoding would have the fraction, which RFC 5280 forbids. */
 const wholeSeconds = (time: number) => new Date(Math.floor(time / 1_000) * 1_000);
-
-/** Exported and imported again, so that new and loaded keys behave the same. */
-function newPrivateKey(): KeyObject {
-  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  return createPrivateKey(privateKey.export({ type: 'pkcs8', format: 'pem' }));
-}
 
 function nameOf(commonName: string): Name {
   const value = new AttributeValue({ utf8String: commonName });

@@ -4,9 +4,10 @@
  *
  *     nonce, 12 random bytes   encrypted JSON   tag, 16 bytes
  */
-import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, hkdfSync } from 'node:crypto';
 import { z } from 'zod';
 import { rekeyStages } from '../../base/values/vocabulary.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 
 /** `replaces`: the ids of earlier tokens. */
 export const newTokens = z.array(z.object({ token: z.string(), replaces: z.array(z.string()) }));
@@ -29,8 +30,8 @@ export const tokenIdOf = (token: string): string => tokenIdOfDigest(createHash('
 
 const keyOf = (sharedKey: Uint8Array): Buffer => Buffer.from(hkdfSync('sha256', sharedKey, '', label, 32));
 
-export function encryptCredentials(plain: Credentials, sharedKey: Uint8Array): Uint8Array {
-  const nonce = randomBytes(nonceBytes);
+export function encryptCredentials(randomness: Randomness, plain: Credentials, sharedKey: Uint8Array): Uint8Array {
+  const nonce = randomness.bytes(nonceBytes);
   const cipher = createCipheriv('aes-256-gcm', keyOf(sharedKey), nonce);
   return new Uint8Array(Buffer.concat([nonce, cipher.update(JSON.stringify(plain)), cipher.final(), cipher.getAuthTag()]));
 }

@@ -4,10 +4,10 @@
  * dates.
  */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../../platform/clock.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { commonNameOf, isDueForRotation, type Role, readCertificate } from './certificate.ts';
 import { certificateIn, type IdentityPaths, type OwnIdentity, openIdentity, rotateIdentity } from './own-certificate.ts';
@@ -22,11 +22,11 @@ export interface OverwatchIdentityOptions {
 }
 
 /** Throws `IdentityError`. */
-export function openOverwatchIdentity({ secrets, node, now, logger }: OverwatchIdentityOptions): OwnIdentity {
+export function openOverwatchIdentity(host: Host, { secrets, node, now, logger }: OverwatchIdentityOptions): OwnIdentity {
   const paths = overwatchPaths(secrets, node);
-  const identity = openIdentity(paths, now);
+  const identity = openIdentity(host, paths, now);
   if (!isDueForRotation(identity.certificate, now)) return identity;
-  const renewed = rotateIdentity(paths, identity, now);
+  const renewed = rotateIdentity(host, paths, identity, now);
   logger.info({ fingerprint: renewed.certificate.fingerprint }, 'certificate renewed');
   return renewed;
 }
@@ -35,9 +35,9 @@ export function openOverwatchIdentity({ secrets, node, now, logger }: OverwatchI
  * Fingerprint of an overwatch, which need not run; creates its certificate if there is none yet. An existing certificate
  * determines the name: the default name is the host name, which may have changed.
  */
-export function fingerprintOfOverwatch(secrets: string, node: string, now: number): string {
+export function fingerprintOfOverwatch(host: Host, secrets: string, node: string, now: number): string {
   const { certPath } = overwatchPaths(secrets, node);
-  return openIdentity(overwatchPaths(secrets, nameIn('overwatch', certPath) ?? node), now).certificate.fingerprint;
+  return openIdentity(host, overwatchPaths(secrets, nameIn(host.files, 'overwatch', certPath) ?? node), now).certificate.fingerprint;
 }
 
 export function overwatchPaths(secrets: string, node: string): IdentityPaths {
@@ -45,10 +45,10 @@ export function overwatchPaths(secrets: string, node: string): IdentityPaths {
 }
 
 /** The name in an existing certificate. */
-function nameIn(role: Role, certPath: string): string | undefined {
+function nameIn(files: Files, role: Role, certPath: string): string | undefined {
   let text: string;
   try {
-    text = readFileSync(certPath, 'utf8');
+    text = files.readFileSync(certPath, 'utf8');
   } catch {
     return undefined;
   }
@@ -74,17 +74,18 @@ export interface AgentFiles {
  *     missing                              has a certificate    state folder
  *     any other                            any                  `cert_path`, `key_path`
  */
-export function agentPaths({ identity, state_dir: stateDir }: AgentFiles): IdentityPaths {
+export function agentPaths(host: Host, { identity, state_dir: stateDir }: AgentFiles): IdentityPaths {
   const own = { certPath: join(stateDir, 'agent.crt'), keyPath: join(stateDir, 'agent.key') };
   const configured = { certPath: identity.cert_path, keyPath: identity.key_path };
-  const isOwn = isOfOriginal(configured.certPath) || (!existsSync(configured.certPath) && existsSync(own.certPath));
+  const isOwn =
+    isOfOriginal(host.files, configured.certPath) || (!host.files.existsSync(configured.certPath) && host.files.existsSync(own.certPath));
   const files = isOwn ? own : configured;
-  return { role: 'agent', id: identity.agent_id ?? nameIn('agent', files.certPath) ?? hostname(), ...files };
+  return { role: 'agent', id: identity.agent_id ?? nameIn(host.files, 'agent', files.certPath) ?? host.name, ...files };
 }
 
-function isOfOriginal(certPath: string): boolean {
+function isOfOriginal(files: Files, certPath: string): boolean {
   try {
-    return new X509Certificate(readFileSync(certPath)).toLegacyObject().subject.O === 'OpenGSLB Agent';
+    return new X509Certificate(files.readFileSync(certPath)).toLegacyObject().subject.O === 'OpenGSLB Agent';
   } catch {
     return false;
   }
@@ -106,8 +107,8 @@ export interface AgentIdentityOptions {
 const checkIntervalMs = 24 * 60 * 60 * 1000;
 
 /** Throws `IdentityError`. */
-export function openAgentIdentity({ paths, clock, logger, renewed }: AgentIdentityOptions): RenewingIdentity {
-  let identity = openIdentity(paths, clock.systemNow());
+export function openAgentIdentity(host: Host, { paths, clock, logger, renewed }: AgentIdentityOptions): RenewingIdentity {
+  let identity = openIdentity(host, paths, clock.systemNow());
   let cancel = () => {};
   /** False after a failure, and after the stop. */
   let mayCheckEarly = true;
@@ -122,7 +123,7 @@ export function openAgentIdentity({ paths, clock, logger, renewed }: AgentIdenti
     mayCheckEarly = true;
     if (!isDue()) return false;
     try {
-      identity = rotateIdentity(paths, identity, clock.systemNow());
+      identity = rotateIdentity(host, paths, identity, clock.systemNow());
       logger.info({ fingerprint: identity.certificate.fingerprint }, 'certificate renewed');
       return true;
     } catch (error) {

@@ -8,10 +8,11 @@
  */
 
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CodedError } from '../../base/program-error.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { makeSyncedFolder, renameSynced, replaceSynced, writeSynced } from '../../platform/synced-files.ts';
 import type { Rotation } from './agent-messages.ts';
 import { type Certificate, commonNameOf, isP256, makeCertificate, type OwnCertificate, type Role, readCertificate } from './certificate.ts';
@@ -80,26 +81,26 @@ const fileBytesMax = 65_536;
  *     exists       missing                missing or mismatched            creates a certificate for the key
  *     exists       mismatched             missing or mismatched            identity-damaged
  */
-export function openIdentity(paths: IdentityPaths, now: number): OwnIdentity {
+export function openIdentity(host: Host, paths: IdentityPaths, now: number): OwnIdentity {
   const { certPath, keyPath } = paths;
   try {
-    for (const path of [certPath, keyPath]) makeSyncedFolder(dirname(path));
-    const { privateKey, action } = inspectIdentity(paths);
-    if (privateKey === undefined) return createIdentity(paths, now);
-    if (action === 'load') rmSync(pendingPath(paths), { force: true });
-    else if (action === 'complete-rotation') renameSynced(pendingPath(paths), certPath);
-    else saveCertificate(certPath, makeCertificate({ ...paths, now, privateKey }));
-    return loadIdentity(paths, privateKey);
+    for (const path of [certPath, keyPath]) makeSyncedFolder(host.files, dirname(path));
+    const { privateKey, action } = inspectIdentity(host, paths);
+    if (privateKey === undefined) return createIdentity(host, paths, now);
+    if (action === 'load') host.files.rmSync(pendingPath(paths), { force: true });
+    else if (action === 'complete-rotation') renameSynced(host.files, pendingPath(paths), certPath);
+    else saveCertificate(host.files, certPath, makeCertificate(host.randomness, { ...paths, now, privateKey }));
+    return loadIdentity(host.files, paths, privateKey);
   } catch (error) {
     throw toIdentityError(keyPath, error);
   }
 }
 
 /** Throws the `IdentityError` that `openIdentity` would throw for existing files, and changes nothing. */
-export function checkIdentity(paths: IdentityPaths): void {
+export function checkIdentity(host: Host, paths: IdentityPaths): void {
   try {
-    const { privateKey, action } = inspectIdentity(paths);
-    if (privateKey !== undefined && action === 'load') loadIdentity(paths, privateKey);
+    const { privateKey, action } = inspectIdentity(host, paths);
+    if (privateKey !== undefined && action === 'load') loadIdentity(host.files, paths, privateKey);
   } catch (error) {
     throw toIdentityError(paths.keyPath, error);
   }
@@ -112,13 +113,13 @@ interface InspectedIdentity {
 }
 
 /** The table of `openIdentity`, without its actions. */
-function inspectIdentity(paths: IdentityPaths): InspectedIdentity {
+function inspectIdentity(host: Host, paths: IdentityPaths): InspectedIdentity {
   const { certPath, keyPath } = paths;
-  const privateKey = readKey(keyPath);
-  const current = readPem(certPath);
+  const privateKey = readKey(host, keyPath);
+  const current = readPem(host.files, certPath);
   if (privateKey === undefined) return current === undefined ? { action: 'create' } : keyIsLost(paths);
   if (current !== undefined && isKeyPair(current, privateKey)) return { privateKey, action: 'load' };
-  const pending = readPending(paths);
+  const pending = readPending(host.files, paths);
   if (pending !== undefined && isKeyPair(pending, privateKey)) return { privateKey, action: 'complete-rotation' };
   if (current === undefined) return { privateKey, action: 'create-certificate' };
   throw new IdentityError('identity-damaged', `${certPath} does not match the key in ${keyPath}`, remedyOf(paths));
@@ -129,17 +130,27 @@ function inspectIdentity(paths: IdentityPaths): InspectedIdentity {
  * is renamed: a crash before that leaves the old pair, and after a later one `openIdentity` completes the rotation. Throws
  * `IdentityError`.
  */
-export function rotateIdentity(paths: IdentityPaths, { certificate: previous }: OwnIdentity, now: number): OwnIdentity {
+export function rotateIdentity(host: Host, paths: IdentityPaths, { certificate: previous }: OwnIdentity, now: number): OwnIdentity {
   const { certPath, keyPath, role, id } = paths;
   try {
-    const certificate = makeCertificate({ role, id, now });
+    const certificate = makeCertificate(host.randomness, { role, id, now });
     const rotation = signedBy(previous, certificate);
-    const earlier = readEarlier(paths, [previous]).slice(0, identityLimits.earlierCertificatesMax - 1);
-    replaceSynced(earlierPath(paths), [previous, ...earlier].map((each) => pemOf(each) + keyPem(each.privateKey)).join(''), keyMode);
-    replaceSynced(rotationPath(paths), `${pemOf(previous)}${Buffer.from(rotation.signature).toString('base64')}\n`, certificateMode);
-    writeSynced(pendingPath(paths), pemOf(certificate), certificateMode);
-    replaceSynced(keyPath, keyPem(certificate.privateKey), keyMode);
-    renameSynced(pendingPath(paths), certPath);
+    const earlier = readEarlier(host.files, paths, [previous]).slice(0, identityLimits.earlierCertificatesMax - 1);
+    replaceSynced(
+      host.files,
+      earlierPath(paths),
+      [previous, ...earlier].map((each) => pemOf(each) + keyPem(each.privateKey)).join(''),
+      keyMode,
+    );
+    replaceSynced(
+      host.files,
+      rotationPath(paths),
+      `${pemOf(previous)}${Buffer.from(rotation.signature).toString('base64')}\n`,
+      certificateMode,
+    );
+    writeSynced(host.files, pendingPath(paths), pemOf(certificate), certificateMode);
+    replaceSynced(host.files, keyPath, keyPem(certificate.privateKey), keyMode);
+    renameSynced(host.files, pendingPath(paths), certPath);
     return { certificate, rotation, earlier: earlier.map((each) => signedBy(each, certificate)) };
   } catch (error) {
     throw toIdentityError(keyPath, error);
@@ -160,8 +171,8 @@ function signedBy({ der, fingerprint, privateKey }: OwnCertificate, successor: C
 }
 
 /** Newest first. A damaged pair is left out: it only helps nodes that were away. So is one of another name. */
-function readEarlier(paths: IdentityPaths, except: readonly Pick<Certificate, 'der'>[]): readonly OwnCertificate[] {
-  return (readText(earlierPath(paths)) ?? '').split(/(?=-----BEGIN CERTIFICATE-----)/).flatMap((pair) => {
+function readEarlier(files: Files, paths: IdentityPaths, except: readonly Pick<Certificate, 'der'>[]): readonly OwnCertificate[] {
+  return (readText(files, earlierPath(paths)) ?? '').split(/(?=-----BEGIN CERTIFICATE-----)/).flatMap((pair) => {
     const certificate = readCertificate(certificateIn(pair) ?? new Uint8Array());
     const privateKey = keyIn(pair);
     if (certificate?.commonName !== commonNameOf(paths.role, paths.id) || privateKey === undefined) return [];
@@ -170,22 +181,22 @@ function readEarlier(paths: IdentityPaths, except: readonly Pick<Certificate, 'd
 }
 
 /** Writes the key first: a certificate without its key is useless, and a key without a certificate gets a new one. */
-function createIdentity(paths: IdentityPaths, now: number): OwnIdentity {
+function createIdentity(host: Host, paths: IdentityPaths, now: number): OwnIdentity {
   const { role, id, certPath, keyPath } = paths;
-  const certificate = makeCertificate({ role, id, now });
+  const certificate = makeCertificate(host.randomness, { role, id, now });
   // A new identity is not the successor of the one that was moved away.
-  rmSync(earlierPath(paths), { force: true });
-  replaceSynced(keyPath, keyPem(certificate.privateKey), keyMode);
-  saveCertificate(certPath, certificate);
+  host.files.rmSync(earlierPath(paths), { force: true });
+  replaceSynced(host.files, keyPath, keyPem(certificate.privateKey), keyMode);
+  saveCertificate(host.files, certPath, certificate);
   return { certificate, rotation: null };
 }
 
-function saveCertificate(path: string, certificate: Certificate): void {
-  replaceSynced(path, pemOf(certificate), certificateMode);
+function saveCertificate(files: Files, path: string, certificate: Certificate): void {
+  replaceSynced(files, path, pemOf(certificate), certificateMode);
 }
 
-function loadIdentity(paths: IdentityPaths, privateKey: KeyObject): OwnIdentity {
-  const pem = readPem(paths.certPath);
+function loadIdentity(files: Files, paths: IdentityPaths, privateKey: KeyObject): OwnIdentity {
+  const pem = readPem(files, paths.certPath);
   const certificate = pem === undefined ? undefined : readCertificate(pem);
   if (certificate === undefined)
     throw new IdentityError('identity-damaged', `${paths.certPath} contains no valid certificate`, remedyOf(paths));
@@ -199,23 +210,23 @@ function loadIdentity(paths: IdentityPaths, privateKey: KeyObject): OwnIdentity 
       remedy,
     );
   }
-  const rotation = readRotation(paths, certificate);
+  const rotation = readRotation(files, paths, certificate);
   const known = rotation === null ? [certificate] : [certificate, { der: rotation.previousCertificate }];
-  const earlier = readEarlier(paths, known).map((each) => signedBy(each, certificate));
+  const earlier = readEarlier(files, paths, known).map((each) => signedBy(each, certificate));
   return { certificate: { ...certificate, privateKey }, rotation, earlier };
 }
 
 /** The signature of the previous key; null: there is none, or it is for another certificate. */
-function readRotation(paths: IdentityPaths, { fingerprint }: Certificate): Rotation | null {
-  const text = readText(rotationPath(paths)) ?? '';
+function readRotation(files: Files, paths: IdentityPaths, { fingerprint }: Certificate): Rotation | null {
+  const text = readText(files, rotationPath(paths)) ?? '';
   const previous = readCertificate(certificateIn(text) ?? new Uint8Array());
   const signature = new Uint8Array(Buffer.from(text.trimEnd().split('\n').at(-1) ?? '', 'base64'));
   if (previous === undefined || !verifyRotation(previous.publicKey, previous.fingerprint, fingerprint, signature)) return null;
   return { previousCertificate: previous.der, signature };
 }
 
-function readPending(paths: IdentityPaths): Uint8Array | undefined {
-  const text = readText(pendingPath(paths));
+function readPending(files: Files, paths: IdentityPaths): Uint8Array | undefined {
+  const text = readText(files, pendingPath(paths));
   // A certificate that a crash left incomplete was never used.
   return text === undefined ? undefined : certificateIn(text);
 }
@@ -229,24 +240,24 @@ function isKeyPair(der: Uint8Array, privateKey: KeyObject): boolean {
 }
 
 /** DER of the certificate, empty if the file contains none; undefined: no such file. */
-function readPem(path: string): Uint8Array | undefined {
-  const text = readText(path);
+function readPem(files: Files, path: string): Uint8Array | undefined {
+  const text = readText(files, path);
   return text === undefined ? undefined : (certificateIn(text) ?? new Uint8Array());
 }
 
-function readText(path: string): string | undefined {
+function readText(files: Files, path: string): string | undefined {
   try {
-    return statSync(path).size > fileBytesMax ? '' : readFileSync(path, 'utf8');
+    return files.statSync(path).size > fileBytesMax ? '' : files.readFileSync(path, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
 }
 
-function readKey(path: string): KeyObject | undefined {
-  const text = readText(path);
+function readKey(host: Host, path: string): KeyObject | undefined {
+  const text = readText(host.files, path);
   if (text === undefined) return undefined;
-  const mode = checkedMode(statSync(path).mode);
+  const mode = checkedMode(host.env, host.files.statSync(path).mode);
   if ((mode & 0o077) !== 0)
     throw new IdentityError(
       'identity-exposed',

@@ -52,7 +52,7 @@ const noResponse = 'no peer that has completed its own join responds';
 export function openJoining(node: Runtime, channel: Peers, exchange: Exchange, self: () => Self, isComplete: () => boolean): Joining {
   const state = node.engine.state as Configured;
   const { clock } = node.world;
-  const differencesFrom = servePeerAnswers(state, channel, exchange, isComplete);
+  const differencesFrom = servePeerAnswers(node.host.time, state, channel, exchange, isComplete);
   const listeners: ((services: Iterable<string>) => void)[] = [];
   const equalled = new Set<string>();
   const since = clock.now();
@@ -107,6 +107,7 @@ export function openJoining(node: Runtime, channel: Peers, exchange: Exchange, s
     },
     answersLike: (peer) =>
       hasEqualAnswers(
+        node.host.time,
         state,
         exchange.views().find((view) => view.peer === peer),
       ),

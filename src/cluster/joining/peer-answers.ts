@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import type { Steps } from '../../base/steps.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { answerDifference, availableAddresses } from '../../projections/answers/answer-differences.ts';
 import type { Exchange } from '../peers/exchange.ts';
@@ -38,6 +39,7 @@ export type Differences = ReadonlyMap<string, string>;
 
 /** Serves the answers of this node, and returns the comparison with the peers that `counts` selects. Undefined: none of them responds. */
 export function servePeerAnswers(
+  time: Time,
   state: Configured,
   channel: Peers,
   exchange: Pick<Exchange, 'views'>,
@@ -45,13 +47,13 @@ export function servePeerAnswers(
 ): (counts: (view: PeerView) => boolean) => Promise<Differences | undefined> {
   channel.serve(answers, () => {
     if (!isComplete()) throw new PeerError('it has lost data');
-    return runInSlices(answersOf(state));
+    return runInSlices(time, answersOf(state));
   });
   channel.serve(answered, ({ services }) => ({ services: services.filter((service) => availableAddresses(state, service).length > 0) }));
 
   return async (counts) => {
     const views = exchange.views().filter((view) => view.connection === 'connected' && counts(view));
-    const results = await Promise.all(views.map((view) => compareWith(state, view)));
+    const results = await Promise.all(views.map((view) => compareWith(time, state, view)));
     const exact = results.flatMap((result) => (result?.isExact ? [result.differences] : []));
     const [first] = exact;
     // Peers can differ from each other, so the answer of one is enough.
@@ -61,19 +63,23 @@ export function servePeerAnswers(
 }
 
 /** Undefined: the peer does not respond, has lost data itself, or runs 0.2.0. */
-export async function hasEqualAnswers(state: Configured, view: PeerView | undefined): Promise<boolean | undefined> {
-  const result = view && (await compareWith(state, view));
+export async function hasEqualAnswers(time: Time, state: Configured, view: PeerView | undefined): Promise<boolean | undefined> {
+  const result = view && (await compareWith(time, state, view));
   return result?.isExact ? result.differences.size === 0 : undefined;
 }
 
 /** Undefined: the peer does not respond. */
-async function compareWith(state: Configured, view: PeerView): Promise<{ differences: Differences; isExact: boolean } | undefined> {
+async function compareWith(
+  time: Time,
+  state: Configured,
+  view: PeerView,
+): Promise<{ differences: Differences; isExact: boolean } | undefined> {
   try {
     const theirs = await view.peer
       .request(answers, null, responseMsMax)
       .catch((error) => (isUnsupported(error) ? undefined : Promise.reject(error)));
-    if (theirs === undefined) return { differences: await emptyAnswers(state, view), isExact: false };
-    return { differences: await runInSlices(differencesFrom(state, view.name, theirs)), isExact: true };
+    if (theirs === undefined) return { differences: await emptyAnswers(time, state, view), isExact: false };
+    return { differences: await runInSlices(time, differencesFrom(state, view.name, theirs)), isExact: true };
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;
     return undefined;
@@ -101,8 +107,8 @@ function* differencesFrom(state: Configured, peer: string, theirs: AnswerList): 
 }
 
 /** For a peer of 0.2.0: the services for which only it has servers. */
-async function emptyAnswers(state: Configured, { peer, name }: PeerView): Promise<Differences> {
-  const empty = (await runInSlices(answersOf(state))).flatMap(([service, addresses]) => (addresses.length === 0 ? [service] : []));
+async function emptyAnswers(time: Time, state: Configured, { peer, name }: PeerView): Promise<Differences> {
+  const empty = (await runInSlices(time, answersOf(state))).flatMap(([service, addresses]) => (addresses.length === 0 ? [service] : []));
   const differences = new Map<string, string>();
   for (let first = 0; first < empty.length; first += servicesMax) {
     const { services } = await peer.request(answered, { services: empty.slice(first, first + servicesMax) }, responseMsMax);

@@ -6,8 +6,9 @@ import { Agent } from 'node:https';
 import { z } from 'zod';
 import { CodedError } from '../../base/program-error.ts';
 import { errorCode } from '../../platform/error-code.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { type JsonResponse, requestJson } from '../../platform/http-request.ts';
-import { createClientContext, type TlsFilePaths } from '../../platform/tls-files.ts';
+import { readClientContext, type TlsFilePaths } from '../../platform/tls-files.ts';
 
 /** Programs match on the code. */
 export type EtcdErrorCode =
@@ -53,7 +54,7 @@ const loginProblem = /auth|user name is empty|permission denied/;
 /** Codes of OpenSSL and Node. */
 const tlsProblem = /CERT|SSL|TLS|UNABLE_TO_/;
 
-export function createEtcdClient({ endpoints, username, password, tls = {}, timeoutMs }: EtcdOptions): EtcdRequest {
+export function createEtcdClient(host: Host, { endpoints, username, password, tls = {}, timeoutMs }: EtcdOptions): EtcdRequest {
   let current = 0;
   let token: string | undefined;
   /** Not the global one, which would lend connections with the client certificate to other requests. */
@@ -63,9 +64,9 @@ export function createEtcdClient({ endpoints, username, password, tls = {}, time
     const headers = token === undefined ? {} : { authorization: token };
     const url = new URL(path, endpoint);
     const isSecure = url.protocol === 'https:';
-    if (isSecure) agent ??= new Agent({ keepAlive: true, timeout: idleMs, secureContext: createClientContext(tls) });
+    if (isSecure) agent ??= createAgent(host, tls);
     const request = { method: 'POST', headers, body, agent: isSecure ? agent : undefined };
-    const response = await requestJson(url, { ...request, timeoutMs, bytesMax: answerBytesMax });
+    const response = await requestJson(host, url, { ...request, timeoutMs, bytesMax: answerBytesMax });
     if (response.status >= 300 && response.status < 400) throw new Error('unexpected redirect');
     const content = response.json();
     if (content === undefined) throw notJson(response);
@@ -156,4 +157,9 @@ function rejected(reason: string): EtcdError {
     `etcd rejected the login: ${reason}`,
     'check etcd.username and etcd.password, and the role of the user',
   );
+}
+
+function createAgent(host: Host, tls: TlsFilePaths): Agent {
+  const { secureContext, options } = readClientContext(host, tls, {});
+  return new Agent({ keepAlive: true, timeout: idleMs, secureContext, ca: options.ca });
 }

@@ -8,6 +8,7 @@
  */
 import { z } from 'zod';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { createEtcdClient, type EtcdOptions } from './etcd-client.ts';
 import type { LeaseAnswer, LeaseStore, Term } from './lease-store.ts';
 
@@ -45,8 +46,8 @@ const termOf = (lease: string, { value, mod_revision: token }: { readonly value:
 const storeTime = (date: number | undefined) => (date === undefined ? {} : { storeNow: date });
 
 /** `clock`: the time of etcd has whole seconds; the clock of this node adds the milliseconds if it shows the same second. */
-export function openEtcdLeases(options: EtcdOptions & { readonly clock: Pick<Clock, 'systemNow'> }): LeaseStore {
-  const request = createEtcdClient(options);
+export function openEtcdLeases(host: Host, options: EtcdOptions & { readonly clock: Pick<Clock, 'systemNow'> }): LeaseStore {
+  const request = createEtcdClient(host, options);
   const keyOf = (lease: string, part: 'term' | 'held' | 'note') => encode(`${folder}${lease}/${part}`);
   const get = (key: string) => ({ request_range: { key } });
   const put = (key: string, value: string, lease = '0') => ({ request_put: { key, value: encode(value), lease } });

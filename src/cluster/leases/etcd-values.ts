@@ -1,5 +1,6 @@
 /** Shared values in etcd: `opengslb/leases/KEY/value`, so that a role that may use leases needs no further permission. */
 import { z } from 'zod';
+import type { Host } from '../../platform/host/host.ts';
 import { createEtcdClient, type EtcdOptions } from './etcd-client.ts';
 import type { ValueStore } from './value-store.ts';
 
@@ -9,8 +10,8 @@ const decode = (text: string) => Buffer.from(text, 'base64').toString();
 const range = z.object({ kvs: z.array(z.object({ key: z.string(), value: z.string().default('') })).default([]) });
 const transaction = z.object({ succeeded: z.boolean().default(false) });
 
-export function openEtcdValues(options: EtcdOptions): ValueStore {
-  const request = createEtcdClient(options);
+export function openEtcdValues(host: Host, options: EtcdOptions): ValueStore {
+  const request = createEtcdClient(host, options);
   const keyOf = (name: string) => encode(folder + name + suffix);
   const read = async (keys: object) => (await request('/v3/kv/range', keys, range)).body.kvs;
   return {

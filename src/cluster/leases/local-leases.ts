@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import { keepDamaged, replaceSynced } from '../../platform/synced-files.ts';
 import type { LeaseStore, Term } from './lease-store.ts';
@@ -21,9 +22,9 @@ const notesBytesMax = 256 * 1024 * 1024;
  * `clock`: never goes back, also not behind the events of the log. `last`: the last terms before this start, which continue. `notesFile`: is
  * created with the first note; without it, notes are lost with the process.
  */
-export function createLocalLeases(clock: Pick<Clock, 'now'>, last: readonly Term[] = [], notesFile?: string): LeaseStore {
+export function createLocalLeases(host: Host, clock: Pick<Clock, 'now'>, last: readonly Term[] = [], notesFile?: string): LeaseStore {
   const leases = new Map<string, Lease>(last.map((term) => [term.lease, { term, expiresAt: 0, isFree: false }]));
-  const notes = notesFile === undefined ? new Map<string, string>() : storedNotes(notesFile);
+  const notes = notesFile === undefined ? new Map<string, string>() : storedNotes(host, notesFile);
   return {
     async acquire({ lease, holder, ttlMs }) {
       const now = clock.now();
@@ -50,7 +51,7 @@ export function createLocalLeases(clock: Pick<Clock, 'now'>, last: readonly Term
       const isHeld = current?.term.token === token && !current.isFree && current.expiresAt > clock.now();
       if (!isHeld) return false;
       notes.set(lease, text);
-      if (notesFile !== undefined) replaceSynced(notesFile, JSON.stringify(Object.fromEntries(notes)), 0o600);
+      if (notesFile !== undefined) replaceSynced(host.files, notesFile, JSON.stringify(Object.fromEntries(notes)), 0o600);
       return true;
     },
     close: async () => {},
@@ -58,19 +59,19 @@ export function createLocalLeases(clock: Pick<Clock, 'now'>, last: readonly Term
 }
 
 /** Empty if the file is missing or damaged. */
-function storedNotes(file: string): Map<string, string> {
+function storedNotes(host: Host, file: string): Map<string, string> {
   try {
-    const stored = readPrivateFile(file, notesBytesMax);
+    const stored = readPrivateFile(host, file, notesBytesMax);
     return new Map(stored && Object.entries(z.record(z.string(), z.string()).parse(JSON.parse(stored.toString()))));
   } catch {
-    keepDamaged(file);
+    keepDamaged(host.files, file);
     return new Map();
   }
 }
 
 /** The values of a node that shares them with no other. `file` is created with the first one. */
-export function openLocalValues(file: string): ValueStore {
-  let values = storedNotes(file);
+export function openLocalValues(host: Host, file: string): ValueStore {
+  let values = storedNotes(host, file);
   return {
     get: async (key) => values.get(key),
     list: async (prefix) =>
@@ -80,7 +81,7 @@ export function openLocalValues(file: string): ValueStore {
       const changed = new Map(values);
       if (after === undefined) changed.delete(key);
       else changed.set(key, after);
-      replaceSynced(file, JSON.stringify(Object.fromEntries(changed)), 0o600);
+      replaceSynced(host.files, file, JSON.stringify(Object.fromEntries(changed)), 0o600);
       values = changed;
       return true;
     },

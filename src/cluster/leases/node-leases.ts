@@ -4,6 +4,7 @@ import { durationMs } from '../../base/values/duration.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import type { World } from '../../engine/world.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from './lease-keeper.ts';
 import { isProvisional, type LeaseStore, type Term } from './lease-store.ts';
 import { type LeaseSettings, openLeaseStore } from './open-lease-store.ts';
@@ -30,7 +31,7 @@ export interface NodeLeases {
   hold(lease: string, options: HoldOptions): Promise<LeaseKeeper>;
 }
 
-export function openNodeLeases(node: LeasingNode, settings: LeaseSettings): NodeLeases {
+export function openNodeLeases(host: Host, node: LeasingNode, settings: LeaseSettings): NodeLeases {
   const { engine, world, folder, logger } = node;
   const holder = holderName(node);
   const ttlMs = durationMs(settings.ttl);
@@ -39,7 +40,7 @@ export function openNodeLeases(node: LeasingNode, settings: LeaseSettings): Node
     return last && { term: { lease, holder, token: last.token, beganAt: last.beganAt }, isHeld: last.isHeld };
   };
   const last = [...engine.state.leases.keys()].flatMap((lease) => termOf(lease)?.term ?? []).filter((term) => !isProvisional(term));
-  const store = openLeaseStore(settings, { clock: world.clock, folder, last });
+  const store = openLeaseStore(host, settings, { clock: world.clock, folder, last });
   node.onStop(() => store.close());
   const lastTerm = (lease: string) => {
     const last = termOf(lease);

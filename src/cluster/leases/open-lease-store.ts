@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { tlsFilePathsOf } from '../../platform/tls-files.ts';
 import { openEtcdLeases } from './etcd-leases.ts';
 import { openEtcdValues } from './etcd-values.ts';
@@ -37,23 +38,23 @@ export interface LocalLeaseOptions {
 }
 
 /** Throws a `PostgresError` if `postgres.url` is not valid. */
-export function openLeaseStore(settings: LeaseSettings, { clock, folder, last }: LocalLeaseOptions): LeaseStore {
+export function openLeaseStore(host: Host, settings: LeaseSettings, { clock, folder, last }: LocalLeaseOptions): LeaseStore {
   const { ttl, postgres, etcd } = settings;
   const store = leaseStoreOf(settings);
   const timeoutMs = timeoutMsOf(ttl);
-  if (store === 'postgres' && postgres !== undefined) return openPostgresLeases({ url: postgres.url, timeoutMs });
-  if (store === 'etcd' && etcd !== undefined) return openEtcdLeases({ ...etcd, tls: tlsFilePathsOf(etcd), timeoutMs, clock });
-  return createLocalLeases(clock, last, join(folder, 'lease-notes.json'));
+  if (store === 'postgres' && postgres !== undefined) return openPostgresLeases(host, { url: postgres.url, timeoutMs });
+  if (store === 'etcd' && etcd !== undefined) return openEtcdLeases(host, { ...etcd, tls: tlsFilePathsOf(etcd), timeoutMs, clock });
+  return createLocalLeases(host, clock, last, join(folder, 'lease-notes.json'));
 }
 
 /** The shared values in the same store. */
-export function openValueStore(settings: LeaseSettings, folder: string): ValueStore {
+export function openValueStore(host: Host, settings: LeaseSettings, folder: string): ValueStore {
   const { ttl, postgres, etcd } = settings;
   const store = leaseStoreOf(settings);
   const timeoutMs = timeoutMsOf(ttl);
-  if (store === 'postgres' && postgres !== undefined) return openPostgresValues({ url: postgres.url, timeoutMs });
-  if (store === 'etcd' && etcd !== undefined) return openEtcdValues({ ...etcd, tls: tlsFilePathsOf(etcd), timeoutMs });
-  return openLocalValues(join(folder, 'lease-values.json'));
+  if (store === 'postgres' && postgres !== undefined) return openPostgresValues(host.network, { url: postgres.url, timeoutMs });
+  if (store === 'etcd' && etcd !== undefined) return openEtcdValues(host, { ...etcd, tls: tlsFilePathsOf(etcd), timeoutMs });
+  return openLocalValues(host, join(folder, 'lease-values.json'));
 }
 
 /** After a request without an answer, there is time for another one before the lease expires. */

@@ -6,6 +6,7 @@
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { publishedZones } from '../../events/settings/publishers.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { agentHostOf } from '../../projections/agents/agent-host.ts';
 import type { State } from '../../projections/state.ts';
@@ -33,13 +34,13 @@ interface Held {
   readonly stop: () => Promise<void>;
 }
 
-export function holdOverwatchLeases(node: LeasingNode): OverwatchLeases {
+export function holdOverwatchLeases(host: Host, node: LeasingNode): OverwatchLeases {
   const { configuration, engine, world, logger } = node;
   const { lease, leader } = configuration.overwatch;
   const { postgres, etcd } = configuration;
   const settings = { ...lease, ...(postgres && { postgres }), ...(etcd && { etcd }) };
   const isAlone = leaseStoreOf(settings) === 'local';
-  const leases = openNodeLeases(node, settings);
+  const leases = openNodeLeases(host, node, settings);
 
   const elected =
     leader &&

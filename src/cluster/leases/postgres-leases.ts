@@ -5,7 +5,9 @@
  * A token combines the timeline of the server with a counter: a promoted replica may lack the newest counter, but has a higher timeline.
  * Amazon Aurora does not reveal the timeline, and needs none: its replicas share the storage of the primary.
  */
+
 import { formatTime } from '../../base/format-time.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { openPostgres, type PostgresOptions, withTables } from '../../platform/postgres/postgres.ts';
 import type { PostgresError } from '../../platform/postgres/postgres-error.ts';
 import type { LeaseAnswer, LeaseStore, Term } from './lease-store.ts';
@@ -86,8 +88,8 @@ interface Row {
 }
 
 /** Has connections of its own, so that no other work delays a renewal. Throws a `PostgresError` if the URL is not valid. */
-export function openPostgresLeases(options: Pick<PostgresOptions, 'url' | 'timeoutMs'>): LeaseStore {
-  const postgres = openPostgres({ ...options, connectionsMax: 2 });
+export function openPostgresLeases(host: Host, options: Pick<PostgresOptions, 'url' | 'timeoutMs'>): LeaseStore {
+  const postgres = openPostgres(host.network, { ...options, connectionsMax: 2 });
   const query = <R extends object>(statement: string, values: readonly unknown[]) =>
     withTables(postgres.query, [termsTable, leasesTable], () => postgres.query<R>(statement, values));
   let timeline = timelineOfServer;
@@ -95,7 +97,7 @@ export function openPostgresLeases(options: Pick<PostgresOptions, 'url' | 'timeo
   let clockOffsetMs: number | undefined;
 
   function received(lease: string, row: Row, isHolder: boolean): LeaseAnswer {
-    clockOffsetMs = row.store_now.getTime() - performance.now();
+    clockOffsetMs = row.store_now.getTime() - host.time.monotonic();
     return answerOf(lease, row, isHolder);
   }
 
@@ -113,7 +115,7 @@ export function openPostgresLeases(options: Pick<PostgresOptions, 'url' | 'timeo
   return {
     async acquire({ lease, holder, ttlMs, activeSince }) {
       for (;;) {
-        const deadline = clockOffsetMs === undefined ? undefined : Math.round(performance.now() + clockOffsetMs + ttlMs);
+        const deadline = clockOffsetMs === undefined ? undefined : Math.round(host.time.monotonic() + clockOffsetMs + ttlMs);
         const [granted] = await tryGrant([lease, holder, ttlMs, timeOrNull(activeSince), timeOrNull(deadline)]);
         if (granted !== undefined) return received(lease, granted, true);
         const [other] = await query<Row>(current, [lease]);

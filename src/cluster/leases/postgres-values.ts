@@ -2,6 +2,8 @@
  * Shared values in PostgreSQL. Each is the note of a row of `opengslb_leases` that has no holder, so a role that may use leases needs no
  * further table or permission.
  */
+
+import type { Network } from '../../platform/host/network.ts';
 import { openPostgres, type PostgresOptions, withTables } from '../../platform/postgres/postgres.ts';
 import { leasesTable } from './postgres-leases.ts';
 import { termsTable } from './term-history.ts';
@@ -15,8 +17,8 @@ const remove = 'delete from opengslb_leases where lease = $1 and note = $2 retur
 const below = 'select lease, note from opengslb_leases where left(lease, length($1)) = $1 and note is not null';
 
 /** Has a connection of its own, so that it delays no renewal of a lease. Throws a `PostgresError` if the URL is not valid. */
-export function openPostgresValues(options: Pick<PostgresOptions, 'url' | 'timeoutMs'>): ValueStore {
-  const postgres = openPostgres({ ...options, connectionsMax: 1 });
+export function openPostgresValues(network: Network, options: Pick<PostgresOptions, 'url' | 'timeoutMs'>): ValueStore {
+  const postgres = openPostgres(network, { ...options, connectionsMax: 1 });
   const query = (statement: string, ...values: readonly string[]) =>
     withTables(postgres.query, [termsTable, leasesTable], () => postgres.query<{ lease: string; note: string }>(statement, values));
   const get = async (key: string) => (await query('select note from opengslb_leases where lease = $1', key))[0]?.note;

@@ -2,7 +2,8 @@
  * When a starting overwatch may answer. One that was away should not answer with a server that was drained meanwhile, but silent peers must
  * not keep it from answering. So it waits briefly for their responses, and longer only while it merges their changes.
  */
-import { setTimeout } from 'node:timers/promises';
+
+import type { Time } from '../../platform/host/time.ts';
 import type { Exchange } from './exchange.ts';
 import { exchangeLimits } from './intent-protocol.ts';
 
@@ -16,10 +17,10 @@ export interface CatchUp {
 }
 
 /** Starts the exchange. `isUpgrade`: the first start after a release without intent, whose merging begins only when the port is open. */
-export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlausible: boolean): CatchUp {
+export function startCatchUp(time: Time, exchange: Exchange, isUpgrade: boolean, isClockPlausible: boolean): CatchUp {
   const { responded, merged } = exchange.start();
-  const mergedInTime = (): Promise<void> => within(exchangeLimits.firstMergeMsMax, merged);
-  const hasPeerTime = within(isClockPlausible ? exchangeLimits.firstResponseMsMax : exchangeLimits.compareMsMax, responded);
+  const mergedInTime = (): Promise<void> => within(time, exchangeLimits.firstMergeMsMax, merged);
+  const hasPeerTime = within(time, isClockPlausible ? exchangeLimits.firstResponseMsMax : exchangeLimits.compareMsMax, responded);
   async function untilMerged(): Promise<void> {
     // Peers found the port closed when they responded to the first comparison, and would not wait for this node until their next one.
     // The first comparison may also have timed out while the start kept this thread busy.
@@ -27,14 +28,14 @@ export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlau
     if (isUpgrade) return mergedInTime();
     const hasMerged = (): boolean => exchange.views().some(({ syncedAt }) => syncedAt !== null);
     const hasResponse = (): boolean => exchange.views().some(({ connection }) => connection !== 'unreachable');
-    await within(exchangeLimits.firstResponseMsMax, compared, hasResponse);
-    if (hasResponse()) await within(exchangeLimits.firstMergeMsMax, compared, hasMerged);
+    await within(time, exchangeLimits.firstResponseMsMax, compared, hasResponse);
+    if (hasResponse()) await within(time, exchangeLimits.firstMergeMsMax, compared, hasMerged);
   }
   async function mayAnswer(): Promise<void> {
     await untilMerged();
     // The table of the names is rebuilt after a merge. Until then it has the addresses from before the stop.
     const isPending = (): boolean => !exchange.isPublished() && exchange.views().some(({ connection }) => connection === 'connected');
-    for (let waitedMs = 0; waitedMs < exchangeLimits.firstMergeMsMax && isPending(); waitedMs += stepMs) await setTimeout(stepMs);
+    for (let waitedMs = 0; waitedMs < exchangeLimits.firstMergeMsMax && isPending(); waitedMs += stepMs) await time.sleep(stepMs);
   }
   return { caughtUp: mergedInTime(), hasPeerTime, mayAnswer };
 }
@@ -42,9 +43,9 @@ export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlau
 const stepMs = 20;
 
 /** Waits in steps, and a late one counts no more: while the start keeps this thread busy, it can read no response. */
-async function within(ms: number, awaited: Promise<void>, isEnough = (): boolean => false): Promise<void> {
+async function within(time: Time, ms: number, awaited: Promise<void>, isEnough = (): boolean => false): Promise<void> {
   const done = awaited.then(() => true);
   for (let waitedMs = 0; waitedMs < ms && !isEnough(); waitedMs += stepMs) {
-    if (await Promise.race([done, setTimeout(stepMs, false, { ref: false })])) return;
+    if (await Promise.race([done, time.sleep(stepMs, { ref: false }).then(() => false)])) return;
   }
 }

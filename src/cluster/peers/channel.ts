@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { certificatesOf, isRemoved, membersOf, peerSettings } from '../../projections/intent/peers.ts';
 import type { State } from '../../projections/state.ts';
@@ -49,7 +50,7 @@ export interface Channel extends Peers {
 }
 
 /** Throws an `IdentityError` if there are peers, and the certificate is not available. */
-export function openChannel({ state, clock, secrets, node, logger }: ChannelParts): Channel {
+export function openChannel(host: Host, { state, clock, secrets, node, logger }: ChannelParts): Channel {
   const services = new Map<string, Service>();
   const openServices = new Map<string, Service<Caller>>();
   const unknownClients = new Set<string | null>();
@@ -63,7 +64,7 @@ export function openChannel({ state, clock, secrets, node, logger }: ChannelPart
   let renewalAt = 0;
 
   function openOrRenew(): OwnIdentity {
-    ownIdentity = openOverwatchIdentity({ secrets, node, now: clock.systemNow(), logger });
+    ownIdentity = openOverwatchIdentity(host, { secrets, node, now: clock.systemNow(), logger });
     fingerprints = ownFingerprints(ownIdentity);
     server?.setIdentity(ownIdentity);
     return ownIdentity;
@@ -105,7 +106,7 @@ export function openChannel({ state, clock, secrets, node, logger }: ChannelPart
       const key = `${member.url} ${member.announcedUrl} ${certificatesOf(member)} ${own.certificate.fingerprint}`;
       const remedy = 'if it runs a release that exchanges no intent, configure the new fingerprint before the next change';
       const onRenewed = (fingerprint: string) => logger.warn({ peer: member.url, fingerprint, remedy }, 'peer certificate changed');
-      next.set(key, clients.get(key) ?? connectPeer(member, own, onRenewed));
+      next.set(key, clients.get(key) ?? connectPeer(host, member, own, onRenewed));
     }
     for (const [key, client] of clients) if (!next.has(key)) client.close();
     clients = next;
@@ -121,7 +122,7 @@ export function openChannel({ state, clock, secrets, node, logger }: ChannelPart
     async listen() {
       const listenAddress = state.configuration && peerSettings(state.configuration.configuration.overwatch).listenAddress;
       if (listenAddress === undefined) return;
-      server = await startPeerServer({
+      server = await startPeerServer(host.network, {
         listenAddress,
         identity: identity(),
         peers,

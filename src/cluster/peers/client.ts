@@ -7,11 +7,12 @@
  */
 
 import type { IncomingMessage } from 'node:http';
-import { Agent, type RequestOptions } from 'node:https';
+import { Agent, type AgentOptions, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
-import { setTimeout as delay } from 'node:timers/promises';
-import { createSecureContext, type TLSSocket } from 'node:tls';
+import { type ConnectionOptions, createSecureContext, type TLSSocket } from 'node:tls';
 import { getOrCreate } from '../../base/maps.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../../platform/http-request.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
@@ -42,16 +43,23 @@ class OtherCertificate extends PeerError {}
 class PinnedAgent extends Agent {
   expected: readonly Member[] = [];
   readonly connecting = new Set<TLSSocket>();
+  readonly #host: Pick<Host, 'network' | 'time'>;
+
+  constructor(host: Pick<Host, 'network' | 'time'>, options: AgentOptions) {
+    super(options);
+    this.#host = host;
+  }
 
   override createConnection(options: RequestOptions, done: (error: Error | null, socket: Duplex) => void): undefined {
-    const socket = super.createConnection(options) as TLSSocket;
+    const { network, time } = this.#host;
+    const socket = network.connectTls(options as ConnectionOptions);
     const finish = (error: Error | null) => {
       if (!this.connecting.delete(socket)) return;
-      clearTimeout(timer);
+      time.clear(timer);
       if (error !== null) socket.destroy();
       done(error, socket);
     };
-    const timer = setTimeout(() => finish(new Error('no TLS handshake')), channelLimits.handshakeMsMax).unref();
+    const timer = time.setTimeout(() => finish(new Error('no TLS handshake')), channelLimits.handshakeMsMax).unref();
     this.connecting.add(socket);
     socket.on('error', finish).once('close', () => finish(new Error('connection closed')));
     socket.once('secureConnect', () =>
@@ -65,16 +73,16 @@ class PinnedAgent extends Agent {
 }
 
 /** Limits the running requests of each operation. The agent's own limit would not count connections during their handshake. */
-function createTurns(): <T>(path: string, timeoutMs: number, send: (leftMs: number) => Promise<T>) => Promise<T> {
+function createTurns(time: Time): <T>(path: string, timeoutMs: number, send: (leftMs: number) => Promise<T>) => Promise<T> {
   const queues = new Map<string, { running: number; readonly waiting: (() => void)[] }>();
   return async (path, timeoutMs, send) => {
     const queue = getOrCreate(queues, path, () => ({ running: 0, waiting: [] }));
-    const until = performance.now() + timeoutMs;
+    const until = time.monotonic() + timeoutMs;
     if (queue.running < channelLimits.requestsPerOperation) queue.running += 1;
     else await new Promise<void>((resolve) => queue.waiting.push(resolve));
     try {
-      if (performance.now() >= until) throw timeoutError();
-      return await send(Math.ceil(until - performance.now()));
+      if (time.monotonic() >= until) throw timeoutError();
+      return await send(Math.ceil(until - time.monotonic()));
     } finally {
       const next = queue.waiting.shift();
       if (next === undefined) queue.running -= 1;
@@ -83,7 +91,7 @@ function createTurns(): <T>(path: string, timeoutMs: number, send: (leftMs: numb
   };
 }
 
-export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (fingerprint: string) => void): PeerClient {
+export function connectPeer(host: Host, member: Member, identity: OwnIdentity, onRenewed: (fingerprint: string) => void): PeerClient {
   // The peer is authenticated by its certificate, not by its name or address.
   const tls = {
     secureContext: createSecureContext(tlsIdentity(identity)),
@@ -91,8 +99,8 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
     maxCachedSessions: 0,
     checkServerIdentity: () => undefined,
   };
-  const agent = new PinnedAgent({ ...tls, keepAlive: true, timeout: channelLimits.idleMsMax });
-  const inTurn = createTurns();
+  const agent = new PinnedAgent(host, { ...tls, keepAlive: true, timeout: channelLimits.idleMsMax });
+  const inTurn = createTurns(host.time);
   const closing = new AbortController();
   const common = { method: 'POST', maxHeaderSize: channelLimits.headBytesMax, signal: closing.signal };
   const { announcedUrl } = member;
@@ -117,10 +125,10 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
   }
 
   /** After a rejection, the next request has the signature of another earlier certificate of this node. */
-  function post(target: URL, { headers, onResponse, ...request }: Parameters<typeof requestJson>[1]): Promise<JsonResponse> {
+  function post(target: URL, { headers, onResponse, ...request }: Parameters<typeof requestJson>[2]): Promise<JsonResponse> {
     const offered = rejections;
     const rotation = rotationAfter(identity, offered);
-    return requestJson(target, {
+    return requestJson(host, target, {
       ...common,
       ...request,
       headers: { ...headers, ...(rotation && { [rotationHeader]: rotationText(rotation) }) },
@@ -140,7 +148,7 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
 
   async function locate(announced: string, operation: Operation, timeoutMs: number): Promise<void> {
     const ofFile = probe(member.url, operation, timeoutMs);
-    const ofPeer = Promise.race([ofFile, delay(channelLimits.secondUrlDelayMs)])
+    const ofPeer = Promise.race([ofFile, host.time.sleep(channelLimits.secondUrlDelayMs)])
       .catch(() => undefined)
       .then((found) => found ?? probe(announced, operation, timeoutMs));
     url = await Promise.any([ofFile, ofPeer]).catch(() => ofPeer);

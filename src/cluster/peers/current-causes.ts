@@ -21,7 +21,7 @@ export function followCauses(node: Runtime, channel: Peers): () => Promise<Cause
     const view = { node: world.log.node, reachedByPeers: await reachedByPeers() };
     const at = world.clock.now();
     if (known?.view !== JSON.stringify(view) || at - known.at > ageMsMax) {
-      known = { at, view: JSON.stringify(view), causes: runInSlices(causesOf(engine.state, view)) };
+      known = { at, view: JSON.stringify(view), causes: runInSlices(node.host.time, causesOf(engine.state, view)) };
     }
     return known.causes;
   };

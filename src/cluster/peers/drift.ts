@@ -9,6 +9,7 @@ import { effectsOf, subjectsOf } from '../../commands/intent/intent-effects.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
 import type { Listener } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { digestOf, type SectionDigest, sectionsChangedBy } from '../../projections/drift/digests.ts';
 import type { ListedSection, SectionName } from '../../projections/drift/sections.ts';
@@ -66,7 +67,7 @@ export interface Drift {
   stop(): void;
 }
 
-export function createDrift({ state, clock, channel, exchange }: DriftParts): Drift {
+export function createDrift(time: Time, { state, clock, channel, exchange }: DriftParts): Drift {
   const digests = new Map<ListedSection, Promise<SectionDigest>>();
   const results = new WeakMap<Peer, { readonly own: Digests; readonly theirs: Digests; readonly at: number }>();
   const since = new WeakMap<Peer, ReadonlyMap<SectionName, number>>();
@@ -76,7 +77,7 @@ export function createDrift({ state, clock, channel, exchange }: DriftParts): Dr
   let cancel: (() => void) | undefined;
 
   function digest(section: ListedSection): Promise<SectionDigest> {
-    const known = digests.get(section) ?? runInSlices(digestOf(state, section));
+    const known = digests.get(section) ?? runInSlices(time, digestOf(state, section));
     digests.set(section, known);
     return known;
   }
@@ -142,7 +143,7 @@ export function createDrift({ state, clock, channel, exchange }: DriftParts): Dr
       }
     },
     digest,
-    suspended: () => (suspended ??= runInSlices(suspensionsOf(state as Configured))),
+    suspended: () => (suspended ??= runInSlices(time, suspensionsOf(state as Configured))),
     peers: () =>
       exchange.views().map((view) => {
         const result = view.connection === 'connected' ? results.get(view.peer) : undefined;

@@ -2,10 +2,11 @@
  * The join tokens that this node has issued and that are unused. The file holds their digests, and is replaced before a change takes
  * effect, so a crash never revives a token. It is not part of a backup, for the same reason.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { actor } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readPrivateFile, SecretsError, withSecretsErrors } from '../../platform/secrets-folder.ts';
 import { replaceSynced } from '../../platform/synced-files.ts';
@@ -45,12 +46,12 @@ const fileBytesMax = 16 * 1024 * 1024;
 const setBackMsMax = 3_600_000;
 const digestOf = (secret: string) => createHash('sha256').update(secret).digest('hex');
 
-export function openInvitations(file: string, clock: Pick<Clock, 'systemNow'>): Invitations {
+export function openInvitations(host: Host, file: string, clock: Pick<Clock, 'systemNow'>): Invitations {
   let known: ReadonlyMap<string, Invitation> | undefined;
   let cancellations = 0;
 
   function read(): ReadonlyMap<string, Invitation> {
-    const text = withSecretsErrors(file, () => readPrivateFile(file, fileBytesMax))?.toString() ?? '{}';
+    const text = withSecretsErrors(file, () => readPrivateFile(host, file, fileBytesMax))?.toString() ?? '{}';
     const parsed = stored.safeParse(parseJson(text)).data;
     if (parsed === undefined) throw new SecretsError('secrets-damaged', `${file} is damaged`, 'delete it, and invite again');
     return new Map(Object.entries(parsed));
@@ -63,14 +64,14 @@ export function openInvitations(file: string, clock: Pick<Clock, 'systemNow'>): 
   }
 
   function store(all: readonly (readonly [string, Invitation])[]): void {
-    withSecretsErrors(file, () => replaceSynced(file, JSON.stringify(Object.fromEntries(all)), 0o600));
+    withSecretsErrors(file, () => replaceSynced(host.files, file, JSON.stringify(Object.fromEntries(all)), 0o600));
     known = new Map(all);
   }
 
   return {
     pending: () => valid().length,
     issue(terms, count) {
-      const secrets = Array.from({ length: count }, () => randomBytes(32).toString('base64url'));
+      const secrets = Array.from({ length: count }, () => host.randomness.bytes(32).toString('base64url'));
       store([...valid(), ...secrets.map((secret) => [digestOf(secret), { ...terms, issuedAt: clock.systemNow() }] as const)]);
       return secrets;
     },

@@ -1,23 +1,42 @@
 /** How other hosts reach the API of this overwatch. Its peers pass that on to the contexts that follow them. */
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { memoizePairs } from '../../base/memoize.ts';
 import { joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Files } from '../../platform/host/files.ts';
 import type { MemberApi } from '../../projections/intent/peers.ts';
 
 /** Undefined: the API has no self-signed certificate for the address of the nameserver, as `init` and `join` write one. */
-export function ownApi({ enabled, address, tls }: Configuration['api'], nameserverAddress: string | undefined): MemberApi | undefined {
+export function ownApi(
+  files: Files,
+  { enabled, address, tls }: Configuration['api'],
+  nameserverAddress: string | undefined,
+): MemberApi | undefined {
   if (!enabled || tls === undefined || nameserverAddress === undefined) return undefined;
-  const certificate = certificateAt(tls.cert_path);
-  if (certificate?.checkIP(nameserverAddress) === undefined || certificate.issuer !== certificate.subject) return undefined;
-  return { url: `https://${joinHostPort(nameserverAddress, splitHostPort(address).port ?? 0)}`, certificate: certificate.toString() };
+  const certificate = selfSignedFor(textAt(files, tls.cert_path), nameserverAddress);
+  return certificate === ''
+    ? undefined
+    : { url: `https://${joinHostPort(nameserverAddress, splitHostPort(address).port ?? 0)}`, certificate };
 }
 
 /** The API reports a file that it cannot use. */
-function certificateAt(path: string): X509Certificate | undefined {
+function textAt(files: Files, path: string): string {
   try {
-    return new X509Certificate(readFileSync(path));
+    return files.readFileSync(path, 'utf8');
   } catch {
-    return undefined;
+    return '';
   }
 }
+
+/** The file is read every few seconds, and rarely changes. */
+const certificatesMax = 64;
+
+/** The first certificate of the text in PEM; empty if it is invalid, has an issuer, or lacks the address. */
+const selfSignedFor = memoizePairs((text: string, address: string): string => {
+  try {
+    const certificate = new X509Certificate(text);
+    return certificate.checkIP(address) !== undefined && certificate.issuer === certificate.subject ? certificate.toString() : '';
+  } catch {
+    return '';
+  }
+}, certificatesMax);

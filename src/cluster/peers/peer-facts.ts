@@ -1,6 +1,6 @@
 /** What an overwatch knows about its peers, for its problems and its route. */
-import { setTimeout } from 'node:timers/promises';
 import { sectionNames } from '../../base/values/vocabulary.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { entriesOf, type Intent, wholeEntry } from '../../projections/intent/intent.ts';
 import type { PeerFacts } from '../../projections/problems/facts.ts';
 import type { Drift, PeerDrift } from './drift.ts';
@@ -9,8 +9,8 @@ import { exchangeLimits } from './intent-protocol.ts';
 /** After this time, a slow peer keeps its previous result. */
 const compareMsMax = 2_000;
 
-export function compareInTime(drift: Pick<Drift, 'compareNow'>): Promise<void> {
-  return Promise.race([drift.compareNow(), setTimeout(compareMsMax, undefined, { ref: false })]);
+export function compareInTime(time: Time, drift: Pick<Drift, 'compareNow'>): Promise<void> {
+  return Promise.race([drift.compareNow(), time.sleep(compareMsMax, { ref: false })]);
 }
 
 export function wrongClockMsOf(clockOffsetMs: number | null): number | null {

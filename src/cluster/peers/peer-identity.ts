@@ -9,6 +9,7 @@
  *     other                     anything else, or none                 unknown
  */
 import type { TLSSocket } from 'node:tls';
+import { memoize } from '../../base/memoize.ts';
 import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
 import type { Rotation } from '../identity/agent-messages.ts';
 import { fingerprintOfCertificate, readCertificate } from '../identity/certificate.ts';
@@ -24,12 +25,15 @@ export interface RecognizedPeer<P> {
 /** `fingerprint`: null: no readable certificate. */
 export type UnknownPeer = { readonly fingerprint: string | null };
 
+/** Each request of a connection has the same bytes, and verifying them takes longer than the rest of a request. */
+const certificateIn = memoize(readCertificate);
+
 export function recognizePeer<P extends Member>(
   der: Uint8Array | undefined,
   rotationText: string | readonly string[] | undefined,
   peers: readonly P[],
 ): RecognizedPeer<P> | { readonly unrecognized: UnknownPeer } {
-  const certificate = der && readCertificate(der);
+  const certificate = der && certificateIn(der);
   if (certificate === undefined) return { unrecognized: { fingerprint: null } };
   const { fingerprint } = certificate;
   const pinned = peers.find((peer) => certificatesOf(peer).includes(fingerprint));

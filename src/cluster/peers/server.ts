@@ -14,6 +14,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { limitConnections } from '../../platform/connection-limit.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { openHttpListener, plainAddress } from '../../platform/listen.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
@@ -57,7 +58,7 @@ export interface PeerServer {
 }
 
 /** Rejects with a `ListenError`. */
-export async function startPeerServer(parts: PeerServerOptions): Promise<PeerServer> {
+export async function startPeerServer(network: Network, parts: PeerServerOptions): Promise<PeerServer> {
   const { handshakeMsMax, requestMsMax, idleMsMax, headBytesMax, connectionsMax } = channelLimits;
   let current = parts;
   const server = createServer(
@@ -78,7 +79,7 @@ export async function startPeerServer(parts: PeerServerOptions): Promise<PeerSer
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   server.on('clientError', (_error, socket) => socket.destroy());
   return {
-    ...(await openHttpListener(server, 'key-sync', parts.listenAddress)),
+    ...(await openHttpListener(network, server, 'key-sync', parts.listenAddress)),
     setIdentity(identity) {
       current = { ...parts, identity };
       server.setSecureContext(tlsIdentity(identity));

@@ -3,8 +3,7 @@
  * `secrets/shared`, and travels only through the channel. Two peers exchange what either lacks, so a connection in one direction is enough.
  * The digest is public, so only random or salted secrets belong here.
  */
-import { createHash, randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { CodedError } from '../../base/program-error.ts';
@@ -12,6 +11,7 @@ import { jsonBytes } from '../../base/values/json-bytes.ts';
 import { isRejection, type Origin } from '../../commands/command.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { readPrivateFile, SecretsError, withSecretsErrors } from '../../platform/secrets-folder.ts';
 import { makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
@@ -80,7 +80,10 @@ const trade: Operation<Message, Message> = {
 
 const digestOf = (secret: string) => createHash('sha256').update(secret).digest('hex');
 
-export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFile, logger }: SharedSecretsParts): SharedSecrets {
+export function openSharedSecrets(
+  host: Host,
+  { engine, clock, channel, origin, folder, ofFile, logger }: SharedSecretsParts,
+): SharedSecrets {
   const { state } = engine;
   const shared = join(folder, 'shared');
   const known = new Map<string, string>();
@@ -91,7 +94,9 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
   /** A damaged file counts as missing, so a peer replaces it. */
   function get(digest: string): string | undefined {
     if (!known.has(digest)) {
-      const stored = logged(() => withSecretsErrors(join(shared, digest), (path) => readPrivateFile(path, secretLengthMax)))?.toString();
+      const stored = logged(() =>
+        withSecretsErrors(join(shared, digest), (path) => readPrivateFile(host, path, secretLengthMax)),
+      )?.toString();
       if (stored !== undefined && digestOf(stored) === digest) known.set(digest, stored);
     }
     return known.get(digest);
@@ -100,8 +105,8 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
   function add(secret: string): string {
     const digest = digestOf(secret);
     withSecretsErrors(shared, () => {
-      makeSyncedFolder(shared);
-      replaceSynced(join(shared, digest), secret, 0o600);
+      makeSyncedFolder(host.files, shared);
+      replaceSynced(host.files, join(shared, digest), secret, 0o600);
     });
     known.set(digest, secret);
     return digest;
@@ -169,7 +174,7 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
     const current = sharedTokensOf(state.intent, name).flatMap(({ digest, isReplaced }) => (isReplaced ? [] : (get(digest) ?? [])));
     const existing = (configured && ofFile().get(configured)) ?? current[0];
     if (existing !== undefined) return existing;
-    const token = randomBytes(32).toString('base64url');
+    const token = host.randomness.bytes(32).toString('base64url');
     const command = { kind: 'setEntries', entries: [tokenEntry(name, add(token))], force: true } as const;
     const outcome = await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, origin, command });
     if (isRejection(outcome))
@@ -185,7 +190,7 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
       const digest = digestOf(secret);
       if (named().includes(digest)) return;
       known.delete(digest);
-      logged(() => withSecretsErrors(join(shared, digest), (path) => rmSync(path, { force: true })));
+      logged(() => withSecretsErrors(join(shared, digest), (path) => host.files.rmSync(path, { force: true })));
     },
     exchange,
     onReceived: (listener) => void listeners.push(listener),

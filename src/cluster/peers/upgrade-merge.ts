@@ -15,6 +15,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { type EventLog, LogError } from '../../engine/log/log.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Time } from '../../platform/host/time.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { entriesOf, subjectKey, timeOfVersion, wholeEntry } from '../../projections/intent/intent.ts';
@@ -52,7 +53,7 @@ export interface FirstMerge {
   stop(): void;
 }
 
-export async function openFirstMerge(parts: FirstMergeParts, isUpgrade: boolean): Promise<FirstMerge> {
+export async function openFirstMerge(time: Time, parts: FirstMergeParts, isUpgrade: boolean): Promise<FirstMerge> {
   const { engine, log, clock, channel, origin, logger } = parts;
   const state = engine.state as Configured;
   const execute = (command: Command) =>
@@ -68,13 +69,13 @@ export async function openFirstMerge(parts: FirstMergeParts, isUpgrade: boolean)
 
   async function scan(last: number): Promise<readonly Unversioned[]> {
     const evidence: Evidence = new Map();
-    let pauseAt = performance.now() + sliceMs;
+    let pauseAt = time.working() + sliceMs;
     for (let from = log.oldest.position; from <= last && !isStopped; ) {
       try {
         for await (const batch of log.read({ from })) {
           if (batch.first > last || isStopped) break;
           addEvidence(evidence, batch.events, state);
-          if (performance.now() > pauseAt) pauseAt = await nextTurn().then(() => performance.now() + sliceMs);
+          if (time.working() > pauseAt) pauseAt = await nextTurn().then(() => time.working() + sliceMs);
         }
         break;
       } catch (error) {
@@ -95,7 +96,7 @@ export async function openFirstMerge(parts: FirstMergeParts, isUpgrade: boolean)
     const timeoutMs = exchangeLimits.firstMergeMsMax;
     try {
       const { executions } = await peer.request(listExecutions, {}, timeoutMs);
-      return executions.map(({ key, age_ms: ageMs, time }) => ({ key, at: clock.now() - ageMs, time }));
+      return executions.map(({ key, age_ms: ageMs, time: eventTime }) => ({ key, at: clock.now() - ageMs, time: eventTime }));
     } catch (error) {
       if (!isUnsupported(error)) throw error;
       return (await commandsOf(peer, 0, clock, timeoutMs)).received.map(({ command, at }) => ({ key: command.key, at }));
@@ -108,7 +109,7 @@ export async function openFirstMerge(parts: FirstMergeParts, isUpgrade: boolean)
     const unknown = (error: unknown) => (error instanceof PeerError ? [] : Promise.reject(error));
     const executions = (await Promise.all(asked.map((peer) => executionsAt(peer).catch(unknown)))).flat();
     while (!isStopped) {
-      const changes = await runInSlices(changesFrom(commands, executions, state));
+      const changes = await runInSlices(time, changesFrom(commands, executions, state));
       if (!isRejection(await execute({ kind: 'mergeIntent', from: origin.node, changes })) && !isRejection(await mark(null))) {
         scanned = undefined;
         return logger.info({ changes: changes.length }, 'changes of the earlier release shared');

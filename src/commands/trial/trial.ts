@@ -71,7 +71,7 @@ export interface Trial {
   readonly report: readonly RegionTrial[];
 }
 
-/** `trial`: omitted where no checks can run, as in a simulation. `earlier`: the decision before the trial, if it still holds. */
+/** `trial`: omitted where no checks can run. `earlier`: the decision before the trial, if it still holds. */
 export interface TriedEnvelope extends CommandEnvelope {
   /** A dry run tries a forced change too: force may be meant for another guard. */
   readonly isDryRun?: true;

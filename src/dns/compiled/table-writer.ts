@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import type { Steps } from '../../base/steps.ts';
+import { machineTime, type Time } from '../../platform/host/time.ts';
 import { startInSlices } from '../../platform/run-in-slices.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
@@ -66,10 +67,13 @@ export interface TableWriterOptions {
 }
 
 /** A small difference is one step, so the first slice needs no more. */
-const inSlices: StepRunner = (steps, onDone) => startInSlices(steps, onDone, undefined, 1);
+export const inSlices =
+  (time: Time): StepRunner =>
+  (steps, onDone) =>
+    startInSlices(time, steps, onDone, undefined, 1);
 
 export function createTableWriter(source: AnswerTable, options: TableWriterOptions): TableWriter {
-  const { workers, onBuffers = () => {}, runInBackground = inSlices, sizes = initialSizes, namesAtOnceMax = 64 } = options;
+  const { workers, onBuffers = () => {}, runInBackground = inSlices(machineTime), sizes = initialSizes, namesAtOnceMax = 64 } = options;
   const control = createControl(workers);
   const [services, regions, regionSlots] = [createNumbering(), createNumbering(), createNumbering()];
   const counters: VariantCounters = createVariantCounters({

@@ -2,11 +2,12 @@
  * Checks delegations on request and, with `overwatch.delegation.check_interval`, repeatedly: one zone after the other. A file keeps the
  * names of the zones that were ever delegated here, so that a lost delegation differs from one that is still to come, also after a restart.
  */
-import { readFile } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { errorCode } from '../../platform/error-code.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { replaceInBackground } from '../../platform/synced-files.ts';
 import type { DelegationFacts } from '../../projections/problems/facts.ts';
@@ -15,7 +16,7 @@ import type { ConfiguredParents } from '../dnssec/keys/parent-check.ts';
 import { compareDelegation, pointsHere } from './compare.ts';
 import { type Finding, findingSeverities, isDifference } from './findings.ts';
 import { delegationLimits } from './limits.ts';
-import { type Observation, observe, withQueries } from './observe.ts';
+import { type Observation, type ObserveOptions, observe, withQueries } from './observe.ts';
 import { mayHaveParent, type OwnZone, ownZoneReader } from './own-zones.ts';
 
 export interface DelegationCheck {
@@ -46,7 +47,7 @@ export interface CheckerOptions {
   /** Whether the node has the nameservers and keys of its peers. Without them, its advice would break the delegation. */
   readonly isConfirmed: () => boolean;
   /** Default: real queries. */
-  readonly observeZone?: typeof observe;
+  readonly observeZone?: (zone: OwnZone, options: ObserveOptions) => Promise<Observation>;
 }
 
 interface LastCheck extends Pick<DelegationCheck, 'at' | 'findings'> {
@@ -60,9 +61,9 @@ const unconfirmed: Finding = {
   remedy: 'check from another overwatch, or see "opengslb status"',
 };
 
-export async function openDelegationChecker(options: CheckerOptions): Promise<DelegationChecker> {
-  const { state, clock, logger, observeZone = observe } = options;
-  const delegated = await openDelegatedZones(options);
+export async function openDelegationChecker(host: Host, options: CheckerOptions): Promise<DelegationChecker> {
+  const { state, clock, logger, observeZone = (zone, options) => observe(host, zone, options) } = options;
+  const delegated = await openDelegatedZones(host.files, options);
   const lastChecks = new Map<string, LastCheck>();
   const running = new Map<string, Promise<DelegationCheck>>();
   const stopping = new AbortController();
@@ -73,7 +74,9 @@ export async function openDelegationChecker(options: CheckerOptions): Promise<De
 
   async function compare(zone: OwnZone): Promise<DelegationCheck> {
     if (!options.isConfirmed()) return { zone, at: clock.now(), observation: notObserved, findings: [unconfirmed] };
-    const observation = await withQueries(parents(), delegationLimits.checkMs, stopping.signal, (queries) => observeZone(zone, queries));
+    const observation = await withQueries(host, parents(), delegationLimits.checkMs, stopping.signal, (queries) =>
+      observeZone(zone, queries),
+    );
     return { zone, at: clock.now(), observation, findings: compareDelegation(zone, observation) };
   }
 
@@ -100,7 +103,7 @@ export async function openDelegationChecker(options: CheckerOptions): Promise<De
     let count = 0;
     for (const name of state.configuration?.zones ?? []) {
       if (stopping.signal.aborted || interval() === undefined) return;
-      const zone = isServed(name) ? ownZoneReader(state)(name) : undefined;
+      const zone = isServed(name) ? ownZoneReader(host.network, state)(name) : undefined;
       if (zone !== undefined && isRepeated(zone)) await check(zone);
       else lastChecks.delete(name);
       // Without `dns.zones` there may be a hundred thousand, and not every check waits for a query.
@@ -131,7 +134,7 @@ export async function openDelegationChecker(options: CheckerOptions): Promise<De
   }
 
   return {
-    check: (name) => check(ownZoneReader(state)(name)),
+    check: (name) => check(ownZoneReader(host.network, state)(name)),
     lastCheck: (name) => lastChecks.get(name),
     isRepeated,
     facts: currentFacts,
@@ -178,12 +181,12 @@ interface DelegatedZones {
 }
 
 /** One name in each line. Without the file, a lost delegation is only a notice, so its errors are logged and end nothing. */
-async function openDelegatedZones({ path, logger }: CheckerOptions): Promise<DelegatedZones> {
+async function openDelegatedZones(files: Files, { path, logger }: CheckerOptions): Promise<DelegatedZones> {
   const warn = (error: unknown): string => {
     if (errorCode(error) !== 'ENOENT') logger.warn({ err: error, path }, 'cannot keep the delegated zones');
     return '';
   };
-  const names = new Set((await readFile(path, 'utf8').catch(warn)).split('\n').filter((name) => name !== ''));
+  const names = new Set((await files.promises.readFile(path, 'utf8').catch(warn)).split('\n').filter((name) => name !== ''));
   let written: Promise<unknown> = Promise.resolve();
   return {
     names,
@@ -191,7 +194,7 @@ async function openDelegatedZones({ path, logger }: CheckerOptions): Promise<Del
       if (names.has(name) === isDelegated) return;
       if (isDelegated) names.add(name);
       else names.delete(name);
-      written = written.then(() => replaceInBackground(path, Buffer.from([...names, ''].join('\n')))).catch(warn);
+      written = written.then(() => replaceInBackground(files, path, Buffer.from([...names, ''].join('\n')))).catch(warn);
       await written;
     },
   };

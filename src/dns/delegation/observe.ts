@@ -2,6 +2,7 @@
 import type { Answer } from 'dns-packet';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { deadlineSignal } from '../../platform/deadline-signal.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { isInZone } from '../../projections/configuration/configuration.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type DsSet, queryDs } from '../dnssec/keys/ds-query.ts';
@@ -67,13 +68,14 @@ export interface ObserveOptions {
 
 /** Runs queries with the current resolvers of the host. All of them fail after `timeoutMs`, or at `stop`. */
 export async function withQueries<T>(
+  host: Host,
   parents: ConfiguredParents,
   timeoutMs: number,
   stop: AbortSignal,
   run: (options: ObserveOptions) => Promise<T>,
 ): Promise<T> {
-  const signal = deadlineSignal(timeoutMs, stop);
-  const system = systemResolver();
+  const signal = deadlineSignal(host.time, timeoutMs, stop);
+  const system = systemResolver(host.network);
   const cancel = (): void => system.cancel();
   const unlessAborted = (method: keyof ParentResolver) => async (name: string) => {
     if (signal.aborted) throw new Error('no response in time');
@@ -89,8 +91,8 @@ export async function withQueries<T>(
 }
 
 /** Where the parent sends resolvers. Never rejects. */
-export async function observeDelegation(zone: OwnZone, options: ObserveOptions): Promise<ObservedDelegation> {
-  const parent = await observeParent(zone.name, options);
+export async function observeDelegation(host: Host, zone: OwnZone, options: ObserveOptions): Promise<ObservedDelegation> {
+  const parent = await observeParent(host, zone.name, options);
   const names = new Set(allNameservers(zone, parent).map(({ name }) => name));
   const outside = [...names].filter((name) => !isInZone(name, zone.name)).slice(0, delegationLimits.nameserversMax);
   return { parent, lookups: await mapOf(outside, (name) => lookUp(name, options.resolver)) };
@@ -101,13 +103,13 @@ function allNameservers(zone: OwnZone, { views }: ObservedParent): readonly Name
 }
 
 /** The same, with what each of the nameservers serves. Never rejects. */
-export async function observe(zone: OwnZone, options: ObserveOptions): Promise<Observation> {
-  const { parent, lookups } = await observeDelegation(zone, options);
+export async function observe(host: Host, zone: OwnZone, options: ObserveOptions): Promise<Observation> {
+  const { parent, lookups } = await observeDelegation(host, zone, options);
   const addresses = new Set(
     allNameservers(zone, parent).flatMap(({ name, addresses }) => [...addresses, ...foundAddresses(lookups, name)]),
   );
   const served = await mapOf([...addresses].slice(0, delegationLimits.addressesMax), async (address) => {
-    const over = (overTcp: boolean): Promise<Served> => observeNameserver(address, zone.name, overTcp, options.signal);
+    const over = (overTcp: boolean): Promise<Served> => observeNameserver(host, address, zone.name, overTcp, options.signal);
     const [udp, tcp] = await Promise.all([over(false), over(true)]);
     return { udp, tcp };
   });
@@ -132,12 +134,12 @@ async function lookUp(name: string, resolver: ParentResolver): Promise<readonly 
 }
 
 /** A nameserver fails only if all its addresses fail, because this machine may lack IPv4 or IPv6. */
-async function observeParent(zone: string, { parents, resolver, signal }: ObserveOptions): Promise<ObservedParent> {
+async function observeParent(host: Host, zone: string, { parents, resolver, signal }: ObserveOptions): Promise<ObservedParent> {
   const parent = await findParent(zone, parents, resolver).catch((error: Error): Failure => ({ failure: error.message }));
   if ('failure' in parent) return { zone: undefined, views: [], failures: [parent.failure] };
   const views: ParentView[] = [];
   const failures: string[] = [];
-  const responses = parent.servers.map(({ addresses }) => Promise.all(addresses.map((server) => queryParent(server, zone, signal))));
+  const responses = parent.servers.map(({ addresses }) => Promise.all(addresses.map((server) => queryParent(host, server, zone, signal))));
   for (const [index, results] of (await Promise.all(responses)).entries()) {
     const usable = results.flatMap((result) => ('failure' in result ? [] : [result]));
     views.push(...usable);
@@ -149,10 +151,10 @@ async function observeParent(zone: string, { parents, resolver, signal }: Observ
   return { zone: parent.zone, views: views.sort((a, b) => (a.from < b.from ? -1 : 1)), failures: failures.sort() };
 }
 
-async function queryParent(server: ServerAddress, zone: string, signal: AbortSignal): Promise<ParentView | Failure> {
+async function queryParent(host: Host, server: ServerAddress, zone: string, signal: AbortSignal): Promise<ParentView | Failure> {
   const [response, ds] = await Promise.all([
-    queryServer(server, { type: 'NS', name: zone }, { signal }),
-    queryDs(server, zone, { signal }),
+    queryServer(host, server, { type: 'NS', name: zone }, { signal }),
+    queryDs(host, server, zone, { signal }),
   ]);
   const from = endpointText(server.address, server.port);
   const referral = 'failure' in response ? response : referralOf(response, zone);
@@ -183,9 +185,9 @@ export function referralOf(response: DnsResponse, zone: string): Omit<ParentView
   return { failure: other === undefined ? 'response is not authoritative' : `it is not the parent, and refers to ${other.name}` };
 }
 
-async function observeNameserver(address: string, zone: string, overTcp: boolean, signal: AbortSignal): Promise<Served> {
+async function observeNameserver(host: Host, address: string, zone: string, overTcp: boolean, signal: AbortSignal): Promise<Served> {
   const query = (type: 'NS' | 'DNSKEY'): Promise<QueryResult> =>
-    queryServer({ address, port: dnsPort }, { type, name: zone }, { signal, overTcp });
+    queryServer(host, { address, port: dnsPort }, { type, name: zone }, { signal, overTcp });
   const [ns, dnskey] = await Promise.all([query('NS'), query('DNSKEY')]);
   if ('failure' in ns) return ns;
   if (ns.rcode !== 'NOERROR') return { lame: `response code ${ns.rcode}` };

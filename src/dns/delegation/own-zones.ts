@@ -2,6 +2,7 @@
 import ipaddr from 'ipaddr.js';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Zone } from '../../events/settings/zones.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
@@ -32,9 +33,9 @@ export interface OwnZone {
 }
 
 /** Reads served zones by name, from the configuration that is active now. */
-export function ownZoneReader(state: State): (name: string) => OwnZone {
+export function ownZoneReader(network: Network, state: State): (name: string) => OwnZone {
   const { configuration, zones } = state.configuration as ActiveConfiguration;
-  const build = zoneBuilder(state);
+  const build = zoneBuilder(network, state);
   return (name) => {
     const { zone, built } = build(name);
     const apex = wireNameOf(name);
@@ -55,18 +56,18 @@ export function ownZoneReader(state: State): (name: string) => OwnZone {
 }
 
 /** The addresses of a name in static records, or the target of its CNAME. */
-export function staticAnswersOf(state: State, zone: string, name: string): readonly string[] {
-  const { built } = zoneBuilder(state)(zone);
+export function staticAnswersOf(network: Network, state: State, zone: string, name: string): readonly string[] {
+  const { built } = zoneBuilder(network, state)(zone);
   const owner = wireNameOf(name);
   const targets = built.get(wireNameOf(zone))?.nodes.get(owner)?.rrsets.get(types.CNAME)?.rdata ?? [];
   return [...staticAddresses(built, owner), ...targets.map((rdata) => textOf(nameOfWire(Buffer.from(rdata))))];
 }
 
 /** Builds one zone as DNS serves it, without its load-balanced names. */
-function zoneBuilder(state: State): (name: string) => { readonly zone: Zone; readonly built: ZoneSet['zones'] } {
+function zoneBuilder(network: Network, state: State): (name: string) => { readonly zone: Zone; readonly built: ZoneSet['zones'] } {
   const { dns } = (state.configuration as ActiveConfiguration).configuration;
   const configured = new Map(zonesWithNameservers(state).map((zone) => [zone.name, zone]));
-  const listenAddresses = reachableListenAddresses(dns.listen_address);
+  const listenAddresses = reachableListenAddresses(network, dns.listen_address);
   return (name) => {
     const zone = configured.get(name) ?? { name, nameservers: [], records: [] };
     return { zone, built: checkedZoneSet({ dns: { ...dns, zones: [zone] }, domains: [] }, listenAddresses).zones };

@@ -1,5 +1,6 @@
 /** What a resolver answers for a name, and whether that agrees with this node. */
 import { canonicalAddress } from '../../base/values/addresses.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { queryServer, type ServerAddress } from '../resolution/query-server.ts';
 import type { CheckResult, Origin } from './findings.ts';
 
@@ -12,8 +13,8 @@ export interface ResolverAnswer {
   readonly failure: string | undefined;
 }
 
-export async function queryResolver(resolver: ServerAddress, name: string): Promise<ResolverAnswer> {
-  const queries = (['A', 'AAAA'] as const).map((type) => queryServer(resolver, { type, name }, { withRecursion: true }));
+export async function queryResolver(host: Host, resolver: ServerAddress, name: string): Promise<ResolverAnswer> {
+  const queries = (['A', 'AAAA'] as const).map((type) => queryServer(host, resolver, { type, name }, { withRecursion: true }));
   const answers = new Set<string>();
   let rcode: string | undefined;
   let failure: string | undefined;

@@ -3,6 +3,8 @@
  * file names the consequence. A zone inside another one of this node needs no check, because its delegation follows the configuration.
  */
 import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { namesIn } from '../../projections/configuration/configuration.ts';
 import type { State } from '../../projections/state.ts';
 import { type ConfiguredParents, namesAbove } from '../dnssec/keys/parent-check.ts';
@@ -31,7 +33,7 @@ export interface Consequence {
 }
 
 /** Without `dns.zones` each domain is a zone, and its removal is an ordinary change. */
-export function withdrawalsOf(state: State, next: Configuration): Withdrawals {
+export function withdrawalsOf(network: Network, state: State, next: Configuration): Withdrawals {
   const active = state.configuration;
   if (active === undefined) return { listed: [], omitted: 0, parents: [] };
   const { dns, overwatch } = active.file.configuration;
@@ -40,7 +42,7 @@ export function withdrawalsOf(state: State, next: Configuration): Withdrawals {
   const names = [...(endsSignatures ? active.zones : removed)].filter((name) => !namesAbove(name).some((above) => active.zones.has(above)));
   // The entry of a parent may go together with its zone.
   const parents = [...(next.overwatch.dnssec.parents ?? []), ...(overwatch.dnssec.parents ?? [])];
-  const zones = names.length === 0 ? [] : names.slice(0, delegationLimits.withdrawalsMax).map(ownZoneReader(state));
+  const zones = names.length === 0 ? [] : names.slice(0, delegationLimits.withdrawalsMax).map(ownZoneReader(network, state));
   const listed = zones.map((zone): Withdrawal => {
     const isAsked = next.overwatch.delegation?.guard === true && mayHaveParent(zone, parents);
     return { zone, kind: removed.has(zone.name) ? 'zone' : 'signatures', isAsked };
@@ -49,15 +51,19 @@ export function withdrawalsOf(state: State, next: Configuration): Withdrawals {
 }
 
 /** The consequence of removing a zone at run time. `isGuarded`: it needs force. */
-export async function removalOf(state: State, name: string): Promise<(Consequence & { readonly isGuarded: boolean }) | undefined> {
+export async function removalOf(
+  host: Host,
+  state: State,
+  name: string,
+): Promise<(Consequence & { readonly isGuarded: boolean }) | undefined> {
   const active = state.configuration;
   if (!active?.zones.has(name) || active.file.zones.has(name)) return undefined;
-  const zone = ownZoneReader(state)(name);
+  const zone = ownZoneReader(host.network, state)(name);
   if (zone.inside !== undefined) return undefined;
   const { delegation, dnssec } = active.configuration.overwatch;
   const isAsked = delegation?.guard === true && mayHaveParent(zone, dnssec.parents);
   const withdrawals = { listed: [{ zone, kind: 'zone', isAsked } as const], omitted: 0, parents: dnssec.parents };
-  const [found] = await consequencesOf(withdrawals, new AbortController().signal);
+  const [found] = await consequencesOf(host, withdrawals, new AbortController().signal);
   return found && { ...found, isGuarded: isAsked };
 }
 
@@ -68,9 +74,13 @@ function removedZones(zones: Configuration['dns']['zones'], next: Configuration)
 }
 
 /** Never rejects. */
-export async function consequencesOf({ listed, omitted, parents }: Withdrawals, stop: AbortSignal): Promise<readonly Consequence[]> {
+export async function consequencesOf(
+  host: Host,
+  { listed, omitted, parents }: Withdrawals,
+  stop: AbortSignal,
+): Promise<readonly Consequence[]> {
   const ask = (zone: OwnZone): Promise<ObservedDelegation> =>
-    withQueries(parents, delegationLimits.withdrawalMs, stop, (options) => observeDelegation(zone, options));
+    withQueries(host, parents, delegationLimits.withdrawalMs, stop, (options) => observeDelegation(host, zone, options));
   const found = await Promise.all(listed.map(async (each) => consequenceOf(each, each.isAsked ? await ask(each.zone) : undefined) ?? []));
   const message = `the configuration removes ${omitted} further zones or their signatures, whose parents were not asked`;
   const remedy = `check them with "opengslb zones check", or change at most ${delegationLimits.withdrawalsMax} zones at a time`;

@@ -5,6 +5,7 @@
 
 import type { KeyObject } from 'node:crypto';
 import { usableProcessors } from '../../platform/control-groups.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { WatchedThread } from '../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 import type { RRset } from '../protocol/reply.ts';
@@ -42,6 +43,7 @@ export interface SignManyOptions {
 
 /** Resolves to the number of new signatures. Rejects with a sentence if a thread crashes; earlier signatures remain stored. */
 export async function signMany(
+  host: Host,
   store: SignatureStore,
   work: Iterable<readonly [zone: Zone, rrset: RRset]>,
   options: SignManyOptions = {},
@@ -50,14 +52,14 @@ export async function signMany(
   const first = [chunks.next(), chunks.next()].flatMap((chunk) => (chunk.done === true ? [] : [chunk.value]));
   const firstTasks = first.flat();
   if (firstTasks.length < tasksWithoutThread) {
-    for (const task of firstTasks) task.store(task.key.sign(task.data));
+    signNow(firstTasks);
     return firstTasks.length;
   }
   let hasFailed = false;
   const next = () => (hasFailed ? undefined : (first.shift() ?? chunks.next().value));
   const threads = Array.from({ length: Math.max(1, options.threads ?? Math.min(defaultThreadsMax, usableProcessors())) }, async () => {
     try {
-      return await signInThread(next);
+      return await signInThread(host, next);
     } catch (error) {
       hasFailed = true;
       throw error;
@@ -87,8 +89,8 @@ function* chunksOf(tasks: Iterable<SigningTask>): Generator<readonly SigningTask
 }
 
 /** Runs one thread until no chunks are left. The next chunk is sent while the thread signs the previous one. */
-async function signInThread(next: () => readonly SigningTask[] | undefined): Promise<number> {
-  const thread = openSigningThread();
+async function signInThread(host: Host, next: () => readonly SigningTask[] | undefined): Promise<number> {
+  const thread = openSigningThread(host);
   let count = 0;
   const signAll = async () => {
     for (let chunk = next(); chunk !== undefined; chunk = next()) {
@@ -110,7 +112,15 @@ export interface SigningThread {
   close(): Promise<unknown>;
 }
 
-export function openSigningThread(): SigningThread {
+export function openSigningThread(host: Host): SigningThread {
+  return host.hasThreads ? startSigningThread() : { sign: async (tasks) => signNow(tasks), close: async () => {} };
+}
+
+function signNow(tasks: readonly SigningTask[]): void {
+  for (const task of tasks) task.store(task.key.sign(task.data));
+}
+
+function startSigningThread(): SigningThread {
   const worker = new WatchedThread('signing', workerUrl(import.meta.url, 'signing-thread'));
   const waiting: { resolve(signed: SignedChunk): void; reject(error: Error): void }[] = [];
   let failure: Error | undefined;

@@ -10,7 +10,7 @@
  *
  * A caller that stores signatures (the answer table) requests them again every `refreshMs`, and after a clock step.
  */
-import crypto from 'node:crypto';
+import * as crypto from 'node:crypto';
 import type { RandomSource } from '../../platform/clock.ts';
 import { types } from '../protocol/codes.ts';
 import type { Name } from '../protocol/names.ts';

@@ -3,10 +3,12 @@
  * take minutes for all of them, so the search tree is walked here (search-tree.ts) and each distinct record is decoded once.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
 import { type CountryResponse, Reader } from 'mmdb-lib';
 import type { AddressLength } from '../../base/network-bits.ts';
 import { CodedError } from '../../base/program-error.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Time } from '../../platform/host/time.ts';
 import type { DatabaseSetting } from '../../projections/clients/geo-mappings.ts';
 import { asnsOf, createPlaceNumbers, type DatabasePlaces } from './database-places.ts';
 import { hasNoNetworks, type NetworkList, networkListOf } from './search-tree.ts';
@@ -44,11 +46,12 @@ export const readingMaxMs = 60_000;
 
 /** Throws a `CountryDatabaseError`. `setting`: the one that names the file. `bytes`: its contents. */
 export function readCountryDatabase(
+  host: Host,
   path: string,
   setting: DatabaseSetting = 'database_path',
-  bytes = readDatabaseBytes(path),
+  bytes = readDatabaseBytes(host.files, path),
 ): CountryDatabase {
-  const database = decode(path, bytes);
+  const database = decode(host.time, path, bytes);
   const { type, areas, lists } = database;
   if (setting === 'asn_database_path') {
     if (asnsOf(database).size > 0) return database;
@@ -62,9 +65,9 @@ export function readCountryDatabase(
   );
 }
 
-function decode(path: string, bytes: Buffer): CountryDatabase {
+function decode(time: Time, path: string, bytes: Buffer): CountryDatabase {
   try {
-    const reader = new Reader<CountryResponse>(bytes, { cache: createValueCache() });
+    const reader = new Reader<CountryResponse>(bytes, { cache: createValueCache(time) });
     const { databaseType: type, buildEpoch, nodeCount, searchTreeSize } = reader.metadata;
     if (!(searchTreeSize < bytes.length)) throw new Error('the search tree is incomplete');
     // biome-ignore lint/complexity/useLiteralKeys: the public method needs an address as text, walks the tree again and caches each record.
@@ -87,14 +90,14 @@ function invalid(path: string, cause?: unknown): CountryDatabaseError {
 }
 
 /** Values that others refer to are decoded once: with nested references, a file of one kilobyte could take years. */
-function createValueCache() {
+function createValueCache(time: Time) {
   const values = new Map<string | number, unknown>();
-  const deadline = performance.now() + readingMaxMs;
+  const deadline = time.monotonic() + readingMaxMs;
   return {
     get: (key: string | number) => values.get(key),
     set(key: string | number, value: unknown) {
       if (values.size >= cachedValuesMax) {
-        if (performance.now() > deadline) throw new Error('decoding takes too long');
+        if (time.monotonic() > deadline) throw new Error('decoding takes too long');
         values.clear();
       }
       values.set(key, value);
@@ -103,12 +106,12 @@ function createValueCache() {
 }
 
 /** Throws a `CountryDatabaseError`. */
-export function readDatabaseBytes(path: string): Buffer {
+export function readDatabaseBytes(files: Files, path: string): Buffer {
   try {
-    const status = statSync(path);
+    const status = files.statSync(path);
     if (!status.isFile()) throw new Error('it is not a file');
     if (status.size > fileBytesMax) throw new Error(`it is larger than ${fileBytesMax / 2 ** 20} MiB`);
-    return readFileSync(path);
+    return files.readFileSync(path);
   } catch (error) {
     throw new CountryDatabaseError('country-database-unreadable', `cannot read ${path}: ${(error as Error).message}`, error);
   }

@@ -8,10 +8,10 @@
  *     is not      no              is valid                  the copy
  *     is not      no              is not                    none: see `isUndetermined`
  */
-import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Engine } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { clientRegionsOf, type DatabaseSetting, databaseSettings } from '../../projections/clients/geo-mappings.ts';
 import { isUndetermined } from './client-map.ts';
@@ -53,14 +53,10 @@ const copyNames: Readonly<Record<DatabaseSetting, string>> = {
   asn_database_path: 'asns.mmdb',
 };
 
-export function watchCountryDatabase({
-  engine,
-  geography,
-  folder,
-  clock,
-  logger,
-  onChange,
-}: CountryDatabaseOptions): CountryDatabaseWatcher {
+export function watchCountryDatabase(
+  host: Host,
+  { engine, geography, folder, clock, logger, onChange }: CountryDatabaseOptions,
+): CountryDatabaseWatcher {
   /** Identifies the file that was last tried, and says why it is not in use. */
   const tried = new Map<DatabaseSetting, { readonly file: string; readonly failure?: string }>();
   let working = Promise.resolve();
@@ -70,7 +66,7 @@ export function watchCountryDatabase({
   geography.databases = databases;
 
   async function loadFile(setting: DatabaseSetting, path: string, copyTo: string): Promise<CountryDatabase> {
-    const { database, copyError } = await loadDatabase({ path, setting, copyTo }, stopping.signal);
+    const { database, copyError } = await loadDatabase(host, { path, setting, copyTo }, stopping.signal);
     const { type, builtAt, areas } = database;
     const built = new Date(builtAt).toISOString().slice(0, 10);
     const countries = new Set(areas.flatMap(({ country }) => country ?? [])).size;
@@ -87,9 +83,9 @@ export function watchCountryDatabase({
     const [before, copy] = [tried.get(setting), join(folder, 'geolocation', copyNames[setting])];
     let file = '';
     try {
-      const path = databaseFile(configured);
+      const path = databaseFile(host.system, configured);
       // The time of the last change includes that of permissions.
-      const { ino, size, ctimeMs } = await stat(path);
+      const { ino, size, ctimeMs } = await host.files.promises.stat(path);
       file = `${path} ${ino} ${size} ${ctimeMs}`;
       if (file === before?.file) return databases[setting];
       const database = await loadFile(setting, path, copy);
@@ -99,7 +95,8 @@ export function watchCountryDatabase({
       const { message: failure } = error as Error;
       tried.set(setting, { file, failure });
       if (failure === before?.failure || stopping.signal.aborted) return databases[setting];
-      const kept = databases[setting] ?? (await loadDatabase({ path: copy, setting }, stopping.signal).catch(() => undefined))?.database;
+      const kept =
+        databases[setting] ?? (await loadDatabase(host, { path: copy, setting }, stopping.signal).catch(() => undefined))?.database;
       logger.error({ reason: failure, inUse: kept === undefined ? 'none' : 'the previous one' }, 'cannot load the country database');
       return kept;
     }

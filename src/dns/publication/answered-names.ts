@@ -6,6 +6,7 @@ import { isSame } from '../../base/plain-data.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
 import { challengeAliases } from '../../commands/settings/hidden-names.ts';
 import type { Domain } from '../../events/settings/domains.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import { type HostName, hostNamesOf, wildcardsWithHosts } from '../../projections/agents/host-names.ts';
 import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
@@ -31,13 +32,13 @@ export interface AnsweredNames {
 
 type Copies = ZonesWithCopies['copies'];
 
-export function createAnsweredNames(state: State, incomplete: IncompleteServices | undefined): AnsweredNames {
+export function createAnsweredNames(network: Network, state: State, incomplete: IncompleteServices | undefined): AnsweredNames {
   let configured: BuiltZones | undefined;
   let hosts: readonly HostName[] | undefined;
   let copies: Copies = new Map();
   return {
     buildZones() {
-      configured = configuredZones(state, configured);
+      configured = configuredZones(network, state, configured);
       hosts = hostNamesOf(state);
       const built = withHostsAndClusters(state, configured.set, hosts);
       copies = built.copies;
@@ -85,7 +86,7 @@ function* aliasesOf(state: State, copies: Copies, service: string): Generator<st
 
 const furtherAliases = ({ configuration: active }: State) => challengeAliases((active as ActiveConfiguration).configuration);
 
-function configuredZones(state: State, before: BuiltZones | undefined): BuiltZones {
+function configuredZones(network: Network, state: State, before: BuiltZones | undefined): BuiltZones {
   const active = state.configuration as ActiveConfiguration;
   const { configuration } = active;
   const dns = { ...configuration.dns, zones: zonesWithNameservers(state) };
@@ -94,7 +95,7 @@ function configuredZones(state: State, before: BuiltZones | undefined): BuiltZon
     further.has(domain.name) ? { ...domain, aliases: [...(domain.aliases ?? []), ...(further.get(domain.name) ?? [])] } : domain;
   const domains = further.size === 0 ? configuration.domains : configuration.domains.map(withFurther);
   const settings = withoutClaims({ dns, domains }, active, nameserverLabels(state));
-  return zonesAfter(before, settings, reachableListenAddresses(configuration.dns.listen_address));
+  return zonesAfter(before, settings, reachableListenAddresses(network, configuration.dns.listen_address));
 }
 
 function withHostsAndClusters(state: State, configured: ZoneSet, hosts: readonly HostName[]): ZonesWithCopies {

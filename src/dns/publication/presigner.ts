@@ -3,6 +3,7 @@
  * It is an optimization only. What it omits, or fails to sign, is signed when the name is compiled.
  */
 
+import type { Host } from '../../platform/host/host.ts';
 import { families } from '../../projections/answers/address-family.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { variantsOf } from '../../projections/answers/client-answers.ts';
@@ -23,7 +24,7 @@ export interface Presigner {
 /** The order of records does not affect their signature. */
 const keyOf = (addresses: readonly string[]) => (addresses.length === 1 ? (addresses[0] as string) : addresses.toSorted().join());
 
-export function createPresigner(store: SignatureStore, onError: (error: unknown) => void): Presigner {
+export function createPresigner(host: Host, store: SignatureStore, onError: (error: unknown) => void): Presigner {
   const tasks: SigningTask[] = [];
   let thread: SigningThread | undefined;
   let hasFailed = false;
@@ -50,7 +51,7 @@ export function createPresigner(store: SignatureStore, onError: (error: unknown)
     async sign() {
       let used = thread;
       try {
-        used = thread ??= openSigningThread();
+        used = thread ??= openSigningThread(host);
         await used.sign(tasks.splice(0));
       } catch (error) {
         // A thread that was ended on purpose rejects as well.

@@ -7,6 +7,8 @@ import type { Steps } from '../../base/steps.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Network } from '../../platform/host/network.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
@@ -30,13 +32,14 @@ type Withheld = ZoneSet['withheld'];
 
 /** Builds an answer table from the state alone. */
 export function answersOf(
+  network: Network,
   state: State,
   signed: ZoneSigningSource,
   geography = createGeography(state),
   withheld?: Withheld,
   incomplete?: IncompleteServices,
 ): AnswerTable {
-  return tableOf(state, createAnsweredNames(state, incomplete), { signed, geography, withheld });
+  return tableOf(state, createAnsweredNames(network, state, incomplete), { signed, geography, withheld });
 }
 
 interface TableSources {
@@ -98,6 +101,7 @@ interface Unpublished {
  * If a configuration or a drain changes many answers or serials, they are published in slices.
  */
 export function answerPublisher(
+  host: Host,
   state: State,
   geography = createGeography(state),
   presigner?: Presigner,
@@ -107,10 +111,10 @@ export function answerPublisher(
   let table: TableWriter | undefined;
   let isDue = false;
   const changed: Unpublished = { services: new Set(), isLarge: false, zones: false, serials: new Set(), latencies: [] };
-  const names = createAnsweredNames(state, incomplete);
+  const names = createAnsweredNames(host.network, state, incomplete);
   const zones = createZonePublisher(state);
   const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(names.answersFor(services));
-  const slices = createSlicedPublisher(state, { currentTable: () => table, currentAnswers, presigner });
+  const slices = createSlicedPublisher(host.time, state, { currentTable: () => table, currentAnswers, presigner });
 
   function updateClients(): void {
     const clients = geography.clients();
@@ -186,7 +190,7 @@ export function answerPublisher(
     tableFromNothing(signed) {
       const places = Object.assign(createGeography(state), { databases: geography.databases });
       const sources = { signed, geography: places, withheld: withheld(), challenges: zones.challenges() };
-      return tableOf(state, createAnsweredNames(state, incomplete), sources);
+      return tableOf(state, createAnsweredNames(host.network, state, incomplete), sources);
     },
     begin(target) {
       assert(table === undefined, 'I6: a publisher has one table');

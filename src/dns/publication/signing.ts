@@ -12,6 +12,8 @@
 import type { Steps } from '../../base/steps.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Time } from '../../platform/host/time.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
@@ -52,7 +54,7 @@ export interface Signing {
 }
 
 /** Rejects with a `SecretsError` if a required key is not available. */
-export async function openSigning({ engine, clock, random, secrets, logger, membership }: SigningParts): Promise<Signing> {
+export async function openSigning(host: Host, { engine, clock, random, secrets, logger, membership }: SigningParts): Promise<Signing> {
   const { state } = engine;
   let table: TableWriter | undefined;
   let working: Promise<void> | undefined;
@@ -82,7 +84,7 @@ export async function openSigning({ engine, clock, random, secrets, logger, memb
     servedChanges.changed(zone);
     requestWork('layout');
   };
-  const keys = await openKeys({ engine, clock, secrets, logger, membership, onChange, servedSince: servedChanges.servedSince });
+  const keys = await openKeys(host, { engine, clock, secrets, logger, membership, onChange, servedSince: servedChanges.servedSince });
   const signingOf: ZoneSigningSource['signingOf'] = (zone) => keys.signingOf(zone.name);
   const waitsForKey: ZoneSigningSource['waitsForKey'] = (zone) => isSigned(state, zone.name) && keys.signingOf(zone.name) === undefined;
   const times = (): readonly number[] => clock.trust?.possibleTimes(state.at) ?? [clock.systemNow()];
@@ -102,7 +104,7 @@ export async function openSigning({ engine, clock, random, secrets, logger, memb
   /** Returns the number of new signatures. */
   async function sign(work: ReturnType<typeof recordsToSign>): Promise<number> {
     try {
-      return await signMany(store, work);
+      return await signMany(host, store, work);
     } catch (error) {
       logFailure(error);
       return 0;
@@ -122,7 +124,7 @@ export async function openSigning({ engine, clock, random, secrets, logger, memb
     }
     // Compiling one name may have renewed a signature that others contain too, and that no longer looks due.
     for (const owner of store.takeSignedOwners()) owners.add(owner);
-    await runInSlices(untilStopped(of.refresh(owners)));
+    await runInSlices(host.time, untilStopped(of.refresh(owners)));
   }
 
   function* untilStopped(steps: Steps<void>): Steps<void> {
@@ -139,7 +141,7 @@ export async function openSigning({ engine, clock, random, secrets, logger, memb
   return {
     keys,
     signed: { signingOf, signatures: store, waitsForKey },
-    presigner: createPresigner(store, logFailure),
+    presigner: createPresigner(host, store, logFailure),
     listener(change, now) {
       keys.listener(change, now);
       if (!('event' in change.cause)) return;
@@ -152,9 +154,9 @@ export async function openSigning({ engine, clock, random, secrets, logger, memb
       // `source` contains all changes so far.
       due = 'nothing';
       firstAnsweredFrom = servedChanges.buildStarted();
-      const startedAt = performance.now();
-      const count = await sign(withProgress(recordsToSign(source), logger));
-      const ms = Math.round(performance.now() - startedAt);
+      const startedAt = host.time.monotonic();
+      const count = await sign(withProgress(host.time, recordsToSign(source), logger));
+      const ms = Math.round(host.time.monotonic() - startedAt);
       if (count > 0) logger.info({ signatures: count, ms }, 'DNS records signed');
     },
     begin(of) {
@@ -179,14 +181,14 @@ const progressMs = 5_000;
 /** Record sets between two readings of the clock. */
 const progressAfter = 1_024;
 
-function* withProgress(work: ReturnType<typeof recordsToSign>, logger: Pick<Logger, 'info'>): ReturnType<typeof recordsToSign> {
-  let loggedAt = performance.now();
+function* withProgress(time: Time, work: ReturnType<typeof recordsToSign>, logger: Pick<Logger, 'info'>): ReturnType<typeof recordsToSign> {
+  let loggedAt = time.monotonic();
   let count = 0;
   for (const each of work) {
     yield each;
     count += 1;
-    if (count % progressAfter !== 0 || performance.now() - loggedAt < progressMs) continue;
-    loggedAt = performance.now();
+    if (count % progressAfter !== 0 || time.monotonic() - loggedAt < progressMs) continue;
+    loggedAt = time.monotonic();
     logger.info({ recordSets: count }, 'signing DNS records');
   }
 }

@@ -3,6 +3,7 @@
  * zones, after the answers, because each needs a signature. The presigner signs the answers of the next slices meanwhile.
  */
 import type { Steps } from '../../base/steps.ts';
+import type { Time } from '../../platform/host/time.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { State } from '../../projections/state.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
@@ -36,6 +37,7 @@ const sliceMs = 5;
 const unsignedMax = 2_048;
 
 export function createSlicedPublisher(
+  time: Time,
   state: Pick<State, 'at' | 'position'>,
   { currentTable, currentAnswers, presigner }: SlicedPublisherOptions,
 ): SlicedPublisher {
@@ -53,12 +55,12 @@ export function createSlicedPublisher(
   }
 
   function* answersOfSlice(served: TableWriter, until: number): Generator<ServiceAnswer> {
-    for (const service of takeUntil(signed, until)) {
+    for (const service of takeUntil(time, signed, until)) {
       yield* presigned.get(service) ?? [];
       presigned.delete(service);
     }
     const unsigned: string[] = [];
-    for (const service of presigned.size < unsignedMax ? takeUntil(later, until) : []) {
+    for (const service of presigned.size < unsignedMax ? takeUntil(time, later, until) : []) {
       const answers = [...currentAnswers([service])];
       if (answers.filter((answer) => presigner?.add(answer, served)).length === 0) yield* answers;
       else {
@@ -77,9 +79,9 @@ export function createSlicedPublisher(
     nextSlice = undefined;
     const table = currentTable();
     if (table === undefined) return;
-    const until = performance.now() + sliceMs;
+    const until = time.working() + sliceMs;
     if (hasAnswers() || signed.size > 0) table.publish(answersOfSlice(table, until), state.at, state.position);
-    else table.updateSerials(takeUntil(staleZones, until));
+    else table.updateSerials(takeUntil(time, staleZones, until));
     const isDone = !hasAnswers();
     if (isDone) presigner?.rest();
     const hasWork = signed.size > 0 || (isDone ? staleZones.size > 0 : later.size > 0 && presigned.size < unsignedMax);
@@ -115,10 +117,10 @@ export function createSlicedPublisher(
 }
 
 /** Removes and yields names until the deadline; at least one. */
-function* takeUntil<T>(names: Set<T>, until: number): Generator<T> {
+function* takeUntil<T>(time: Time, names: Set<T>, until: number): Generator<T> {
   for (const name of names) {
     names.delete(name);
     yield name;
-    if (performance.now() >= until) return;
+    if (time.working() >= until) return;
   }
 }

@@ -1,7 +1,9 @@
 /** Looks up the IPv4 and IPv6 addresses of a DNS name with the resolvers of the host, or with others. */
-import { Resolver } from 'node:dns/promises';
+
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { errorCode } from '../../platform/error-code.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Resolver } from '../../platform/host/network.ts';
 import { type Family, familyOf } from '../../projections/answers/address-family.ts';
 import { resolutionLimits } from './limits.ts';
 
@@ -29,19 +31,19 @@ export interface AddressLookups {
   cancel(): void;
 }
 
-export function createAddressLookups(): AddressLookups {
+export function createAddressLookups(host: Host): AddressLookups {
   const active = new Set<Resolver>();
   return {
     async lookUp(name, resolvers) {
-      const resolver = new Resolver({ timeout: resolutionLimits.lookupMs / 4, tries: 2 });
+      const resolver = host.network.createResolver({ timeout: resolutionLimits.lookupMs / 4, tries: 2 });
       active.add(resolver);
       if (resolvers !== undefined) resolver.setServers(resolvers);
-      const timer = setTimeout(() => resolver.cancel(), resolutionLimits.lookupMs);
+      const timer = host.time.setTimeout(() => resolver.cancel(), resolutionLimits.lookupMs);
       const [A, AAAA] = await Promise.all([
         familyLookup('A', resolver.resolve4(name, { ttl: true })),
         familyLookup('AAAA', resolver.resolve6(name, { ttl: true })),
       ]);
-      clearTimeout(timer);
+      host.time.clear(timer);
       active.delete(resolver);
       return { A, AAAA };
     },

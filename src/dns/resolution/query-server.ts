@@ -1,10 +1,11 @@
 /** Sends one query to one DNS server, over UDP and, if the response is truncated, over TCP. Every failure is returned, never thrown. */
 
-import { randomInt } from 'node:crypto';
-import { createSocket } from 'node:dgram';
-import { connect, isIPv6 } from 'node:net';
+import { isIPv6 } from 'node:net';
 import { type Answer, type DecodedPacket, DNSSEC_OK, decode, encode, type Question, RECURSION_DESIRED } from 'dns-packet';
 import { deadlineSignal } from '../../platform/deadline-signal.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Network } from '../../platform/host/network.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { resolutionLimits } from './limits.ts';
@@ -37,18 +38,21 @@ export interface QueryOptions {
   readonly withRecursion?: boolean;
 }
 
-export async function queryServer(server: ServerAddress, question: Question, options: QueryOptions = {}): Promise<QueryResult> {
+export async function queryServer(host: Host, server: ServerAddress, question: Question, options: QueryOptions = {}): Promise<QueryResult> {
   const { signal, answerMs = resolutionLimits.answerMs, overTcp = false, withRecursion = false } = options;
   const where = endpointText(server.address, server.port);
-  const send = async (exchange: typeof exchangeUdp, query: Buffer): Promise<QueryResult> => {
+  const send = async (protocol: 'udp' | 'tcp', query: Buffer): Promise<QueryResult> => {
     if (signal?.aborted) throw timeoutError();
-    return decodeQueryResult(await exchange(server, query, deadlineSignal(answerMs, signal)));
+    const deadline = deadlineSignal(host.time, answerMs, signal);
+    return decodeQueryResult(
+      await (protocol === 'udp' ? exchangeUdp(host.network, server, query, deadline) : exchangeTcp(host.network, server, query, deadline)),
+    );
   };
   for (let attempt = 1; ; attempt += 1) {
-    const query = queryFor(question, withRecursion);
+    const query = queryFor(host.randomness, question, withRecursion);
     try {
-      const overUdp = overTcp ? undefined : await send(exchangeUdp, query);
-      const result = overUdp === undefined || isTruncated(overUdp) ? await send(exchangeTcp, query) : overUdp;
+      const overUdp = overTcp ? undefined : await send('udp', query);
+      const result = overUdp === undefined || isTruncated(overUdp) ? await send('tcp', query) : overUdp;
       return isTruncated(result) ? { failure: `${where}: truncated response over TCP` } : result;
     } catch (error) {
       if (attempt >= resolutionLimits.attempts || signal?.aborted) return { failure: `${where}: ${(error as Error).message}` };
@@ -58,10 +62,10 @@ export async function queryServer(server: ServerAddress, question: Question, opt
 
 const isTruncated = (result: QueryResult): boolean => !('failure' in result) && result.isTruncated;
 
-function queryFor(question: Question, withRecursion: boolean): Buffer {
+function queryFor(randomness: Randomness, question: Question, withRecursion: boolean): Buffer {
   return encode({
     type: 'query',
-    id: randomInt(65_536),
+    id: randomness.integer(65_536),
     flags: withRecursion ? RECURSION_DESIRED : 0,
     questions: [question],
     additionals: [
@@ -108,8 +112,8 @@ const optBytes = 11;
 
 const timeoutError = () => new Error('no response in time');
 
-function exchangeUdp({ address, port }: ServerAddress, query: Buffer, signal: AbortSignal): Promise<Buffer> {
-  const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
+function exchangeUdp(network: Network, { address, port }: ServerAddress, query: Buffer, signal: AbortSignal): Promise<Buffer> {
+  const socket = network.createSocket({ type: isIPv6(address) ? 'udp6' : 'udp4' });
   return new Promise<Buffer>((resolve, reject) => {
     signal.addEventListener('abort', () => reject(timeoutError()));
     socket.on('error', reject);
@@ -123,8 +127,8 @@ function exchangeUdp({ address, port }: ServerAddress, query: Buffer, signal: Ab
   }).finally(() => socket.close());
 }
 
-function exchangeTcp({ address, port }: ServerAddress, query: Buffer, signal: AbortSignal): Promise<Buffer> {
-  const socket = connect({ host: address, port });
+function exchangeTcp(network: Network, { address, port }: ServerAddress, query: Buffer, signal: AbortSignal): Promise<Buffer> {
+  const socket = network.connect({ host: address, port });
   return new Promise<Buffer>((resolve, reject) => {
     let received = Buffer.alloc(0);
     signal.addEventListener('abort', () => reject(timeoutError()));

@@ -164,7 +164,7 @@ function writeFailure({ view }: PacketBuffer): number {
   return headerBytes;
 }
 
-/* TCP on the main thread, which is a reader of the same table, one message at a time. */
+/* A reader of the same table that answers one message at a time, as the main thread does for TCP. */
 
 export interface TcpSampling {
   readonly isSampled: () => boolean;
@@ -181,7 +181,7 @@ function addressBytes(address: string): Uint8Array {
 }
 
 /** Replies are copied out of a packet buffer that the next message overwrites. */
-export function answerTcpFromTable(answers: QueryProcessor, { isSampled, counts, onSample, tap }: TcpSampling): Answer {
+export function answerFromTable(answers: QueryProcessor, { isSampled, counts, onSample, tap }: TcpSampling): Answer {
   const bytes = Buffer.alloc(dnsLimits.tcpReplyBytesMax + dnsLimits.queryBytesMax);
   const packetBuffer = packetBufferOf(bytes);
   /** Client addresses by connection. */

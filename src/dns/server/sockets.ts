@@ -11,6 +11,7 @@
 
 import type { Udp, UdpSocket, UdpSocketHandle } from '../../native/udp-batch.ts';
 import { errorCode } from '../../platform/error-code.ts';
+import { machine } from '../../platform/host/machine.ts';
 import { type ListenAddress, listenAddressesOf, listenError } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { dnsLimits, workerLimits } from '../protocol/limits.ts';
@@ -58,7 +59,7 @@ const passing: ReadonlySet<string | undefined> = new Set(['EADDRNOTAVAIL', 'EAFN
 
 /** Rejects with a ListenError. */
 export async function openDnsSockets(options: DnsSocketsOptions): Promise<DnsSockets> {
-  const { udp, tcp, listen, workers, logger, addressesNow = listenAddressesOf } = options;
+  const { udp, tcp, listen, workers, logger, addressesNow = (host) => listenAddressesOf(machine.network, host) } = options;
   const open = new Map<string, Opened>();
   const removedSockets: UdpSocket[] = [];
   const warned = new Set<string>();

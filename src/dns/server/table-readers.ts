@@ -9,14 +9,14 @@ import { controlOf, cookieSecretsIn, rateLimitModes, rateLimitWords } from '../c
 import type { RegionsOf } from '../compiled/counters/region-tally.ts';
 import type { TableBuffers } from '../compiled/table-reader.ts';
 import { createTableVariantSelector } from '../compiled/table-variant-selector.ts';
-import { createTableWriter, type TableWriter } from '../compiled/table-writer.ts';
+import { createTableWriter, type TableWriter, type TableWriterOptions } from '../compiled/table-writer.ts';
 import type { DnsStatistics, DnsTotals, DropReason } from '../protocol/statistics.ts';
 import type { QueryKeys } from '../update/signed-query.ts';
 import type { DnstapOutput } from './dnstap-output.ts';
 import { createTap, type TapSettings } from './dnstap-tap.ts';
 import { openQueryCounts, type QueryCounts } from './query-counts.ts';
 import { type QuerySample, sampling } from './query-log.ts';
-import { answerTcpFromTable, createQueryProcessor, type TableUpdate } from './query-processor.ts';
+import { answerFromTable, createQueryProcessor, type TableUpdate } from './query-processor.ts';
 import { createCounterTotals, createReaderCounts, type ReaderCounts, words } from './reader-counts.ts';
 import type { Answer } from './tcp.ts';
 
@@ -78,7 +78,11 @@ const dropReasons = { unanswerable: 'no-source-port', crowdedOut: 'unsent-replie
 /** Spare capacity for new services. */
 const capacityFor = (services: number) => services + (services >> 2) + 256;
 
-export function createTableReaders(source: AnswerTable, threads: number): TableReaders {
+export function createTableReaders(
+  source: AnswerTable,
+  threads: number,
+  options: Pick<TableWriterOptions, 'runInBackground'> = {},
+): TableReaders {
   const readers = threads + 1;
   const counts = Array.from({ length: readers }, () => createReaderCounts(capacityFor(servicesOf(source))));
   const main = counts[threads]!;
@@ -90,6 +94,7 @@ export function createTableReaders(source: AnswerTable, threads: number): TableR
   const updateFor = (reader: number): TableUpdate => ({ buffers: buffers as TableBuffers, domains: counts[reader]!.services });
 
   const writer = createTableWriter(source, {
+    ...options,
     workers: readers,
     onBuffers(latest) {
       buffers = latest;
@@ -150,7 +155,7 @@ export function createTableReaders(source: AnswerTable, threads: number): TableR
           Atomics.sub(main.words, words.tapsWaiting, count);
           tapSettings.write(frames, count);
         });
-      return answerTcpFromTable(answers, { isSampled: sampling(sample, random), counts: main, onSample, tap });
+      return answerFromTable(answers, { isSampled: sampling(sample, random), counts: main, onSample, tap });
     },
     numbers({ tcp, kind, pool, dnstap }) {
       const udp = (counter: keyof typeof udpCounterAt) => ofThreads.map((each) => each.udp[udpCounterAt[counter]]!);

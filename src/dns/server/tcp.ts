@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Clock } from '../../platform/clock.ts';
 import { clientNetwork } from '../../platform/connection-limit.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { type ListenAddress, plainAddress } from '../../platform/listen.ts';
 import type { Client } from '../authority/responder.ts';
 import type { DnsLimits } from '../protocol/limits.ts';
@@ -36,7 +37,7 @@ interface OpenConnection {
 }
 
 /** The limits apply to the connections of all addresses together. */
-export function createTcpServer(options: TcpOptions): TcpServer {
+export function createTcpServer(network: Network, options: TcpOptions): TcpServer {
   const { limits, clock, onCount } = options;
   const connections = new Map<Socket, OpenConnection>();
 
@@ -63,7 +64,7 @@ export function createTcpServer(options: TcpOptions): TcpServer {
 
   return {
     async listen(address) {
-      const server = createServer({ noDelay: true }, accept);
+      const server = network.adopt(createServer({ noDelay: true }, accept), 'dns');
       await listen(server, address);
       server.on('error', (error) => onCount({ kind: 'socket-failed', transport: 'tcp', error }));
       servers.add(server);

@@ -12,7 +12,7 @@ import type { ReaderSlot } from '../compiled/table-reader.ts';
 import { workerLimits } from '../protocol/limits.ts';
 import type { TableUpdate } from './query-processor.ts';
 import { monotonicSeconds, type ReaderCounts, words } from './reader-counts.ts';
-import { type SpareThreads, startSpareThreads } from './spare-threads.ts';
+import type { SpareThreads } from './spare-threads.ts';
 import type { WorkerMessage, WorkerSettings } from './worker-thread.ts';
 
 export interface WorkerPoolOptions {
@@ -27,7 +27,7 @@ export interface WorkerPoolOptions {
   readonly sample: number;
   /** Opens the port of a new worker for dynamic updates. */
   readonly openUpdatePort?: (() => MessagePort) | undefined;
-  readonly threads?: SpareThreads | undefined;
+  readonly threads: SpareThreads;
   readonly tap: WorkerSettings['tap'];
   /** The reader has stopped. */
   readonly releaseReader: (worker: number) => void;
@@ -71,7 +71,7 @@ interface WorkerSlot {
 
 /** Rejects if a worker crashes before it is ready. */
 export async function startWorkerPool(options: WorkerPoolOptions): Promise<WorkerPool> {
-  const { counts, clock, logger, threads = startSpareThreads(0) } = options;
+  const { counts, clock, logger, threads } = options;
   const slots: WorkerSlot[] = counts.map((_, worker) => ({
     worker,
     running: undefined,

@@ -2,11 +2,11 @@
  * Keeps events about enrollment, rejections and operators' changes for longer than the log does, as JSON lines. Each event type has
  * two files of bounded size, so that many events of one type cannot displace another type.
  */
-import { appendFile, mkdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { definitionOf, type Event, type EventType } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
 import type { Closer } from '../../platform/close-all.ts';
+import type { Files } from '../../platform/host/files.ts';
 import type { Listener } from '../engine.ts';
 
 const fileBytesMax = 4 * 1024 * 1024;
@@ -26,7 +26,7 @@ export interface SecurityEventsOptions {
   readonly bytesMax?: number;
 }
 
-export function createSecurityEvents({ folder, warn, bytesMax = fileBytesMax }: SecurityEventsOptions): SecurityEvents {
+export function createSecurityEvents(files: Files, { folder, warn, bytesMax = fileBytesMax }: SecurityEventsOptions): SecurityEvents {
   let waiting: Event[] = [];
   let writing: Promise<void> | undefined;
   let isFailing = false;
@@ -36,7 +36,7 @@ export function createSecurityEvents({ folder, warn, bytesMax = fileBytesMax }: 
       const events = waiting;
       waiting = [];
       try {
-        await mkdir(folder, { recursive: true, mode: 0o700 });
+        await files.promises.mkdir(folder, { recursive: true, mode: 0o700 });
         for (const type of new Set(events.map((event) => event.type))) {
           await append(type, events.filter((event) => event.type === type).map(lineOf));
         }
@@ -51,9 +51,9 @@ export function createSecurityEvents({ folder, warn, bytesMax = fileBytesMax }: 
 
   async function append(type: EventType, lines: readonly string[]): Promise<void> {
     const file = join(folder, `${type}.ndjson`);
-    const { size } = await stat(file).catch(() => ({ size: 0 }));
-    if (size >= bytesMax) await rename(file, join(folder, `${type}.older.ndjson`));
-    await appendFile(file, lines.join(''), { mode: 0o600 });
+    const { size } = await files.promises.stat(file).catch(() => ({ size: 0 }));
+    if (size >= bytesMax) await files.promises.rename(file, join(folder, `${type}.older.ndjson`));
+    await files.promises.appendFile(file, lines.join(''), { mode: 0o600 });
   }
 
   return {

@@ -13,11 +13,12 @@
  */
 import { createHash } from 'node:crypto';
 import { pipeline, Readable } from 'node:stream';
-import { createGzip } from 'node:zlib';
 import { createTarDecoder, createTarPacker } from 'modern-tar';
 import { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
 import { sha256, timestamp } from '../../base/values/scalars.ts';
+import { gzipStream } from '../../platform/gzip-streams.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { decompressed } from '../log/ndjson-source.ts';
 
 /** The newest format. */
@@ -62,7 +63,7 @@ const entryBytesMax = 256 * 1024 * 1024;
 const checksumLine = ({ name, bytes }: Entry): string => `${createHash('sha256').update(bytes).digest('hex')}  ${name}\n`;
 
 /** The bytes of the file. Adds the checksums. */
-export function packEntries(entries: AsyncIterable<Entry>, mtime: Date): AsyncIterable<Uint8Array> {
+export function packEntries(host: Host, entries: AsyncIterable<Entry>, mtime: Date): AsyncIterable<Uint8Array> {
   const { readable, controller } = createTarPacker();
   async function add({ name, bytes }: Entry): Promise<void> {
     const writer = controller.add({ name, size: bytes.length, mode: 0o600, mtime }).getWriter();
@@ -80,14 +81,14 @@ export function packEntries(entries: AsyncIterable<Entry>, mtime: Date): AsyncIt
   }
   addAll().catch((error: unknown) => controller.error(error));
   // Most bytes are hashes, which no level compresses. Reading reports an error of either stream.
-  return pipeline(Readable.from(readable, { objectMode: false }), createGzip({ level: 1, chunkSize: 1 << 18 }), () => {});
+  return pipeline(Readable.from(readable, { objectMode: false }), gzipStream(host, { level: 1, chunkSize: 1 << 18 }), () => {});
 }
 
 /** The entries without the checksums, which are compared at the end. `file`: the name in errors. */
-export async function* unpackEntries(content: AsyncIterable<Uint8Array>, file: string): AsyncGenerator<Entry> {
+export async function* unpackEntries(host: Host, content: AsyncIterable<Uint8Array>, file: string): AsyncGenerator<Entry> {
   const decoder = createTarDecoder({ strict: true });
   // Reading the entries reports its errors.
-  Readable.toWeb(Readable.from(decompressed(content, file), { highWaterMark: 1 }))
+  Readable.toWeb(Readable.from(decompressed(host, content, file), { highWaterMark: 1 }))
     .pipeTo(decoder.writable)
     .catch(() => {});
   let checksums = '';

@@ -1,6 +1,7 @@
 /** Reads and verifies a backup: its checksums, the hash chain of its log, and that this version can decode every event. */
 import { createPrivateKey } from 'node:crypto';
 import type { Event } from '../../events/event.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { codec } from '../log/batch-codec.ts';
 import { verifiedLinks } from '../log/blocks/verified-links.ts';
@@ -44,8 +45,13 @@ export function startOf({ first, previousHash }: BackupHeader): ChainStart {
 }
 
 /** `file`: the name in errors. */
-export async function readBackup(content: AsyncIterable<Uint8Array>, file: string, receiver: BackupReceiver): Promise<BackupContents> {
-  const entries = unpackEntries(content, file);
+export async function readBackup(
+  host: Host,
+  content: AsyncIterable<Uint8Array>,
+  file: string,
+  receiver: BackupReceiver,
+): Promise<BackupContents> {
+  const entries = unpackEntries(host, content, file);
   const files: string[] = [];
   const changes = checkChanges();
   const [usedKeys, validKeys] = [new Set<string>(), new Set<string>()];

@@ -2,16 +2,13 @@
  * Restores a backup to a data directory. The backup is verified and unpacked beside the existing data, which is moved aside and never
  * deleted. A running node makes the exchange itself (`staged-restore.ts`).
  */
-import { existsSync, lchownSync, linkSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { isOlderThan } from '../../base/compatibility/versions.ts';
-import { removeAtExit } from '../../platform/remove-at-exit.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { makeSyncedFolder, renameSynced, replaceSynced, syncFolder, timeInName, writeSynced } from '../../platform/synced-files.ts';
-import { type LevelLogWriter, openLevelLog, writeLevelLog } from '../log/level-log.ts';
-import { openLiveCopy } from '../log/live-copy.ts';
-import type { LogError } from '../log/log.ts';
-import { fileChunks, kindOfInput, rejectUrl } from '../log/ndjson-source.ts';
+import type { HostWithLogs, LogStorage, LogWriter } from '../log/log-storage.ts';
+import { fileChunks, type HostWithInput, kindOfInput, rejectUrl } from '../log/ndjson-source.ts';
 import { BackupError } from './backup-file.ts';
 import { type BackupContents, keyFolder, readBackup, startOf } from './read-backup.ts';
 import { changeState, completeRestores, endRestore, previousDataOf, restoredFolders, type StagedRestore } from './staged-restore.ts';
@@ -47,28 +44,35 @@ const unlockedWaitMs = 1_500;
 /** A node closes its log for the exchange, and during a stop. */
 const closedMsMax = 30_000;
 
-export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {
+export async function restoreBackup(host: HostWithInput, file: string, options: RestoreOptions): Promise<Restored> {
   const { folder, now } = options;
   rejectUrl(file);
-  if ((await kindOfInput(file)) === 'other')
+  if ((await kindOfInput(host.files, file)) === 'other')
     throw new BackupError(`${file} is not a file`, 'pass a file of "opengslb backup", or - for standard input');
-  rejectOtherFolders(folder);
-  makeSyncedFolder(folder);
-  rejectVolumes(folder);
-  const partial = mkdtempSync(join(folder, 'opengslb-partial-restore-'));
-  const remove = removeAtExit(partial);
+  rejectOtherFolders(host.files, folder);
+  makeSyncedFolder(host.files, folder);
+  rejectVolumes(host.files, folder);
+  const partial = host.files.mkdtempSync(join(folder, 'opengslb-partial-restore-'));
+  const remove = host.removeAtExit(partial);
   try {
-    const contents = await unpackTo(partial, file, options);
+    const contents = await unpackTo(host, partial, file, options);
     if (!options.force && !isOfEarlierRelease(contents) && options.isOfAnotherHost?.(folder, partial)) throw ofReplacedHost(folder);
-    if (!options.force) rejectLaterKeys(folder, contents);
-    const otherCredentials = differingCredentials(partial, folder);
-    writeMark(partial, isOfEarlierRelease(contents) ? 'complete' : 'restored');
-    takeOwner(partial, folder);
-    addCredentials(partial, folder);
+    if (!options.force) rejectLaterKeys(host.files, folder, contents);
+    const otherCredentials = differingCredentials(host.files, partial, folder);
+    writeMark(host.files, partial, isOfEarlierRelease(contents) ? 'complete' : 'restored');
+    takeOwner(host, partial, folder);
+    addCredentials(host, partial, folder);
+    // Credentials that came back after a power loss would replace those of the node.
+    syncFolder(host.files, partial);
     let staged = join(folder, `restore-${timeInName(now)}`);
-    while (existsSync(previousDataOf(staged))) staged += '-2';
-    const restarted = await exchange(partial, staged, options);
-    return { ...contents, restarted, otherCredentials, previousData: existsSync(previousDataOf(staged)) ? previousDataOf(staged) : null };
+    while (host.files.existsSync(previousDataOf(staged))) staged += '-2';
+    const restarted = await exchange(host, partial, staged, options);
+    return {
+      ...contents,
+      restarted,
+      otherCredentials,
+      previousData: host.files.existsSync(previousDataOf(staged)) ? previousDataOf(staged) : null,
+    };
   } finally {
     await remove();
   }
@@ -77,18 +81,20 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
 /** Folders that are easily mistaken for the data directory, by a file in them. */
 const otherFolders = { CURRENT: 'the log of a node', 'redaction.key': 'the secrets of a node', boot: 'the state of an agent' };
 
-function rejectOtherFolders(folder: string): void {
+function rejectOtherFolders(files: Files, folder: string): void {
   for (const [name, content] of Object.entries(otherFolders)) {
-    if (statSync(join(folder, name), { throwIfNoEntry: false })?.isFile() !== true) continue;
+    if (files.statSync(join(folder, name), { throwIfNoEntry: false })?.isFile() !== true) continue;
     throw new BackupError(`${folder} is not a data directory: it contains ${content}`, 'pass the data_dir of the node, or its --config');
   }
 }
 
 /** After a rotation, validating resolvers reject the signatures of the key in the backup. */
-function rejectLaterKeys(folder: string, { files }: BackupContents): void {
+function rejectLaterKeys(files: Files, folder: string, { files: backedUp }: BackupContents): void {
   const keys = join(folder, keyFolder);
-  const saved = new Set(files);
-  const later = (existsSync(keys) ? readdirSync(keys) : []).find((name) => /\+\d+$/.test(name) && !saved.has(`${keyFolder}${name}`));
+  const saved = new Set(backedUp);
+  const later = (files.existsSync(keys) ? files.readdirSync(keys) : []).find(
+    (name) => /\+\d+$/.test(name) && !saved.has(`${keyFolder}${name}`),
+  );
   if (later === undefined) return;
   const remedy = 'use a later backup; or, if no parent zone has a DS record of that key, repeat with --force';
   throw new BackupError(`the node has the DNSSEC key ${later}, which is not in the backup; ${folder} is unchanged`, remedy);
@@ -101,47 +107,52 @@ function ofReplacedHost(folder: string): BackupError {
 }
 
 /** The record of the membership changes all the time. */
-function differingCredentials(partial: string, folder: string): readonly string[] {
+function differingCredentials(files: Files, partial: string, folder: string): readonly string[] {
   const [source, target] = [join(partial, 'credentials'), join(folder, 'credentials')];
-  return (existsSync(source) ? readdirSync(source) : [])
-    .filter((name) => name !== 'membership.json' && statSync(join(target, name), { throwIfNoEntry: false })?.isFile())
-    .filter((name) => !readFileSync(join(target, name)).equals(readFileSync(join(source, name))));
+  return (files.existsSync(source) ? files.readdirSync(source) : [])
+    .filter((name) => name !== 'membership.json' && files.statSync(join(target, name), { throwIfNoEntry: false })?.isFile())
+    .filter((name) => !files.readFileSync(join(target, name)).equals(files.readFileSync(join(source, name))));
 }
 
-function rejectVolumes(folder: string): void {
-  const { dev } = statSync(folder);
+function rejectVolumes(files: Files, folder: string): void {
+  const { dev } = files.statSync(folder);
   for (const path of restoredFolders.map((name) => join(folder, name))) {
-    if ((statSync(path, { throwIfNoEntry: false })?.dev ?? dev) === dev) continue;
+    if ((files.statSync(path, { throwIfNoEntry: false })?.dev ?? dev) === dev) continue;
     const remedy = `restore to a new --data-dir, stop the node, and replace the contents of ${restoredFolders.join('/, ')}/ with the restored ones`;
     throw new BackupError(`${path} is on a volume of its own and cannot be replaced`, remedy);
   }
 }
 
-async function unpackTo(path: string, file: string, { folder, force, onProgress }: RestoreOptions): Promise<BackupContents> {
-  for (const name of restoredFolders) mkdirSync(join(path, name), { mode: 0o700 });
-  let writer: LevelLogWriter | undefined;
+async function unpackTo(
+  host: HostWithInput,
+  path: string,
+  file: string,
+  { folder, force, onProgress }: RestoreOptions,
+): Promise<BackupContents> {
+  for (const name of restoredFolders) host.files.mkdirSync(join(path, name), { mode: 0o700 });
+  let writer: LogWriter | undefined;
   try {
-    return await readBackup(fileChunks(file), file, {
+    return await readBackup(host, fileChunks(host, file), file, {
       async onHeader(header) {
-        if (!force) await rejectAnotherNode(folder, header.node);
-        writer = await writeLevelLog(join(path, 'log'), header.node, startOf(header));
+        if (!force) await rejectAnotherNode(host.logs, folder, header.node);
+        writer = await host.logs.create(join(path, 'log'), header.node, startOf(header));
       },
       onFile({ name, bytes }) {
-        makeSyncedFolder(dirname(join(path, name)));
-        writeSynced(join(path, name), bytes, 0o600);
+        makeSyncedFolder(host.files, dirname(join(path, name)));
+        writeSynced(host.files, join(path, name), bytes, 0o600);
       },
-      onBatch: (record, end) => (writer as LevelLogWriter).write(record, end),
+      onBatch: (record, end) => (writer as LogWriter).write(record, end),
       onProgress,
     });
   } finally {
     await writer?.close();
-    syncFolder(path);
+    syncFolder(host.files, path);
   }
 }
 
 /** A missing or damaged log belongs to no node. */
-async function rejectAnotherNode(folder: string, node: string): Promise<void> {
-  const log = await openLiveCopy(join(folder, 'log')).catch(() => undefined);
+async function rejectAnotherNode(logs: LogStorage, folder: string, node: string): Promise<void> {
+  const log = await logs.openLive(join(folder, 'log')).catch(() => undefined);
   await log?.close();
   if (log === undefined || log.node === node) return;
   const remedy = `use a backup of ${log.node}; or, if this host replaces ${node}, repeat with --force`;
@@ -149,10 +160,17 @@ async function rejectAnotherNode(folder: string, node: string): Promise<void> {
 }
 
 /** Root restores the data of the node's user. */
-function takeOwner(path: string, folder: string): void {
-  if (process.getuid?.() !== 0) return;
-  const { uid, gid } = statSync(join(folder, 'secrets'), { throwIfNoEntry: false }) ?? statSync(folder);
-  for (const name of [...readdirSync(path, { recursive: true, encoding: 'utf8' }), '.']) lchownSync(join(path, name), uid, gid);
+function takeOwner(host: Host, path: string, folder: string): void {
+  if (host.system.userId() !== 0) return;
+  const { uid, gid } = host.files.statSync(join(folder, 'secrets'), { throwIfNoEntry: false }) ?? host.files.statSync(folder);
+  for (const name of [...host.files.readdirSync(path, { recursive: true, encoding: 'utf8' }), '.'])
+    changeOwner(host.files, join(path, name), uid, gid);
+}
+
+/** After a power loss, the node could not read a file that belongs to root again. A file is synced as a folder is. */
+function changeOwner(files: Files, path: string, uid: number, gid: number): void {
+  files.lchownSync(path, uid, gid);
+  syncFolder(files, path);
 }
 
 /** Such a backup restores to the answers that its release gave, denials included. */
@@ -161,42 +179,43 @@ function isOfEarlierRelease({ version }: BackupContents): boolean {
 }
 
 /** Adds only those that the node lacks: the backup must not bring back a token that was replaced, or forget a later peer. */
-function addCredentials(partial: string, folder: string): void {
+function addCredentials(host: Host, partial: string, folder: string): void {
   const [source, target] = [join(partial, 'credentials'), join(folder, 'credentials')];
-  if (!existsSync(source)) return;
-  if (!existsSync(target)) {
-    renameSynced(source, target);
+  if (!host.files.existsSync(source)) return;
+  if (!host.files.existsSync(target)) {
+    renameSynced(host.files, source, target);
     return;
   }
-  const { uid, gid } = statSync(source);
-  for (const name of readdirSync(source)) {
-    if (lstatSync(join(target, name), { throwIfNoEntry: false }) !== undefined) continue;
+  const { uid, gid } = host.files.statSync(source);
+  for (const name of host.files.readdirSync(source)) {
+    if (host.files.lstatSync(join(target, name), { throwIfNoEntry: false }) !== undefined) continue;
     // The folder may be a volume of its own.
-    replaceSynced(join(target, name), readFileSync(join(source, name)), 0o600);
-    if (process.getuid?.() === 0) lchownSync(join(target, name), uid, gid);
+    replaceSynced(host.files, join(target, name), host.files.readFileSync(join(source, name)), 0o600);
+    if (host.system.userId() === 0) changeOwner(host.files, join(target, name), uid, gid);
   }
-  rmSync(source, { recursive: true });
+  host.files.rmSync(source, { recursive: true });
 }
 
 /** Returns whether a running node has made the exchange. */
 async function exchange(
+  host: HostWithLogs,
   partial: string,
   staged: StagedRestore,
   { folder, onRestart, timeoutMs = 15_000 }: RestoreOptions,
 ): Promise<boolean> {
-  const unlock = await lockLog(folder);
-  const withdraw = removeAtExit(`${staged}.ready`);
+  const unlock = await host.logs.lock(join(folder, 'log'));
+  const withdraw = host.removeAtExit(`${staged}.ready`);
   try {
-    if (unlock !== undefined) completeRestores(folder);
-    renameSynced(partial, `${staged}.ready`);
-    const deadline = Date.now() + (unlock === undefined ? timeoutMs : unlockedWaitMs);
-    while (existsSync(`${staged}.ready`) && Date.now() < deadline) await setTimeout(pollMs);
-    if (changeState(staged, 'ready', unlock === undefined ? 'failed' : 'applying')) {
+    if (unlock !== undefined) completeRestores(host, folder);
+    renameSynced(host.files, partial, `${staged}.ready`);
+    const deadline = host.time.wall() + (unlock === undefined ? timeoutMs : unlockedWaitMs);
+    while (host.files.existsSync(`${staged}.ready`) && host.time.wall() < deadline) await host.time.sleep(pollMs);
+    if (changeState(host.files, staged, 'ready', unlock === undefined ? 'failed' : 'applying')) {
       if (unlock !== undefined) {
-        completeRestores(folder);
+        completeRestores(host, folder);
         return false;
       }
-      endRestore(staged, 'failed');
+      endRestore(host.files, staged, 'failed');
       const remedy = 'stop the node, repeat the command, and start the node. Nodes of version 0.1 always require this';
       throw new BackupError(`the running node did not take over the backup; ${folder} is unchanged`, remedy);
     }
@@ -205,47 +224,27 @@ async function exchange(
     await unlock?.();
   }
   onRestart();
-  await waitForNode(staged, folder);
+  await waitForNode(host, staged, folder);
   return true;
 }
 
 /** A start can take long, because a restored log has no snapshots. */
-async function waitForNode(staged: StagedRestore, folder: string): Promise<void> {
-  let seenAt = Date.now();
-  while (existsSync(`${staged}.applying`) || existsSync(`${staged}.reverting`)) {
-    await setTimeout(pollMs);
-    if (Date.now() - seenAt < closedMsMax) continue;
-    seenAt = Date.now();
-    const unlock = await lockLog(folder);
+async function waitForNode(host: HostWithLogs, staged: StagedRestore, folder: string): Promise<void> {
+  let seenAt = host.time.wall();
+  while (host.files.existsSync(`${staged}.applying`) || host.files.existsSync(`${staged}.reverting`)) {
+    await host.time.sleep(pollMs);
+    if (host.time.wall() - seenAt < closedMsMax) continue;
+    seenAt = host.time.wall();
+    const unlock = await host.logs.lock(join(folder, 'log'));
     if (unlock === undefined) continue;
     await unlock();
     throw new BackupError('the node ended during the restore', 'read its log messages, and start it: it completes the restore');
   }
-  if (!existsSync(`${staged}.failed`)) return;
-  const reason = readFileSync(join(`${staged}.failed`, 'reason'), 'utf8');
-  endRestore(staged, 'failed');
+  if (!host.files.existsSync(`${staged}.failed`)) return;
+  const reason = host.files.readFileSync(join(`${staged}.failed`, 'reason'), 'utf8');
+  endRestore(host.files, staged, 'failed');
   throw new BackupError(
     `the node cannot start with the backup, and keeps its previous data: ${reason}`,
     'remove the cause, and repeat the command',
   );
-}
-
-/**
- * Takes the lock of the log without opening the log, which may be damaged: an empty log elsewhere has a link to the lock file. Unlike the
- * list of locks, this also finds a node in another container. Returns the function that releases it; undefined: a node runs.
- */
-async function lockLog(folder: string): Promise<(() => Promise<void>) | undefined> {
-  const lock = join(folder, 'log', 'LOCK');
-  if (!existsSync(lock)) return async () => {};
-  const directory = mkdtempSync(join(folder, 'opengslb-partial-lock-'));
-  const remove = removeAtExit(directory);
-  try {
-    linkSync(lock, join(directory, 'LOCK'));
-    const log = await openLevelLog({ directory, node: 'lock' });
-    return () => log.close().finally(remove);
-  } catch (error) {
-    await remove();
-    if ((error as LogError).code === 'log-in-use') return undefined;
-    throw error;
-  }
 }

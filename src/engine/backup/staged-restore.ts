@@ -7,8 +7,9 @@
  *     restore-TIME.reverting    the node did not start with them, and the previous parts are moved back
  *     restore-TIME.failed       the node has its previous data; the file `reason` has the error
  */
-import { existsSync, lchownSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { renameSynced, syncFolder } from '../../platform/synced-files.ts';
 
 export type RestoreState = 'ready' | 'applying' | 'reverting' | 'failed';
@@ -19,10 +20,10 @@ export const restoredFolders = ['log', 'secrets', 'security', 'snapshots'] as co
 /** The path of a staged restore, without its state. */
 export type StagedRestore = string;
 
-export function restoresIn(folder: string, state: RestoreState): readonly StagedRestore[] {
+export function restoresIn(files: Files, folder: string, state: RestoreState): readonly StagedRestore[] {
   const form = new RegExp(`^(restore-[\\dTZ-]+)\\.${state}$`);
   try {
-    return readdirSync(folder).flatMap(
+    return files.readdirSync(folder).flatMap(
       (name) =>
         form
           .exec(name)
@@ -40,9 +41,9 @@ export function previousDataOf(staged: StagedRestore): string {
 }
 
 /** False: another process was faster. */
-export function changeState(staged: StagedRestore, from: RestoreState, to: RestoreState): boolean {
+export function changeState(files: Files, staged: StagedRestore, from: RestoreState, to: RestoreState): boolean {
   try {
-    renameSynced(`${staged}.${from}`, `${staged}.${to}`);
+    renameSynced(files, `${staged}.${from}`, `${staged}.${to}`);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
@@ -51,47 +52,47 @@ export function changeState(staged: StagedRestore, from: RestoreState, to: Resto
 }
 
 /** The log must be closed. */
-export function applyRestore(staged: StagedRestore): void {
-  exchange(`${staged}.applying`, dirname(staged), previousDataOf(staged));
+export function applyRestore(host: Host, staged: StagedRestore): void {
+  exchange(host, `${staged}.applying`, dirname(staged), previousDataOf(staged));
 }
 
-export function endRestore(staged: StagedRestore, state: RestoreState): void {
-  rmSync(`${staged}.${state}`, { recursive: true, force: true });
+export function endRestore(files: Files, staged: StagedRestore, state: RestoreState): void {
+  files.rmSync(`${staged}.${state}`, { recursive: true, force: true });
 }
 
 /** Moves back what was replaced so far. The log must be closed. */
-export function revertRestore(staged: StagedRestore, reason: string): void {
-  changeState(staged, 'applying', 'reverting');
+export function revertRestore(host: Host, staged: StagedRestore, reason: string): void {
+  changeState(host.files, staged, 'applying', 'reverting');
   const previous = previousDataOf(staged);
-  if (existsSync(previous)) {
-    exchange(previous, dirname(staged), join(`${staged}.reverting`, 'rejected'));
-    rmdirSync(previous);
+  if (host.files.existsSync(previous)) {
+    exchange(host, previous, dirname(staged), join(`${staged}.reverting`, 'rejected'));
+    host.files.rmdirSync(previous);
   }
-  writeFileSync(join(`${staged}.reverting`, 'reason'), reason);
-  changeState(staged, 'reverting', 'failed');
+  host.files.writeFileSync(join(`${staged}.reverting`, 'reason'), reason);
+  changeState(host.files, staged, 'reverting', 'failed');
 }
 
 /** Completes what a crash has interrupted, before anything in the data directory is opened. Returns the folders with previous data. */
-export function completeRestores(folder: string): readonly string[] {
-  for (const staged of restoresIn(folder, 'reverting')) revertRestore(staged, 'it was interrupted');
-  return restoresIn(folder, 'applying').map((staged) => {
-    applyRestore(staged);
-    endRestore(staged, 'applying');
+export function completeRestores(host: Host, folder: string): readonly string[] {
+  for (const staged of restoresIn(host.files, folder, 'reverting')) revertRestore(host, staged, 'it was interrupted');
+  return restoresIn(host.files, folder, 'applying').map((staged) => {
+    applyRestore(host, staged);
+    endRestore(host.files, staged, 'applying');
     return previousDataOf(staged);
   });
 }
 
 /** Moves everything in `source` to `folder`, and what it replaces to `aside`. Can be repeated after any step. */
-function exchange(source: string, folder: string, aside: string): void {
-  for (const name of readdirSync(source)) {
-    if (existsSync(join(folder, name))) {
-      mkdirSync(aside, { recursive: true, mode: 0o700 });
+function exchange(host: Host, source: string, folder: string, aside: string): void {
+  for (const name of host.files.readdirSync(source)) {
+    if (host.files.existsSync(join(folder, name))) {
+      host.files.mkdirSync(aside, { recursive: true, mode: 0o700 });
       // If root is interrupted, the node's user continues.
-      const { uid, gid } = statSync(source);
-      if (process.getuid?.() === 0) lchownSync(aside, uid, gid);
-      renameSynced(join(folder, name), join(aside, name));
+      const { uid, gid } = host.files.statSync(source);
+      if (host.system.userId() === 0) host.files.lchownSync(aside, uid, gid);
+      renameSynced(host.files, join(folder, name), join(aside, name));
     }
-    renameSync(join(source, name), join(folder, name));
-    syncFolder(folder);
+    host.files.renameSync(join(source, name), join(folder, name));
+    syncFolder(host.files, folder);
   }
 }

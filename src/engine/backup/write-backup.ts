@@ -4,15 +4,15 @@
  * A key is on disk before the event that refers to it, and is deleted after the event that retires it. So secrets that are the same before
  * and after the log was copied belong to that copy.
  */
-import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import type { Files } from '../../platform/host/files.ts';
 import { parseJson } from '../../platform/parse-json.ts';
+import { unlessMissing } from '../../platform/unless-missing.ts';
 import { verifiedLinks } from '../log/blocks/verified-links.ts';
 import type { StoredRecord } from '../log/hash-chain.ts';
-import { unlessMissing } from '../log/level-files.ts';
-import { openLiveCopy } from '../log/live-copy.ts';
 import type { EventLog, LogEnd, LogStart, StoredLog } from '../log/log.ts';
+import type { HostWithLogs } from '../log/log-storage.ts';
 import { pack } from '../log/packed-records.ts';
 import { writeAndRead } from '../log/read-back.ts';
 import { BackupError, type BackupHeader, type Entry, headerName, packEntries } from './backup-file.ts';
@@ -35,17 +35,17 @@ const attemptsMax = 10;
 const entryBytesMin = 1024 * 1024;
 
 /** Returns the result of reading the written bytes. */
-export async function writeBackup({ folder, version, now, write, onProgress }: BackupOptions): Promise<BackupContents> {
+export async function writeBackup(host: HostWithLogs, { folder, version, now, write, onProgress }: BackupOptions): Promise<BackupContents> {
   // First, because they must be ahead of neither the log nor the summaries. The node replaces summaries that are ahead of them.
-  const openHours = await Promise.all(openHoursNames.map((name) => unlessMissing(readFile(join(folder, name)))));
+  const openHours = await Promise.all(openHoursNames.map((name) => unlessMissing(host.files.promises.readFile(join(folder, name)))));
   // Before the log too: the membership record must not be ahead of it.
-  const credentials = await readCredentials(folder);
-  const { log, secrets } = await openWithSecrets(folder);
+  const credentials = await readCredentials(host.files, folder);
+  const { log, secrets } = await openWithSecrets(host, folder);
   try {
     const stored = log.stored();
     const { node, start, end } = stored;
     if (end.position === 0) throw new BackupError(`the log in ${folder} has no events`, 'wait until the node has started');
-    const changes = await changesBefore(folder, start);
+    const changes = await changesBefore(host.files, folder, start);
     const header: BackupHeader = {
       backup: oldestFormatFor(credentials, changes),
       version,
@@ -61,16 +61,17 @@ export async function writeBackup({ folder, version, now, write, onProgress }: B
       yield { name: headerName, bytes: Buffer.from(`${JSON.stringify(header, null, 2)}\n`) };
       yield* secrets;
       yield* credentials;
-      yield* fileAt(folder, 'lease-notes.json');
-      yield* fileAt(folder, 'lease-values.json');
+      yield* fileAt(host.files, folder, 'lease-notes.json');
+      yield* fileAt(host.files, folder, 'lease-values.json');
       for (const [index, bytes] of openHours.entries()) if (bytes !== undefined) yield { name: openHoursNames[index]!, bytes };
-      for await (const entry of filesBelow(folder, 'uptime')) if (!openHoursNames.includes(entry.name)) yield entry;
-      yield* filesBelow(folder, 'traffic');
-      for (const name of changes) yield* fileAt(folder, name);
+      for await (const entry of filesBelow(host.files, folder, 'uptime')) if (!openHoursNames.includes(entry.name)) yield entry;
+      yield* filesBelow(host.files, folder, 'traffic');
+      for (const name of changes) yield* fileAt(host.files, folder, name);
       yield* eventEntries(stored);
-      for await (const { name, bytes } of filesBelow(folder, 'security')) yield { name, bytes: linesUpTo(Buffer.from(bytes), end) };
+      for await (const { name, bytes } of filesBelow(host.files, folder, 'security'))
+        yield { name, bytes: linesUpTo(Buffer.from(bytes), end) };
     }
-    return await writeAndRead(packEntries(entries(), now), write, (bytes) => readBackup(bytes, 'output', { onProgress }));
+    return await writeAndRead(packEntries(host, entries(), now), write, (bytes) => readBackup(host, bytes, 'output', { onProgress }));
   } finally {
     await log.close();
   }
@@ -83,28 +84,31 @@ function oldestFormatFor(credentials: readonly Entry[], changes: readonly string
 }
 
 /** The files of stored changes that the log cannot replace. The node completes them before it deletes their events. */
-async function changesBefore(folder: string, start: LogStart): Promise<readonly string[]> {
-  const names = (await unlessMissing(readdir(join(folder, changesFolder)))) ?? [];
+async function changesBefore(files: Files, folder: string, start: LogStart): Promise<readonly string[]> {
+  const names = (await unlessMissing(files.promises.readdir(join(folder, changesFolder)))) ?? [];
   return names
     .filter((name) => beginsBefore(parseChangesName(name) ?? start, start))
     .sort()
     .map((name) => `${changesFolder}/${name}`);
 }
 
-async function openWithSecrets(folder: string): Promise<{ readonly log: EventLog; readonly secrets: readonly Entry[] }> {
+async function openWithSecrets(
+  host: HostWithLogs,
+  folder: string,
+): Promise<{ readonly log: EventLog; readonly secrets: readonly Entry[] }> {
   async function readSecrets(): Promise<readonly Entry[]> {
     const secrets: Entry[] = [];
-    for await (const entry of filesBelow(folder, 'secrets')) secrets.push(entry);
+    for await (const entry of filesBelow(host.files, folder, 'secrets')) secrets.push(entry);
     return secrets;
   }
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     const secrets = await readSecrets();
-    if (secrets.length === 0 || (await unlessMissing(readdir(join(folder, 'log')))) === undefined)
+    if (secrets.length === 0 || (await unlessMissing(host.files.promises.readdir(join(folder, 'log')))) === undefined)
       throw new BackupError(
         `${folder} is not the data directory of an overwatch or a monitor node: it lacks log/ or secrets/`,
         'pass the data_dir of the node with --data-dir, or its configuration with --config',
       );
-    const log = await openLiveCopy(join(folder, 'log'));
+    const log = await host.logs.openLive(join(folder, 'log'));
     if (isDeepStrictEqual(secrets, await readSecrets())) return { log, secrets };
     await log.close();
   }
@@ -112,29 +116,29 @@ async function openWithSecrets(folder: string): Promise<{ readonly log: EventLog
 }
 
 /** Follows links, with which configuration management may provide them. */
-async function readCredentials(folder: string): Promise<readonly Entry[]> {
+async function readCredentials(files: Files, folder: string): Promise<readonly Entry[]> {
   const entries: Entry[] = [];
-  for (const name of ((await unlessMissing(readdir(join(folder, 'credentials')))) ?? []).sort()) {
-    const isFile = (await unlessMissing(stat(join(folder, 'credentials', name))))?.isFile() === true;
-    if (isFile && !name.endsWith('.new')) for await (const entry of fileAt(folder, `credentials/${name}`)) entries.push(entry);
+  for (const name of ((await unlessMissing(files.promises.readdir(join(folder, 'credentials')))) ?? []).sort()) {
+    const isFile = (await unlessMissing(files.promises.stat(join(folder, 'credentials', name))))?.isFile() === true;
+    if (isFile && !name.endsWith('.new')) for await (const entry of fileAt(files, folder, `credentials/${name}`)) entries.push(entry);
   }
   return entries;
 }
 
-async function* filesBelow(folder: string, path: string): AsyncGenerator<Entry> {
-  const found = (await unlessMissing(readdir(join(folder, path), { withFileTypes: true }))) ?? [];
+async function* filesBelow(files: Files, folder: string, path: string): AsyncGenerator<Entry> {
+  const found = (await unlessMissing(files.promises.readdir(join(folder, path), { withFileTypes: true }))) ?? [];
   for (const child of found.sort((a, b) => (a.name < b.name ? -1 : 1))) {
     const name = `${path}/${child.name}`;
-    if (child.isDirectory()) yield* filesBelow(folder, name);
+    if (child.isDirectory()) yield* filesBelow(files, folder, name);
     else if (!child.isFile()) throw new BackupError(`${join(folder, name)} is not a regular file`, 'replace it by one, or move it away');
     // These are being written.
-    else if (!name.endsWith('.new')) yield* fileAt(folder, name);
+    else if (!name.endsWith('.new')) yield* fileAt(files, folder, name);
   }
 }
 
 /** Nothing, if the file does not exist. */
-async function* fileAt(folder: string, name: string): AsyncGenerator<Entry> {
-  const bytes = await unlessMissing(readFile(join(folder, name)));
+async function* fileAt(files: Files, folder: string, name: string): AsyncGenerator<Entry> {
+  const bytes = await unlessMissing(files.promises.readFile(join(folder, name)));
   if (bytes !== undefined) yield { name, bytes };
 }
 

@@ -12,6 +12,7 @@
 import { formatTime } from '../../base/format-time.ts';
 import type { Envelope } from '../../events/event.ts';
 import { batchLine, eventToLine } from '../../events/ndjson.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { deletedEvents, type EventLog } from './log.ts';
 import { createRedactor } from './redact.ts';
 
@@ -34,9 +35,14 @@ export function isWholeLog({ redact = false, ...filters }: ExportOptions): boole
 }
 
 /** Yields the lines of one batch at a time, without line ends. Without `statesEnd`, an export has the form of version 0.1. */
-export async function* exportLines(log: EventLog, options: ExportOptions, { statesEnd = true } = {}): AsyncGenerator<readonly string[]> {
+export async function* exportLines(
+  randomness: Randomness,
+  log: EventLog,
+  options: ExportOptions,
+  { statesEnd = true } = {},
+): AsyncGenerator<readonly string[]> {
   const whole = isWholeLog(options);
-  const redact = options.redact ? createRedactor() : (event: Envelope) => event;
+  const redact = options.redact ? createRedactor(randomness) : (event: Envelope) => event;
   rejectDeletedRange(log, options);
   const { position: begin } = log.oldest;
   const { position, at, hash: lastHash } = log.synced;

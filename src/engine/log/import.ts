@@ -10,9 +10,9 @@ import { type BatchMark, readStoredLine } from '../../events/ndjson.ts';
 import { codec } from './batch-codec.ts';
 import { incompleteness } from './event-lines.ts';
 import { hashOf, type StoredRecord, sameHash } from './hash-chain.ts';
-import { type LevelLogWriter, writeLevelLog } from './level-log.ts';
 import { type LogEnd, LogError, noHash } from './log.ts';
-import { fileChunks, linesByChunk, rejectUrl } from './ndjson-source.ts';
+import type { LogWriter } from './log-storage.ts';
+import { fileChunks, type HostWithInput, linesByChunk, rejectUrl } from './ndjson-source.ts';
 import { type StagedLog, stageLog } from './staged-log.ts';
 
 export interface Imported {
@@ -25,19 +25,24 @@ export interface Imported {
 }
 
 /** `directory` must not contain a log. The export is verified while it is read; the log appears only if all of it is valid. */
-export async function importLog(file: string, directory: string, onProgress: (events: number) => void = () => {}): Promise<Imported> {
+export async function importLog(
+  host: HostWithInput,
+  file: string,
+  directory: string,
+  onProgress: (events: number) => void = () => {},
+): Promise<Imported> {
   rejectUrl(directory);
   let staged: StagedLog | undefined;
-  let writer: LevelLogWriter | undefined;
+  let writer: LogWriter | undefined;
   let last: ExportedBatch | undefined;
   let events = 0;
   try {
     try {
-      for await (last of readWholeExport(file)) {
+      for await (last of readWholeExport(host, file)) {
         if (last.followsState) throw partOfLog(file, last.record.first);
         // A file that is no export is rejected before a directory is created.
-        staged ??= await stageLog(directory);
-        writer ??= await writeLevelLog(staged.path, last.node, { position: last.record.first, previousHash: last.previousHash });
+        staged ??= await stageLog(host, directory);
+        writer ??= await host.logs.create(staged.path, last.node, { position: last.record.first, previousHash: last.previousHash });
         await writer.write(last.record, last.end);
         events += last.events;
         onProgress(events);
@@ -94,8 +99,8 @@ function emptyExport(file: string): LogError {
   return new LogError('log-closed', `${file} is empty: the export failed.`, 'Export the log again, and check the exit code.');
 }
 
-export function readWholeExport(file: string): AsyncGenerator<ExportedBatch> {
-  return verifiedBatches(linesByChunk(fileChunks(file), file), file);
+export function readWholeExport(host: HostWithInput, file: string): AsyncGenerator<ExportedBatch> {
+  return verifiedBatches(linesByChunk(host, fileChunks(host, file), file), file);
 }
 
 /** Throws `log-broken` at the first invalid line, and `log-closed` if the file is empty or not a complete export. */

@@ -14,17 +14,12 @@
  */
 import { readdir, readFile, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import { damagedFiles } from './level-errors.ts';
-import { damagedAt, intactWrites, readSyncedPosition, syncedPositionFileName } from './level-integrity.ts';
+import { unlessMissing } from '../../platform/unless-missing.ts';
+import { damagedFiles } from './directory-errors.ts';
+import { damagedAt, intactWrites, readSyncedPosition } from './level-integrity.ts';
 import { syncedKey } from './level-records.ts';
+import { isTable, isWriteAhead } from './log-file-names.ts';
 
-/** Other names are not part of the log, such as `lost+found` if the log has a volume of its own. */
-export function isLogFile(name: string): boolean {
-  return name === 'CURRENT' || name === syncedPositionFileName || /^MANIFEST-\d+$/.test(name) || isTable(name) || isWriteAhead(name);
-}
-
-export const isTable = (name: string): boolean => /^\d+\.(?:ldb|sst)$/.test(name);
-export const isWriteAhead = (name: string): boolean => /^\d+\.log$/.test(name);
 export const fileNumberOf = (name: string): number => Number.parseInt(name, 10);
 
 export interface LogFiles {
@@ -107,13 +102,6 @@ export async function readManifest(directory: string): Promise<Manifest | string
     else if (tag === newTableTag) tables.set(number, size);
   }
   return writeAhead === undefined ? `${name} is empty or damaged` : { name, bytes, writeAhead, tables };
-}
-
-export function unlessMissing<T>(reading: Promise<T>): Promise<T | undefined> {
-  return reading.catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return undefined;
-    throw error;
-  });
 }
 
 const messageBytesMax = 4 * 1024 * 1024;

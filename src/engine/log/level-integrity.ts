@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncedPositionFileName } from './log-file-names.ts';
 
 /*
  * After a power loss the end of a file may be incomplete or have holes, but only in records that were not synced. Records are written
@@ -104,9 +105,6 @@ function crc32c(bytes: Buffer, from: number, to: number): number {
  * The file `SYNCED` contains the position up to which the log was synced. It is written after each sync but never synced itself, so
  * it may contain a lower position than the real one, never a higher one. A missing or damaged file is ignored.
  */
-
-/** LevelDB ignores files with unknown names. */
-export const syncedPositionFileName = 'SYNCED';
 
 export interface SyncedPositionFile {
   /**

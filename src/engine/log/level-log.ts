@@ -14,8 +14,8 @@ import { blockBytesDefault, blockInstead } from './blocks/block-maker.ts';
 import { verifiedLinks } from './blocks/verified-links.ts';
 import { type ChainedLogOptions, openChainedLog } from './chained/chained-log.ts';
 import type { Beginning } from './chained/log-bounds.ts';
+import { anotherNodes, errorFor, existingLog, noLog, tailLost } from './directory-errors.ts';
 import { type ChainStart, type Link, linkOf, type StoredRecord, sameHash, wholeChain } from './hash-chain.ts';
-import { anotherNodes, errorFor, noLog, tailLost } from './level-errors.ts';
 import { inspectFiles } from './level-files.ts';
 import { createSyncedPositionFile, readSyncedPosition } from './level-integrity.ts';
 import {
@@ -39,7 +39,8 @@ import {
   syncedKey,
 } from './level-records.ts';
 import { levelStore } from './level-store.ts';
-import { broken, type EventLog, type LogEnd, LogError, noHash, tooNew } from './log.ts';
+import { broken, type EventLog, type LogEnd, noHash, tooNew } from './log.ts';
+import type { LogWriter } from './log-storage.ts';
 import { createPacker } from './packed-records.ts';
 
 export interface LevelLogOptions {
@@ -96,20 +97,9 @@ export async function openLevelStore(options: LevelLogOptions): Promise<LevelSto
   }
 }
 
-/** Writes the batches of an existing log unchanged. */
-export interface LevelLogWriter {
-  /** Writes one batch; `end` is the end of the log after it. The caller guarantees the hash chain. */
-  write(record: StoredRecord, end: LogEnd): Promise<void>;
-  /** Syncs what was written. */
-  close(): Promise<void>;
-}
-
 /** Creates a log in an empty directory; it begins with the batch at `start`. */
-export async function writeLevelLog(directory: string, node: string, start: ChainStart = wholeChain): Promise<LevelLogWriter> {
-  if (existsSync(join(directory, 'CURRENT'))) {
-    const remedy = 'Pass a new or empty directory.';
-    throw new LogError('log-in-use', `${directory} already contains a log.`, remedy);
-  }
+export async function writeLevelLog(directory: string, node: string, start: ChainStart = wholeChain): Promise<LogWriter> {
+  if (existsSync(join(directory, 'CURRENT'))) throw existingLog(directory);
   const writeBufferBytes = 4 * 1024 * 1024;
   const database = await openDatabase(directory, true, writeBufferBytes);
   await readIdentity(database, { directory, node });

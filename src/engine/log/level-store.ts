@@ -5,10 +5,11 @@
  *     a record for each batch  ->  a packed record of 32 KiB (`packed-records.ts`)  ->  a block of 2 MiB, by columns (`blocks`)
  */
 import assert from 'node:assert/strict';
+import { machine } from '../../platform/host/machine.ts';
 import type { BatchStore } from './batch-store.ts';
 import { createBlockMaker } from './blocks/block-maker.ts';
+import { errorFor, tailLost } from './directory-errors.ts';
 import { linkOf, type StoredRecord, sameHash } from './hash-chain.ts';
-import { errorFor, tailLost } from './level-errors.ts';
 import { limitMessages } from './level-files.ts';
 import { createSyncedPositionFile } from './level-integrity.ts';
 import {
@@ -53,7 +54,7 @@ export function levelStore(opened: Database, options: StoreOptions): BatchStore 
   const syncedPositionFile = createSyncedPositionFile(opened.location);
   /** The newest batches, each of which has a record of its own. */
   let packer = createPacker();
-  let blocks = createBlockMaker(blockBytes, onBlockFailure);
+  let blocks = createBlockMaker(machine.time, blockBytes, onBlockFailure);
   /** Records before it are being deleted. */
   let beginning = 1;
 
@@ -103,7 +104,7 @@ export function levelStore(opened: Database, options: StoreOptions): BatchStore 
       database = await openAgain();
       await checkSynced(database, synced, isOurs);
       packer = createPacker();
-      blocks = createBlockMaker(blockBytes, onBlockFailure);
+      blocks = createBlockMaker(machine.time, blockBytes, onBlockFailure);
       format = Math.max(format, formats.packed);
       const batch = database.batch();
       for await (const key of database.keys({ gt: keyOfPosition(synced.position), lt: batchesEnd })) batch.del(key);

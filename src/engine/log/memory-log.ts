@@ -1,10 +1,10 @@
-/** A log in memory, for simulations and tests. Uses the same bytes, codec and hash chain as the log on disk. */
+/** A log in memory, for tests and the demo. Uses the same bytes, codec and hash chain as the log on disk. */
 
 import { type Codec, codec as ownCodec } from './batch-codec.ts';
 import type { BatchStore } from './batch-store.ts';
 import { openChainedLog } from './chained/chained-log.ts';
 import type { StoredRecord } from './hash-chain.ts';
-import { type EventLog, type LogEnd, type LogError, noHash } from './log.ts';
+import { type EventLog, type LogError, noHash } from './log.ts';
 
 export interface MemoryLogOptions {
   readonly node: string;
@@ -15,46 +15,32 @@ export interface MemoryLogOptions {
   readonly bufferBytesMax?: number;
 }
 
-export function openMemoryLog(options: MemoryLogOptions): EventLog {
-  return createMemoryDisk(options).open();
-}
-
-/** Outlives the process that writes to it: each `open` returns a log that continues after the last batch that was written. */
-export interface MemoryDisk {
-  open(): EventLog;
-}
-
-export function createMemoryDisk({ node, codec = ownCodec, failure = () => undefined, ...rest }: MemoryLogOptions): MemoryDisk {
-  const store = memoryStore(failure);
-  return { open: () => openChainedLog({ store, node, codec, end: store.end(), ...rest }) };
+export function openMemoryLog({ node, codec = ownCodec, failure = () => undefined, ...rest }: MemoryLogOptions): EventLog {
+  return openChainedLog({ store: memoryStore(failure), node, codec, end: { position: 0, at: 0, hash: noHash }, ...rest });
 }
 
 /** Batches in a chunk: enough to keep the overhead low, few enough that a reader can stop early. */
 const chunkLength = 256;
 
-function memoryStore(failure: () => LogError | undefined): BatchStore & { readonly end: () => LogEnd } {
+function memoryStore(failure: () => LogError | undefined): BatchStore {
   let records: StoredRecord[] = [];
-  let end: LogEnd = { position: 0, at: 0, hash: noHash };
   const failIfSet = () => {
     const error = failure();
     if (error !== undefined) throw error;
   };
   return {
-    end: () => end,
-    async write(record, next, sync) {
+    async write(record, _end, sync) {
       failIfSet();
       records.push(record);
-      end = next;
       return sync;
     },
     async sync() {
       failIfSet();
     },
-    async recover({ position }, unsynced, next) {
+    async recover({ position }, unsynced) {
       failIfSet();
       while ((records.at(-1)?.first ?? 0) > position) records.pop();
       records.push(...unsynced);
-      end = next;
     },
     async *read(from) {
       // Removing creates a new list, so that active readers continue in the old one.

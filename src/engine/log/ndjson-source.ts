@@ -1,13 +1,19 @@
 /** Reads an NDJSON export or a bundle from a file or a pipe. Inputs are streamed and may have any size; they may be compressed with gzip. */
 
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
-import { createGunzip } from 'node:zlib';
 import { ProgramError } from '../../base/program-error.ts';
 import { readLine } from '../../events/ndjson.ts';
+import { gunzipStream } from '../../platform/gzip-streams.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { type EventLines, eventLines, utf8Text, wholeLines, withFirstBytes } from './event-lines.ts';
 import { LogError } from './log.ts';
+import type { HostWithLogs } from './log-storage.ts';
+
+/** The host of a command that reads an export: the path `-` is its standard input. */
+export interface HostWithInput extends HostWithLogs {
+  readonly stdin: AsyncIterable<Uint8Array>;
+}
 
 const chunkBytes = 1 << 18;
 /** An export can end with invalid lines. */
@@ -27,13 +33,13 @@ interface NdjsonOptions {
   readonly onBytes?: (bytes: number) => void;
 }
 
-export function ndjsonSource(file: string, { skipBad, name = file, onBytes }: NdjsonOptions): EventLines {
-  return eventLines(() => decompressed(fileChunks(file, onBytes), name), { name, skipBad });
+export function ndjsonSource(host: HostWithInput, file: string, { skipBad, name = file, onBytes }: NdjsonOptions): EventLines {
+  return eventLines(() => decompressed(host, fileChunks(host, file, onBytes), name), { name, skipBad });
 }
 
 /** Returns the lines of each chunk as an array: single lines would cost more than applying them. */
-export async function* linesByChunk(bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<readonly string[]> {
-  for await (const lines of wholeLines(decompressed(bytes, name)))
+export async function* linesByChunk(host: Host, bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<readonly string[]> {
+  for await (const lines of wholeLines(decompressed(host, bytes, name)))
     yield utf8Text(lines)
       .slice(0, -1)
       .split('\n')
@@ -41,10 +47,10 @@ export async function* linesByChunk(bytes: AsyncIterable<Uint8Array>, name: stri
 }
 
 /** The end that a file states, otherwise its last event; zeros: the end of the file has none. */
-export async function lastEventIn(file: string, name: string): Promise<LogEnd> {
+export async function lastEventIn(host: HostWithInput, file: string, name: string): Promise<LogEnd> {
   let last: readonly string[] = [];
   let stated: readonly string[] = [];
-  for await (const lines of linesByChunk(fileChunks(file), name)) {
+  for await (const lines of linesByChunk(host, fileChunks(host, file), name)) {
     last = [...last, ...lines].slice(-linesAtEnd);
     stated = [...stated, ...lines.filter((line) => line.startsWith('{"end"'))].slice(-1);
   }
@@ -67,18 +73,22 @@ export function rejectUrl(path: string): void {
 const isStandardInput = (path: string): boolean => path === '-' || path === '/dev/stdin';
 
 /** A pipe can be read only once. `other`: a directory, a device, or nothing. */
-export async function kindOfInput(path: string): Promise<'file' | 'pipe' | 'other'> {
+export async function kindOfInput(files: Files, path: string): Promise<'file' | 'pipe' | 'other'> {
   if (isStandardInput(path)) return 'pipe';
-  const found = await stat(path).catch(() => undefined);
+  const found = await files.promises.stat(path).catch(() => undefined);
   if (found?.isFile()) return 'file';
   return found?.isFIFO() ? 'pipe' : 'other';
 }
 
 /** The content of a file or a pipe; `-` is standard input. */
-export async function* fileChunks(path: string, onBytes: (bytes: number) => void = () => {}): AsyncGenerator<Uint8Array> {
+export async function* fileChunks(
+  host: HostWithInput,
+  path: string,
+  onBytes: (bytes: number) => void = () => {},
+): AsyncGenerator<Uint8Array> {
   rejectUrl(path);
   let bytes = 0;
-  for await (const chunk of isStandardInput(path) ? process.stdin : createReadStream(path, { highWaterMark: chunkBytes })) {
+  for await (const chunk of isStandardInput(path) ? host.stdin : host.files.createReadStream(path, { highWaterMark: chunkBytes })) {
     bytes += (chunk as Buffer).length;
     onBytes(bytes);
     yield chunk as Buffer;
@@ -89,12 +99,12 @@ export async function* fileChunks(path: string, onBytes: (bytes: number) => void
 const gzipMark = Uint8Array.of(0x1f, 0x8b);
 
 /** Returns other content than gzip unchanged. */
-export function decompressed(bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Uint8Array> {
+export function decompressed(host: Host, bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Uint8Array> {
   return withFirstBytes(bytes, gzipMark.length, async function* (first, all) {
     if (!gzipMark.every((byte, index) => first[index] === byte)) return yield* all;
     try {
       // Without a callback, an error would not end the other stream. Reading reports it.
-      yield* pipeline(Readable.from(all, { objectMode: false }), createGunzip({ chunkSize: chunkBytes }), () => {});
+      yield* pipeline(Readable.from(all, { objectMode: false }), gunzipStream(host, { chunkSize: chunkBytes }), () => {});
     } catch (error) {
       throw isDamage(error)
         ? new DamagedFileError(`${name} is incomplete or damaged: ${error.message}`, 'create or download the file again')

@@ -1,170 +1,28 @@
-/**
- * Opens the log of a stopped node, or an exported file, for reading. Opening a LevelDB directory writes to it, so a copy is opened and
- * removed afterwards. Table files never change, so they are linked; only the few other files, some megabytes, are copied.
- */
+/** Opens the log of a stopped node, or an exported file, for reading. */
 
-import { constants, existsSync, mkdtempSync, rmdirSync, type Stats, statSync } from 'node:fs';
-import { copyFile, link, readdir, readFile, stat, statfs, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { ProgramError } from '../../base/program-error.ts';
-import { removeAtExit } from '../../platform/remove-at-exit.ts';
+import type { Files } from '../../platform/host/files.ts';
 import type { BadLines, BundleLines } from './event-lines.ts';
-import { inspectFiles, isLogFile, isTable } from './level-files.ts';
-import { syncedPositionFileName } from './level-integrity.ts';
-import { type EventLog, type EventSource, LogError } from './log.ts';
-import { fileChunks, kindOfInput, type LogEnd, lastEventIn, ndjsonSource, rejectUrl } from './ndjson-source.ts';
-import { openThreadedLog } from './threaded-log.ts';
+import type { EventLog, EventSource } from './log.ts';
+import { isLogFile, syncedPositionFileName } from './log-file-names.ts';
+import type { HostWithLogs } from './log-storage.ts';
+import { fileChunks, type HostWithInput, kindOfInput, type LogEnd, lastEventIn, ndjsonSource, rejectUrl } from './ndjson-source.ts';
 
 /** `path` is the data folder of a node, or the log directory in it. */
-export async function withStoppedLog<T>(path: string, work: (log: EventLog) => Promise<T>): Promise<T> {
-  const { log, close } = await openStoppedLog(await logDirectory(path));
+export async function withStoppedLog<T>(host: HostWithLogs, path: string, work: (log: EventLog) => Promise<T>): Promise<T> {
+  const log = await host.logs.openStopped(await logDirectory(host.files, path));
   try {
     return await work(log);
   } finally {
-    await close();
-  }
-}
-
-interface StoppedLog {
-  readonly log: EventLog;
-  /** Closes the log, and removes the copy. */
-  readonly close: () => Promise<void>;
-}
-
-/** A copy that may be changed. Its tables are links, so it needs only some megabytes. */
-export async function copyForReading(directory: string, options: Pick<CopyOptions, 'isDamaged'> = {}): Promise<CopiedDirectory> {
-  return copyDirectory(directory, { ...options, prefix: join(await placeForCopy(directory), 'opengslb-log-copy-') });
-}
-
-async function openStoppedLog(directory: string): Promise<StoppedLog> {
-  const copied = await copyForReading(directory);
-  try {
-    const log = await openThreadedLog(copied.path);
-    return {
-      log,
-      close: async () => {
-        await log.close();
-        await copied.remove();
-      },
-    };
-  } catch (error) {
-    await copied.remove();
-    throw error;
+    await log.close();
   }
 }
 
 /** The node that a log directory belongs to; undefined: there is no log. */
-export async function nodeOfLog(directory: string): Promise<string | undefined> {
-  if (!(await isLogDirectory(directory))) return undefined;
-  return withStoppedLog(directory, async ({ node }) => node);
-}
-
-/** LevelDB writes a table and a manifest when it opens a copy. */
-const spaceFactor = 3;
-const spaceMargin = 1024 * 1024;
-
-/**
- * The first folder with enough space for a copy without its tables: the folder for temporary files, which `TMPDIR` sets;
- * shared memory; the folder of the log.
- */
-async function placeForCopy(directory: string): Promise<string> {
-  const names = (await readdir(directory)).filter((name) => isLogFile(name) && !isTable(name));
-  const sizes = await Promise.all(names.map(async (name) => (await stat(join(directory, name))).size));
-  const needed = spaceFactor * sizes.reduce((sum, size) => sum + size, 0) + spaceMargin;
-  const places = [tmpdir(), '/dev/shm', dirname(resolve(directory))];
-  for (const place of places) if (await hasSpace(place, needed)) return place;
-  throw new LogError(
-    'log-unavailable',
-    `No folder for temporary files has ${Math.ceil(needed / 1024 / 1024)} MiB of free space: ${places.join(', ')}.`,
-    'Free space in one of them, or set TMPDIR to another folder.',
-  );
-}
-
-async function hasSpace(place: string, needed: number): Promise<boolean> {
-  try {
-    const { bavail, bsize } = await statfs(place);
-    if (bavail * bsize < needed) return false;
-    // Whether this user may write there is found out by writing.
-    rmdirSync(mkdtempSync(join(place, 'opengslb-log-copy-')));
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-export interface CopiedDirectory {
-  readonly path: string;
-  remove(): Promise<void>;
-}
-
-export interface CopyOptions {
-  /** Path prefix of the copy. */
-  readonly prefix: string;
-  /** Copies a table file; the first path is absolute. Default: links it if the file system allows, otherwise copies it. */
-  readonly copyTable?: (from: string, to: string) => Promise<void>;
-  /** Copies all files without inspecting them. The copy must be repaired before it is opened. Default false. */
-  readonly isDamaged?: boolean;
-}
-
-/** Copies a log directory. Rejects with `log-in-use` if a process has opened it, and with `log-broken` if its files are damaged. */
-export async function copyDirectory(
-  directory: string,
-  { prefix, copyTable = linkOrCopy, isDamaged = false }: CopyOptions,
-): Promise<CopiedDirectory> {
-  await rejectOpenLog(directory);
-  // LevelDB may use the name of an unlisted table again, and would write through the link.
-  const omitted = new Set(isDamaged ? [] : (await inspectFiles(directory))?.unlisted);
-  const path = mkdtempSync(prefix);
-  const remove = removeAtExit(path);
-  try {
-    for (const name of await readdir(directory)) {
-      if (isLogFile(name) && !omitted.has(name)) await (isTable(name) ? copyTable : copy)(resolve(directory, name), join(path, name));
-    }
-  } catch (error) {
-    await remove();
-    throw error;
-  }
-  return { path, remove };
-}
-
-async function copy(from: string, to: string): Promise<void> {
-  await copyFile(from, to, constants.COPYFILE_FICLONE);
-}
-
-/** A hard link keeps the table if the node is started meanwhile; a symbolic link also works in another file system. */
-async function linkOrCopy(from: string, to: string): Promise<void> {
-  await link(from, to)
-    .catch(() => symlink(from, to))
-    .catch(() => copy(from, to));
-}
-
-/**
- * LevelDB holds a lock on the file LOCK as long as it is open. Linux lists locks by process and inode; files of other file
- * systems can have the same inode, so the process must have this file open, as far as this user may see that.
- */
-export async function rejectOpenLog(directory: string): Promise<void> {
-  const locks = await readFile('/proc/locks', 'utf8').catch(() => '');
-  const lock = await stat(join(directory, 'LOCK')).catch(() => undefined);
-  if (lock === undefined) return;
-  for (const line of locks.split('\n')) {
-    // 1: POSIX  ADVISORY  WRITE 4711 08:01:131090 0 EOF
-    const [, , , , process = '', file = ''] = line.split(/\s+/);
-    if (!file.endsWith(`:${lock.ino}`) || !(await hasOpen(process, lock))) continue;
-    throw new LogError(
-      'log-in-use',
-      `The log in ${directory} is in use by a running node.`,
-      'Save its events with `opengslb bundle` and use that file, or stop the node.',
-    );
-  }
-}
-
-async function hasOpen(process: string, { dev, ino }: Stats): Promise<boolean> {
-  const folder = `/proc/${process}/fd`;
-  const descriptors = await readdir(folder).catch(() => undefined);
-  if (descriptors === undefined) return true;
-  const files = await Promise.all(descriptors.map((descriptor) => stat(join(folder, descriptor)).catch(() => undefined)));
-  return files.some((file) => file?.dev === dev && file.ino === ino);
+export async function nodeOfLog(host: HostWithLogs, directory: string): Promise<string | undefined> {
+  if (!(await isLogDirectory(host.files, directory))) return undefined;
+  return withStoppedLog(host, directory, async ({ node }) => node);
 }
 
 export interface ReplaySource {
@@ -189,20 +47,26 @@ export interface ReplaySource {
 
 const sourceRemedy = 'pass an NDJSON file, or the data_dir of a stopped node';
 
-function openFile(file: string, name: string, { skipBad }: { readonly skipBad: boolean }, close: () => Promise<void>): ReplaySource {
-  const { size } = statSync(file);
+function openFile(
+  host: HostWithInput,
+  file: string,
+  name: string,
+  { skipBad }: { readonly skipBad: boolean },
+  close: () => Promise<void>,
+): ReplaySource {
+  const { size } = host.files.statSync(file);
   let read = 0;
   const onBytes = (bytes: number) => {
     read = bytes;
   };
-  const source = ndjsonSource(file, { skipBad, name, onBytes });
+  const source = ndjsonSource(host, file, { skipBad, name, onBytes });
   return {
     name,
     source,
     file,
     progress: () => ({ read, all: size }),
     bad: () => source.bad,
-    end: () => lastEventIn(file, name),
+    end: () => lastEventIn(host, file, name),
     bundle: () => source.bundle,
     mayBeCut: () => source.mayBeCut,
     close,
@@ -210,30 +74,32 @@ function openFile(file: string, name: string, { skipBad }: { readonly skipBad: b
 }
 
 /** Opens the input of `opengslb replay`: an NDJSON file, a pipe, the data folder of a stopped node, or the log directory in it. */
-export async function openReplaySource(path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
+export async function openReplaySource(host: HostWithInput, path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
   rejectUrl(path);
-  const kind = await kindOfInput(path);
-  if (kind === 'file') return openFile(path, path, options, async () => {});
+  const kind = await kindOfInput(host.files, path);
+  if (kind === 'file') return openFile(host, path, path, options, async () => {});
   if (kind === 'pipe') {
     // An input is read more than once.
-    const folder = mkdtempSync(join(tmpdir(), 'opengslb-input-'));
-    const remove = removeAtExit(folder);
-    await writeFile(join(folder, 'input'), fileChunks(path));
-    return openFile(join(folder, 'input'), path, options, remove);
+    const folder = host.files.mkdtempSync(join(host.temporaryFolder(), 'opengslb-input-'));
+    const remove = host.removeAtExit(folder);
+    const file = join(folder, 'input');
+    host.files.writeFileSync(file, '');
+    for await (const chunk of fileChunks(host, path)) await host.files.promises.appendFile(file, chunk);
+    return openFile(host, file, path, options, remove);
   }
-  if (!existsSync(path)) throw new ProgramError(`${path} does not exist`, sourceRemedy);
-  const { log, close } = await openStoppedLog(await logDirectory(path));
+  if (!host.files.existsSync(path)) throw new ProgramError(`${path} does not exist`, sourceRemedy);
+  const log = await host.logs.openStopped(await logDirectory(host.files, path));
   const end = async () => log.synced;
-  return { name: path, source: log, log, progress: () => undefined, bad: () => ({ count: 0, first: [] }), end, close };
+  return { name: path, source: log, log, progress: () => undefined, bad: () => ({ count: 0, first: [] }), end, close: log.close };
 }
 
 /** `path` is a data folder, or the log directory in it. The log may be damaged. */
-export async function logDirectory(path: string): Promise<string> {
+export async function logDirectory(files: Files, path: string): Promise<string> {
   rejectUrl(path);
-  for (const directory of [path, join(path, 'log')]) if (await isLogDirectory(directory)) return directory;
+  for (const directory of [path, join(path, 'log')]) if (await isLogDirectory(files, directory)) return directory;
   throw new ProgramError(`${path} contains no log`, sourceRemedy);
 }
 
-async function isLogDirectory(path: string): Promise<boolean> {
-  return (await readdir(path).catch(() => [])).some((name) => isLogFile(name) && name !== syncedPositionFileName);
+async function isLogDirectory(files: Files, path: string): Promise<boolean> {
+  return (await files.promises.readdir(path).catch(() => [])).some((name) => isLogFile(name) && name !== syncedPositionFileName);
 }

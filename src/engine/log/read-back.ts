@@ -1,5 +1,6 @@
 /** Reads an export or a bundle while it is written, with the readers that will open it later: a file that they reject is an error now. */
 import { type Line, readLine } from '../../events/ndjson.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { verifiedBatches } from './import.ts';
 import { LogError } from './log.ts';
 import { linesByChunk } from './ndjson-source.ts';
@@ -59,11 +60,11 @@ export interface OuterLines {
 }
 
 /** Writes an export or a bundle, and checks each line; with `hasChain` also all hashes and the end. */
-export function writeChecked(content: Content, write: Write, hasChain: boolean): Promise<OuterLines> {
+export function writeChecked(host: Host, content: Content, write: Write, hasChain: boolean): Promise<OuterLines> {
   return writeAndRead(content, write, async (bytes) => {
     let [first, last]: (string | undefined)[] = [];
     async function* lines(): AsyncGenerator<readonly string[]> {
-      for await (const texts of linesByChunk(bytes, 'output')) {
+      for await (const texts of linesByChunk(host, bytes, 'output')) {
         first ??= texts[0];
         last = texts.at(-1);
         yield texts;

@@ -16,7 +16,7 @@
  * The schema of a setting can say otherwise: see `base/values/redaction.ts`. Numbers are not changed: times, positions, ports, weights, TTLs and measurements.
  */
 
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHmac } from 'node:crypto';
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { byteSizePattern } from '../../base/values/byte-size.ts';
@@ -32,6 +32,7 @@ import { redactedAnswers } from '../../events/node/node.ts';
 import { overrideSet } from '../../events/overrides/overrides.ts';
 import { redactedSecret } from '../../events/settings/secret-paths.ts';
 import { regionDrained, shiftStarted } from '../../events/traffic-moves/traffic-moves.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { impliedPrefix, primaryValue } from '../../projections/intent/primary-entries.ts';
 
 type Schema = z.core.$ZodType;
@@ -166,7 +167,7 @@ function createPseudonyms(key: Uint8Array): Readonly<Record<RedactedAs, (text: s
   };
 }
 
-export function createRedactor(key: Uint8Array = randomBytes(32)): (event: Envelope) => Envelope {
+export function createRedactor(randomness: Randomness, key: Uint8Array = randomness.bytes(32)): (event: Envelope) => Envelope {
   const redactors = createPseudonyms(key);
   const textFor = redactors.pseudonym;
 

@@ -12,13 +12,16 @@
  */
 import { chown, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { machine } from '../../platform/host/machine.ts';
 import { syncFolder, timeInName } from '../../platform/synced-files.ts';
 import { codec } from './batch-codec.ts';
 import { type DamagedStore, openDamagedStore } from './damaged-store.ts';
 import { type ChainStart, type Link, type StoredRecord, sameHash, wholeChain } from './hash-chain.ts';
 import { openLevelLog, writeLevelLog } from './level-log.ts';
 import { LogError, logFailureText, noHash, unknownLayout } from './log.ts';
-import { copyForReading, logDirectory } from './offline-log.ts';
+import { copyForReading } from './machine/stopped-copy.ts';
+import type { HostWithInput } from './ndjson-source.ts';
+import { logDirectory } from './offline-log.ts';
 import { type VerificationReport, verifyLog } from './verify.ts';
 
 export interface RepairReport {
@@ -47,9 +50,9 @@ export interface RepairOptions {
   readonly now: Date;
 }
 
-export async function repairLog(path: string, { dryRun, acceptLoss, now }: RepairOptions): Promise<RepairReport> {
-  const directory = resolve(await logDirectory(path));
-  const found = await verified(directory);
+export async function repairLog(host: HostWithInput, path: string, { dryRun, acceptLoss, now }: RepairOptions): Promise<RepairReport> {
+  const directory = resolve(await logDirectory(host.files, path));
+  const found = await verified(host, directory);
   if (found?.problem === null) {
     const { begins, position: last, events } = found;
     return { result: 'valid', node: found.node ?? '', problem: null, first: begins?.position ?? 1, last, events, lost: null, oldLog: null };
@@ -80,9 +83,9 @@ export async function repairLog(path: string, { dryRun, acceptLoss, now }: Repai
 }
 
 /** Undefined if the log cannot even be opened. */
-async function verified(directory: string): Promise<VerificationReport | undefined> {
+async function verified(host: HostWithInput, directory: string): Promise<VerificationReport | undefined> {
   try {
-    return await verifyLog(directory);
+    return await verifyLog(host, directory);
   } catch (error) {
     if (error instanceof LogError && ['log-in-use', 'log-too-new'].includes(error.code)) throw error;
     return undefined;
@@ -190,7 +193,7 @@ async function replaceLog(directory: string, store: DamagedStore, { node, start,
   }
   await rename(directory, old);
   await rename(repaired, directory);
-  syncFolder(dirname(directory));
+  syncFolder(machine.files, dirname(directory));
   return old;
 }
 

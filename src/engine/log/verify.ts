@@ -1,7 +1,7 @@
 /** Verifies a log or a complete export: the hash of every batch, all positions and all timestamps. */
 import { readWholeExport } from './import.ts';
 import { type LogEnd, LogError, noHash } from './log.ts';
-import { kindOfInput } from './ndjson-source.ts';
+import { type HostWithInput, kindOfInput } from './ndjson-source.ts';
 import { withStoppedLog } from './offline-log.ts';
 
 export interface VerificationReport {
@@ -34,6 +34,7 @@ export interface PublishedHead {
  * head then. Rejects if it cannot be read or verified.
  */
 export async function verifyLog(
+  host: HostWithInput,
   path: string,
   onProgress: (events: number) => void = () => {},
   head?: PublishedHead,
@@ -57,14 +58,14 @@ export async function verifyLog(
   };
   let problem: VerificationReport['problem'] = null;
   try {
-    if ((await kindOfInput(path)) !== 'other') {
-      for await (const { node, end, events, endChecked } of readWholeExport(path)) {
+    if ((await kindOfInput(host.files, path)) !== 'other') {
+      for await (const { node, end, events, endChecked } of readWholeExport(host, path)) {
         seen.endChecked = endChecked;
         seen.node = node;
         record(end, events);
       }
     } else {
-      await withStoppedLog(path, async (log) => {
+      await withStoppedLog(host, path, async (log) => {
         seen.node = log.node;
         for await (const { last, at, hash, events } of log.readStored()) record({ position: last, at, hash }, events.length);
       });

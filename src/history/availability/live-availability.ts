@@ -3,6 +3,7 @@
  * is read from the stored changes when it is first requested, and kept.
  */
 import type { Clock } from '../../platform/clock.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import type { Causes } from '../../projections/causes/causes.ts';
 import type { State } from '../../projections/state.ts';
@@ -33,7 +34,7 @@ export interface LiveAvailabilityOptions {
   readonly onError: (error: unknown) => void;
 }
 
-export function followAvailability({ state, clock, causes, oldestAt, onError }: LiveAvailabilityOptions): LiveAvailability {
+export function followAvailability(time: Time, { state, clock, causes, oldestAt, onError }: LiveAvailabilityOptions): LiveAvailability {
   let recorder = createAvailabilityRecorder(state, clock.now());
   let earlier: readonly AvailabilityRecord[] = [];
   let settling = Promise.resolve();
@@ -49,7 +50,7 @@ export function followAvailability({ state, clock, causes, oldestAt, onError }: 
         earlier = [recorder.record];
         recorder = createAvailabilityRecorder(state, recorder.record.to);
       }
-      await runInSlices(recorder.grade());
+      await runInSlices(time, recorder.grade());
       const now = clock.now();
       if (recorder.causesDueAt <= now || (isForced && recorder.isBehind)) recorder.follow(now)(await causes());
     };

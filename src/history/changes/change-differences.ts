@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EventLog } from '../../engine/log/log.ts';
+import type { Files } from '../../platform/host/files.ts';
 import { advance } from '../../projections/evolve.ts';
 import { foldVersion } from '../../projections/fold-version.ts';
 import { initialState, type MutableState } from '../../projections/state.ts';
@@ -21,8 +22,8 @@ export interface ChangeDifferences {
 }
 
 /** Call it while no block is being recorded, and no events are being deleted. */
-export async function storedChangeDifferences(dataFolder: string, log: EventLog): Promise<ChangeDifferences> {
-  const files = openChangeFiles(dataFolder);
+export async function storedChangeDifferences(hostFiles: Files, dataFolder: string, log: EventLog): Promise<ChangeDifferences> {
+  const files = openChangeFiles(hostFiles, dataFolder);
   const blocks = files.list().flatMap((file) => files.blocksOf(file).filter(isIntact));
   const differences: string[] = [];
   let compared = 0;

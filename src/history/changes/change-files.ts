@@ -7,12 +7,12 @@
  *
  * The calls are synchronous, for the thread of the history.
  */
-import { closeSync, fsyncSync, openSync, readdirSync, readSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { ProgramError } from '../../base/program-error.ts';
 import { changesFolder, changesName, lengthsBytes, parseChangesName, sectionOffsets } from '../../engine/backup/change-file-names.ts';
 import type { LogStart } from '../../engine/log/log.ts';
+import type { Files } from '../../platform/host/files.ts';
 import { makeSyncedFolder, syncFolder } from '../../platform/synced-files.ts';
 import type { Block, BlockHead } from './change-block.ts';
 
@@ -56,7 +56,7 @@ export interface ChangeFiles {
   cut(path: string, bytes: number): void;
 }
 
-export function openChangeFiles(dataFolder: string): ChangeFiles {
+export function openChangeFiles(files: Files, dataFolder: string): ChangeFiles {
   const folder = join(dataFolder, changesFolder);
   const known = new Map<string, { readonly bytes: number; readonly modifiedAt: number; readonly blocks: readonly StoredBlock[] }>();
 
@@ -64,19 +64,19 @@ export function openChangeFiles(dataFolder: string): ChangeFiles {
 
   const read: ReadBytes = (path, from, to) => {
     const start = from - (from % pageBytes);
-    if (to > start + pageBytes) return readBytes(path, from, to);
-    if (page?.path !== path || page.start !== start) page = { path, start, bytes: readBytes(path, start, start + pageBytes) };
+    if (to > start + pageBytes) return readBytes(files, path, from, to);
+    if (page?.path !== path || page.start !== start) page = { path, start, bytes: readBytes(files, path, start, start + pageBytes) };
     return page.bytes.subarray(from - start, to - start);
   };
 
   return {
     list() {
       page = undefined;
-      const names = statSync(folder, { throwIfNoEntry: false }) === undefined ? [] : readdirSync(folder).sort();
+      const names = files.statSync(folder, { throwIfNoEntry: false }) === undefined ? [] : files.readdirSync(folder).sort();
       return names.flatMap((name) => {
         const start = parseChangesName(name);
         const path = join(folder, name);
-        const found = start && statSync(path, { throwIfNoEntry: false });
+        const found = start && files.statSync(path, { throwIfNoEntry: false });
         return start === undefined || found === undefined ? [] : { ...start, path, bytes: found.size, modifiedAt: found.ctimeMs };
       });
     },
@@ -84,56 +84,56 @@ export function openChangeFiles(dataFolder: string): ChangeFiles {
       const { path, bytes, modifiedAt } = file;
       const found = known.get(path);
       if (found?.bytes === bytes && found.modifiedAt === modifiedAt) return found.blocks;
-      const blocks = withEnds(readBlocks(file, path, 0, bytes, read));
+      const blocks = withEnds(readBlocks(files, file, path, 0, bytes, read));
       known.set(path, { bytes, modifiedAt, blocks });
       return blocks;
     },
     append(block, previous) {
       const path = previous?.path ?? join(folder, changesName(block.head.from));
-      if (previous === undefined) makeSyncedFolder(folder);
+      if (previous === undefined) makeSyncedFolder(files, folder);
       const before = known.get(path)?.blocks ?? [];
       known.delete(path);
       page = undefined;
-      writeBlock(path, previous === undefined ? 'w' : 'a', block);
-      if (previous === undefined) syncFolder(folder);
+      writeBlock(files, path, previous === undefined ? 'w' : 'a', block);
+      if (previous === undefined) syncFolder(files, folder);
       else if (before.at(-1) === previous) {
-        const { size, ctimeMs } = statSync(path);
+        const { size, ctimeMs } = files.statSync(path);
         known.set(path, {
           bytes: size,
           modifiedAt: ctimeMs,
-          blocks: [...before, ...readBlocks(previous.file, path, previous.end, size, read)],
+          blocks: [...before, ...readBlocks(files, previous.file, path, previous.end, size, read)],
         });
       }
     },
     cut(path, bytes) {
       known.delete(path);
-      if (bytes === 0) rmSync(path, { force: true });
-      else truncateSync(path, bytes);
+      if (bytes === 0) files.rmSync(path, { force: true });
+      else files.truncateSync(path, bytes);
     },
   };
 }
 
-function writeBlock(path: string, flags: string, block: Block): void {
+function writeBlock(files: Files, path: string, flags: string, block: Block): void {
   const parts = [block.head, block.timeline(), block.availability()].map((section): Buffer => gzipSync(JSON.stringify(section)));
   parts.push(block.explanations());
   const lengths = Buffer.alloc(lengthsBytes);
   for (const [index, { length }] of parts.entries()) lengths.writeUInt32BE(length, 4 * index);
-  const descriptor = openSync(path, flags, 0o600);
+  const descriptor = files.openSync(path, flags, 0o600);
   try {
-    writeFileSync(descriptor, Buffer.concat([lengths, ...parts]));
-    fsyncSync(descriptor);
+    files.writeFileSync(descriptor, Buffer.concat([lengths, ...parts]));
+    files.fsyncSync(descriptor);
   } finally {
-    closeSync(descriptor);
+    files.closeSync(descriptor);
   }
 }
 
 /** Reads only their lengths: a month has thousands of blocks, and most questions need a few. */
-function readBlocks(file: LogStart, path: string, from: number, to: number, read: ReadBytes): readonly StoredBlock[] {
+function readBlocks(files: Files, file: LogStart, path: string, from: number, to: number, read: ReadBytes): readonly StoredBlock[] {
   const blocks: StoredBlock[] = [];
   const lengths = Buffer.alloc(lengthsBytes);
-  const descriptor = openSync(path, 'r');
+  const descriptor = files.openSync(path, 'r');
   try {
-    for (let start = from; readSync(descriptor, lengths, 0, lengthsBytes, start) === lengthsBytes; ) {
+    for (let start = from; files.readSync(descriptor, lengths, 0, lengthsBytes, start) === lengthsBytes; ) {
       const offsets = sectionOffsets(lengths, start);
       const end = offsets.at(-1) as number;
       // A head is never empty: these are zeros where the disk lost a write.
@@ -143,7 +143,7 @@ function readBlocks(file: LogStart, path: string, from: number, to: number, read
     }
     return blocks;
   } finally {
-    closeSync(descriptor);
+    files.closeSync(descriptor);
   }
 }
 
@@ -194,12 +194,12 @@ export function decodedSection(block: StoredBlock, section: Buffer): Buffer {
   }
 }
 
-function readBytes(path: string, from: number, to: number): Buffer {
-  const descriptor = openSync(path, 'r');
+function readBytes(files: Files, path: string, from: number, to: number): Buffer {
+  const descriptor = files.openSync(path, 'r');
   try {
     const bytes = Buffer.allocUnsafe(to - from);
-    return bytes.subarray(0, readSync(descriptor, bytes, 0, bytes.length, from));
+    return bytes.subarray(0, files.readSync(descriptor, bytes, 0, bytes.length, from));
   } finally {
-    closeSync(descriptor);
+    files.closeSync(descriptor);
   }
 }

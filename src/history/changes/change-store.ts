@@ -10,6 +10,7 @@
  */
 import { beginsBefore } from '../../engine/backup/change-file-names.ts';
 import type { EventLog } from '../../engine/log/log.ts';
+import type { Files } from '../../platform/host/files.ts';
 import { advance } from '../../projections/evolve.ts';
 import { foldVersion } from '../../projections/fold-version.ts';
 import { initialState, type MutableState, type State } from '../../projections/state.ts';
@@ -55,8 +56,8 @@ export interface ChangeStore {
 }
 
 /** `version`: of this program. */
-export function openChangeStore(dataFolder: string, version: string): ChangeStore {
-  const files = openChangeFiles(dataFolder);
+export function openChangeStore(files: Files, dataFolder: string, version: string): ChangeStore {
+  const changeFiles = openChangeFiles(files, dataFolder);
   /** The log does not change its past while it is open. */
   let verifiedHash: string | undefined;
   /** At the end of the newest block, so that the next one needs no snapshot. */
@@ -66,7 +67,7 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
 
   /** Also cuts the files after them. */
   function consecutiveBlocks({ log, bytesMax }: ChangeSource): readonly StoredBlock[] {
-    const all = files.list();
+    const all = changeFiles.list();
     const blocks: StoredBlock[] = [];
     const ofLog = all.filter((file) => !beginsBefore(file, log.oldest));
     const mayBeginLater = ofLog.length === all.length && bytesIn(all) >= bytesMax / 2;
@@ -76,11 +77,11 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
     };
     for (const file of ofLog) {
       // The blocks of one file follow each other, because one program has appended them.
-      const found = files.blocksOf(file);
+      const found = changeFiles.blocksOf(file);
       const usable = found[0] !== undefined && isNext(found[0].head) ? found : [];
       for (const block of usable) blocks.push(block);
       const end = usable.at(-1)?.end ?? 0;
-      if (end === 0 || end < file.bytes) files.cut(file.path, end);
+      if (end === 0 || end < file.bytes) changeFiles.cut(file.path, end);
     }
     return blocks;
   }
@@ -115,18 +116,18 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
         const blocks = consecutiveBlocks(source);
         const last = blocks.at(-1);
         if (last === undefined || last.head.hash === verifiedHash) return blocks;
-        if (last.head.hash !== (await batchHashAt(source.log, last.head.to.position))) files.cut(last.path, 0);
+        if (last.head.hash !== (await batchHashAt(source.log, last.head.to.position))) changeFiles.cut(last.path, 0);
         else if (isIntact(last)) verifiedHash = last.head.hash;
         else store.discard(last);
       }
     },
-    filesBeforeLog: ({ oldest }) => files.list().filter((file) => beginsBefore(file, oldest)),
+    filesBeforeLog: ({ oldest }) => changeFiles.list().filter((file) => beginsBefore(file, oldest)),
     beforeLog(log, from, to) {
       const earlier = store.filesBeforeLog(log);
       const first = earlier.findLastIndex(({ at }) => at <= from);
       const blocks: StoredBlock[] = [];
       for (const file of earlier.slice(Math.max(first, 0))) {
-        for (const block of files.blocksOf(file)) {
+        for (const block of changeFiles.blocksOf(file)) {
           // Later blocks of the file have only the explanations and grades that changed.
           if (!hasHead(block) || block.head.node !== log.node || block.head.to.at > log.oldest.at) break;
           blocks.push(block);
@@ -141,7 +142,7 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
       const recorder = recordBlock(state, start);
       const endsFile = await applyEvents(source, state, recorder, { until, checkpoint: last?.head.endsFile ? state.position + 1 : 0 });
       const hash = await batchHashAt(log, state.position);
-      files.append(recorder.finish({ node: log.node, version, foldVersion, hash, endsFile }), start.isFirstOfFile ? undefined : last);
+      changeFiles.append(recorder.finish({ node: log.node, version, foldVersion, hash, endsFile }), start.isFirstOfFile ? undefined : last);
       [verifiedHash, kept] = [hash, state];
       // A checkpoint can replace the state without naming the affected services.
       keptViews = start.isFirstOfFile ? undefined : { position: state.position, views: recorder.views };
@@ -158,11 +159,11 @@ export function openChangeStore(dataFolder: string, version: string): ChangeStor
       return recorder.finish(last.head);
     },
     discard({ path, start }) {
-      files.cut(path, start);
+      changeFiles.cut(path, start);
       [kept, keptViews] = [undefined, undefined];
     },
     deleteOld(source) {
-      for (const { path } of surplusOf(files.list(), source)) files.cut(path, 0);
+      for (const { path } of surplusOf(changeFiles.list(), source)) changeFiles.cut(path, 0);
     },
   };
   return store;

@@ -9,6 +9,7 @@ import { floorTo, minuteMs } from '../../base/values/duration.ts';
 import { isUnsupported, type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
 import type { PeerView } from '../../cluster/peers/peer-links.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import type { Demand, ServiceDemand } from '../../projections/readiness/demand.ts';
@@ -70,7 +71,7 @@ interface Overwatch {
 type Missing = TrafficHistory['overwatches']['missing'];
 
 /** Also serves the requests of peers. */
-export function sumOverwatches({ node, recorder, clock, channel, peers }: TrafficParts): RecordedTraffic {
+export function sumOverwatches(time: Time, { node, recorder, clock, channel, peers }: TrafficParts): RecordedTraffic {
   /** Returns a function that requests the responses of overwatches, and adds those without one to `missing`. */
   function offer<Request, Response>(operation: Operation<Request, Response>, handle: (message: Request) => Promise<Response>) {
     channel.serve(operation, handle);
@@ -147,7 +148,7 @@ export function sumOverwatches({ node, recorder, clock, channel, peers }: Traffi
       const period = { from: Math.max(minute, Math.floor(start)), to: Math.min(minute + minuteMs, Math.ceil(end)) };
       const responding = Array.from(loads.keys(), (overwatch) => ({ ...overwatch, timeoutMs: timeoutsMs.counts }));
       const counts = await requestCounts(responding, period, missing);
-      const services = await runInSlices(demandOf([...counts.values()]));
+      const services = await runInSlices(time, demandOf([...counts.values()]));
       return { from: formatTime(from), to: formatTime(to), overwatches: overwatchesOf(counts, missing), services };
     },
   };

@@ -19,7 +19,7 @@ const readinessAgeMsMax = 60_000;
 const noCauses: Causes = { causes: [], keysOfNames: new Map(), keysOfRegions: new Map(), lasting: new Map() };
 
 export function watchOverloads(
-  node: Pick<Runtime, 'engine' | 'world' | 'logger' | 'onStart'>,
+  node: Pick<Runtime, 'host' | 'engine' | 'world' | 'logger' | 'onStart'>,
   assessor: Pick<Assessor, 'assess' | 'recentDemand'>,
   traffic: Pick<RecordedTraffic, 'history'>,
 ): () => readonly Overload[] {
@@ -39,7 +39,7 @@ export function watchOverloads(
     if (assessed.readiness === undefined) return [];
     const planned = plannedOverloads(assessed.readiness, overloads);
     if (history.steps.every((step) => Object.values(step.regions).every((queries) => queries === 0))) return planned;
-    const { regions } = await runInSlices(regionSummariesOf(state, noCauses, false));
+    const { regions } = await runInSlices(node.host.time, regionSummariesOf(state, noCauses, false));
     const measured = overloadsOf(regions, history, assessed.readiness, overloads);
     return [...measured, ...planned.filter(({ region }) => !measured.some((each) => each.region === region))];
   }

@@ -6,6 +6,7 @@
 import type { Steps } from '../../base/steps.ts';
 import { floorTo, minuteMs } from '../../base/values/duration.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { compact } from './compaction.ts';
@@ -40,8 +41,8 @@ interface Minute extends Contents {
 /** Ended minutes that wait in memory for the disk. */
 const unstoredMax = 3;
 
-export function createRecorder({ folder, clock, warn, take }: RecorderOptions): Recorder {
-  const files = openTrafficFiles(folder, warn);
+export function createRecorder(host: Host, { folder, clock, warn, take }: RecorderOptions): Recorder {
+  const files = openTrafficFiles(host, folder, warn);
   let open: Minute | undefined;
   const unstored: Minute[] = [];
   /** The counts before this time are taken. */
@@ -91,7 +92,10 @@ export function createRecorder({ folder, clock, warn, take }: RecorderOptions): 
     const stepEnd = floorTo(from, finestStepMs) + finestStepMs;
     if (now >= stepEnd + finestStepMs) {
       // The process has stalled. In one step, the counts of this time would be a false peak.
-      await runInSlices(take(() => {}));
+      await runInSlices(
+        host.time,
+        take(() => {}),
+      );
       takenUntil = now;
     } else {
       const { totals, services } = (open ??= await files.reading(() => storedMinute(floorTo(from, minuteMs))));
@@ -100,7 +104,7 @@ export function createRecorder({ folder, clock, warn, take }: RecorderOptions): 
         addCount(totals.series, column, stepsOf(minutes), step, count);
         if (service !== undefined) addCount(seriesOf(services, service), column, stepsOf(minutes), step, count);
       };
-      await runInSlices(take(add));
+      await runInSlices(host.time, take(add));
       takenUntil = Math.min(now, stepEnd);
       add(undefined, columns.recordedMs, takenUntil - from);
     }

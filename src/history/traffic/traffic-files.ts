@@ -6,12 +6,12 @@
  * Each is a keyed file (`platform/keyed-file.ts`) with three parts: `Totals` under the key `.`; a `Series` for each service; and, for hours
  * and days, a `Series` of one step for each service with its counts in the busiest minute.
  */
-import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatTime } from '../../base/format-time.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { dayMs, hourMs, minuteMs } from '../../base/values/duration.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { encodeKeyedFile, readKeyedFile } from '../../platform/keyed-file.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
@@ -72,7 +72,7 @@ const totalsKey = '.';
 class UnreadableFile extends ProgramError<undefined> {}
 
 /** `dataFolder`: the data directory. Creates nothing before the first write. */
-export function openTrafficFiles(dataFolder: string, warn: Warn): TrafficFiles {
+export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): TrafficFiles {
   const folder = join(dataFolder, 'traffic', 'v1');
   const nameOf = (level: Level, from: number) => `${formatTime(from).slice(0, 16).replace(':', '-')}.${level.name}`;
   const unreadable = new Set<string>();
@@ -87,7 +87,7 @@ export function openTrafficFiles(dataFolder: string, warn: Warn): TrafficFiles {
 
   function names(): string[] {
     try {
-      return readdirSync(folder).sort();
+      return host.files.readdirSync(folder).sort();
     } catch (error) {
       report('', error as Error);
       return [];
@@ -96,7 +96,7 @@ export function openTrafficFiles(dataFolder: string, warn: Warn): TrafficFiles {
 
   function* read<T>(name: string, part: keyof typeof partNumbers, key?: string): Generator<readonly [string, T]> {
     try {
-      yield* readKeyedFile<T>(join(folder, name), partNumbers[part], key);
+      yield* readKeyedFile<T>(host.files, join(folder, name), partNumbers[part], key);
     } catch (error) {
       report(name, error as Error);
       unreadable.add(name);
@@ -121,7 +121,7 @@ export function openTrafficFiles(dataFolder: string, warn: Warn): TrafficFiles {
     async reading(steps) {
       for (;;) {
         try {
-          return await runInSlices(steps());
+          return await runInSlices(host.time, steps());
         } catch (error) {
           if (!(error instanceof UnreadableFile)) throw error;
         }
@@ -130,8 +130,9 @@ export function openTrafficFiles(dataFolder: string, warn: Warn): TrafficFiles {
     async write(level, from, { totals, services, busiest }) {
       const name = nameOf(level, from);
       await replaceInBackground(
+        host.files,
         join(folder, name),
-        await runInSlices(encodeKeyedFile([new Map([[totalsKey, totals]]), services, busiest])),
+        await runInSlices(host.time, encodeKeyedFile([new Map([[totalsKey, totals]]), services, busiest])),
       );
       unreadable.delete(name);
     },
@@ -139,8 +140,8 @@ export function openTrafficFiles(dataFolder: string, warn: Warn): TrafficFiles {
       for (const name of names().reverse()) {
         // After a crash, a file that was being written remains.
         const [chunk, path] = [chunkOf(name.replace(/\.new$/, '')), join(folder, name)];
-        if (chunk?.level !== level || !(name.endsWith('.new') || isExpired(chunk.from, statSync(path).size))) continue;
-        rmSync(path, { force: true });
+        if (chunk?.level !== level || !(name.endsWith('.new') || isExpired(chunk.from, host.files.statSync(path).size))) continue;
+        host.files.rmSync(path, { force: true });
         unreadable.delete(name);
       }
     },

@@ -8,6 +8,8 @@ import { dayMs, floorTo, hourMs } from '../../base/values/duration.ts';
 import type { EventLog } from '../../engine/log/log.ts';
 import type { DataOf, Event } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Time } from '../../platform/host/time.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import type { Holders } from './holders.ts';
@@ -45,8 +47,8 @@ export const hoursKeptMs = 8 * dayMs;
 const silenceMsMax = 366 * dayMs;
 const intervalMs = 5_000;
 
-export function followUptime({ log, folder, clock, warn, holders }: HistoryOptions): UptimeHistory {
-  const files = openSummaryFiles(folder, warn);
+export function followUptime(host: Host, { log, folder, clock, warn, holders }: HistoryOptions): UptimeHistory {
+  const files = openSummaryFiles(host, folder, warn);
   const stored = files.readOpen();
   const open = stored?.open ?? { from: files.periods().reduce((end, [, to]) => Math.max(end, to), 0), tracks: new Map() };
   let progress: Progress = stored?.progress ?? { position: 0, at: 0 };
@@ -72,7 +74,7 @@ export function followUptime({ log, folder, clock, warn, holders }: HistoryOptio
   }
 
   async function closeHours({ at }: Event): Promise<void> {
-    await storeHoursBefore(open, files, floorTo(at - graceMs, hourMs), () => isStopping);
+    await storeHoursBefore(host.time, open, files, floorTo(at - graceMs, hourMs), () => isStopping);
     // Once a day is enough for the older part of a long log.
     if (storedPosition > 0 && log.synced.at - at > hourMs && open.from % dayMs !== 0) return;
     await store();
@@ -137,12 +139,18 @@ export function followUptime({ log, folder, clock, warn, holders }: HistoryOptio
 }
 
 /** Replaces the open hours before `end` by summaries. */
-export async function storeHoursBefore(open: OpenHours, files: SummaryFiles, end: number, isStopping: () => boolean): Promise<void> {
+export async function storeHoursBefore(
+  time: Time,
+  open: OpenHours,
+  files: SummaryFiles,
+  end: number,
+  isStopping: () => boolean,
+): Promise<void> {
   if (open.tracks.size === 0) closeBefore(open, end);
   while (open.from < end && !isStopping()) {
     const to = open.from + hourMs;
-    await files.write([open.from, to], await runInSlices(summaryOfHour(open)));
-    if (to % dayMs === 0) await files.write([to - dayMs, to], await runInSlices(summaryOfDay(files, to - dayMs)));
+    await files.write([open.from, to], await runInSlices(time, summaryOfHour(open)));
+    if (to % dayMs === 0) await files.write([to - dayMs, to], await runInSlices(time, summaryOfDay(files, to - dayMs)));
     closeBefore(open, to % dayMs === 0 && end - to > silenceMsMax ? floorTo(end - silenceMsMax, dayMs) : to);
   }
 }

@@ -2,10 +2,10 @@
  * Which node held the lease of the datacenter when. The log names the terms of this node, and a store those of all nodes. They are kept as
  * JSON in `uptime/v1/holders`, because queries need them while the store is unreachable.
  */
-import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hourMs } from '../../base/values/duration.ts';
 import { isProvisional } from '../../cluster/leases/lease-store.ts';
+import type { Files } from '../../platform/host/files.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { keepDamaged, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
 
@@ -43,17 +43,17 @@ export interface Holders {
 }
 
 /** `dataFolder`: the data directory. */
-export function openHolders(dataFolder: string, warn: Warn, readTerms: () => Promise<readonly KnownTerm[]>): Holders {
+export function openHolders(files: Files, dataFolder: string, warn: Warn, readTerms: () => Promise<readonly KnownTerm[]>): Holders {
   const path = join(dataFolder, 'uptime', 'v1', 'holders');
-  const terms = storedTerms(path, warn);
+  const terms = storedTerms(files, path, warn);
   let changedAt = Infinity;
   let isStored = true;
   /** Clocks differ on the beginning of a term, and tokens repeat in a new store. */
   const find = ({ token, beganAt }: OwnTerm) => terms.find((term) => term.token === token && Math.abs(term.beganAt - beganAt) < hourMs);
 
   function store(): void {
-    makeSyncedFolder(dirname(path));
-    replaceSynced(path, JSON.stringify(terms), 0o600);
+    makeSyncedFolder(files, dirname(path));
+    replaceSynced(files, path, JSON.stringify(terms), 0o600);
     isStored = true;
   }
 
@@ -104,11 +104,11 @@ export function openHolders(dataFolder: string, warn: Warn, readTerms: () => Pro
   };
 }
 
-function storedTerms(path: string, warn: Warn): KnownTerm[] {
+function storedTerms(files: Files, path: string, warn: Warn): KnownTerm[] {
   try {
-    return existsSync(path) ? [...(JSON.parse(readFileSync(path, 'utf8')) as KnownTerm[])] : [];
+    return files.existsSync(path) ? [...(JSON.parse(files.readFileSync(path, 'utf8')) as KnownTerm[])] : [];
   } catch (error) {
-    warn({ reason: (error as Error).message, copy: keepDamaged(path) }, 'holders of uptime are damaged, reading the store again');
+    warn({ reason: (error as Error).message, copy: keepDamaged(files, path) }, 'holders of uptime are damaged, reading the store again');
     return [];
   }
 }

@@ -11,6 +11,7 @@
 import { dayMs, floorTo, hourMs } from '../../base/values/duration.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { intervalMsOf } from '../../projections/monitors/schedule.ts';
@@ -53,8 +54,8 @@ const rowsMax = 20_000;
 /** A new node begins so long ago. */
 const pastMsMax = 366 * dayMs;
 
-export function openOthersHistory({ folder, holders, source, isStopping, warn }: OthersOptions): OthersHistory {
-  const files = openSummaryFiles(folder, warn, 'others');
+export function openOthersHistory(host: Host, { folder, holders, source, isStopping, warn }: OthersOptions): OthersHistory {
+  const files = openSummaryFiles(host, folder, warn, 'others');
   const stored = files.readOpen();
   const open: OpenHours = stored?.open ?? { from: files.periods().reduce((end, [, to]) => Math.max(end, to), 0), tracks: new Map() };
   /** Results before this time were read. */
@@ -95,7 +96,7 @@ export function openOthersHistory({ folder, holders, source, isStopping, warn }:
     readUntil = Math.max(readUntil, to);
     const end = floorTo(readUntil - graceMs, hourMs);
     if (end <= open.from) return;
-    await storeHoursBefore(open, files, end, isStopping);
+    await storeHoursBefore(host.time, open, files, end, isStopping);
     await store();
     removeExpiredHours(open, files);
   }
@@ -104,7 +105,7 @@ export function openOthersHistory({ folder, holders, source, isStopping, warn }:
     const ids = monitors.map(({ id }) => id);
     const standing = open.tracks.size === 0 && from < open.from ? await source.outermost(ids, [from, open.from], 'last') : [];
     defineAll(open, monitors, readUntil);
-    await runInSlices(fold(standing));
+    await runInSlices(host.time, fold(standing));
     if (readUntil <= from) endResults(open, from);
     await advance(from);
     // The index is by monitor, so the database sorts all rows of a batch.
@@ -114,7 +115,7 @@ export function openOthersHistory({ folder, holders, source, isStopping, warn }:
       let until = Math.min(end, readUntil + batchMs);
       const next = ids.map((id) => Math.max(from, open.from - hourMs, open.tracks.get(id)!.newest + 1));
       const results = await source.read(ids, next, until, rowsMax);
-      await runInSlices(fold(results));
+      await runInSlices(host.time, fold(results));
       if (results.length === rowsMax) until = results.at(-1)!.scheduledAt;
       else if (results.length === 0 && until < end) {
         const ahead: Period = [until, Math.min(end, until + dayMs)];

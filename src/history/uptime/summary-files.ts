@@ -8,12 +8,12 @@
  *
  * A summary is a keyed file (`platform/keyed-file.ts`) with two parts, by the id of the monitor: timelines, then timings.
  */
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzipSync, gzip } from 'node:zlib';
 import { formatTime } from '../../base/format-time.ts';
 import { dayMs, hourMs } from '../../base/values/duration.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { encodeKeyedFile, readKeyedFile } from '../../platform/keyed-file.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
@@ -51,7 +51,7 @@ export interface SummaryFiles {
 }
 
 /** `dataFolder`: the data directory. Creates nothing before the first write. */
-export function openSummaryFiles(dataFolder: string, warn: Warn, subfolder = ''): SummaryFiles {
+export function openSummaryFiles(host: Host, dataFolder: string, warn: Warn, subfolder = ''): SummaryFiles {
   const folder = join(dataFolder, 'uptime', 'v1', subfolder);
   const openPath = join(folder, 'open');
   const pathOf = ([from, to]: Period) =>
@@ -59,11 +59,11 @@ export function openSummaryFiles(dataFolder: string, warn: Warn, subfolder = '')
   const reported = new Set<string>();
 
   return {
-    periods: () => (existsSync(folder) ? readdirSync(folder) : []).flatMap(periodOfName),
+    periods: () => (host.files.existsSync(folder) ? host.files.readdirSync(folder) : []).flatMap(periodOfName),
     *read(period, part, id) {
       const path = pathOf(period);
       try {
-        if (existsSync(path)) yield* readKeyedFile<Parts[typeof part]>(path, part === 'timings' ? 1 : 0, id);
+        if (host.files.existsSync(path)) yield* readKeyedFile<Parts[typeof part]>(host.files, path, part === 'timings' ? 1 : 0, id);
       } catch (error) {
         const remedy = 'restore the file from a backup, or delete it; until then its period has no data';
         if (!reported.has(path)) warn({ file: path, reason: (error as Error).message, remedy }, 'cannot read a summary of uptime');
@@ -72,17 +72,20 @@ export function openSummaryFiles(dataFolder: string, warn: Warn, subfolder = '')
     },
     async write(period, { timelines, timings }) {
       if (timelines.size + timings.size === 0) return;
-      await replaceInBackground(pathOf(period), await runInSlices(encodeKeyedFile([timelines, timings])));
+      await replaceInBackground(host.files, pathOf(period), await runInSlices(host.time, encodeKeyedFile([timelines, timings])));
     },
-    remove: (period) => rmSync(pathOf(period), { force: true }),
+    remove: (period) => host.files.rmSync(pathOf(period), { force: true }),
     readOpen() {
-      if (!existsSync(openPath)) return undefined;
+      if (!host.files.existsSync(openPath)) return undefined;
       try {
-        const [head = '', ...lines] = gunzipSync(readFileSync(openPath)).toString().split('\n');
+        const [head = '', ...lines] = gunzipSync(host.files.readFileSync(openPath)).toString().split('\n');
         const { from, position, at } = JSON.parse(head) as Progress & { readonly from: number };
         return { open: { from, tracks: new Map(lines.map((line) => JSON.parse(line) as [string, Track])) }, progress: { position, at } };
       } catch (error) {
-        warn({ reason: (error as Error).message, copy: keepDamaged(openPath) }, 'open hours of uptime are damaged, reading the log again');
+        warn(
+          { reason: (error as Error).message, copy: keepDamaged(host.files, openPath) },
+          'open hours of uptime are damaged, reading the log again',
+        );
         return undefined;
       }
     },
@@ -95,7 +98,11 @@ export function openSummaryFiles(dataFolder: string, warn: Warn, subfolder = '')
         }
         return lines.join('\n');
       }
-      await replaceInBackground(openPath, await promisify(gzip)(await runInSlices(text()), { level: 1 }));
+      await replaceInBackground(
+        host.files,
+        openPath,
+        await host.time.waitFor(promisify(gzip)(await runInSlices(host.time, text()), { level: 1 })),
+      );
     },
   };
 }

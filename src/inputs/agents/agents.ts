@@ -9,12 +9,13 @@
  *                           +-> rejection log -> engine
  */
 
-import { randomBytes } from 'node:crypto';
 import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/host/gossip.ts';
 import { isEarlyVersion } from '../../cluster/identity/member-metadata.ts';
 import type { OwnIdentity } from '../../cluster/identity/own-certificate.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { clusterTermsOf, invitedClusters } from '../../projections/agents/cluster-terms.ts';
 import { clusterTokenName } from '../../projections/agents/cluster-token.ts';
 import { sharedTokensOf } from '../../projections/agents/shared-tokens.ts';
@@ -84,21 +85,19 @@ export interface AgentsOptions extends OverwatchGossipOptions, Pick<EnrollmentOp
   /** Plaintext of the digests in the active configuration. */
   readonly secrets: () => ReadonlyMap<string, string>;
   /** A secret that peers share, by its digest. */
-  readonly sharedSecret?: (digest: string) => string | undefined;
+  readonly sharedSecret: (digest: string) => string | undefined;
   /** Returns the current certificate of this node. */
   readonly identity: () => OwnIdentity;
-  /** See `MessageDispatcherOptions`. */
-  readonly elapsed?: () => number;
 }
 
 /** Creates a member that receives nothing yet. Rejects if the key is missing, the port is in use or the certificate is unavailable. */
-export async function openAgents(options: AgentsOptions): Promise<Agents> {
+export async function openAgents(host: Host, options: AgentsOptions): Promise<Agents> {
   const { engine, world, identity, logger } = options;
   const { state } = engine;
   const { clock, random } = world;
   // Fails now, not at the first message.
   identity();
-  const self = currentIdentity(options);
+  const self = currentIdentity(host.randomness, options);
   const sessions = createSessions(state, () => identity().certificate);
   const budget = createLogBudget(clock);
   const commands = createAgentCommandQueue(executeOnBudget(budget, engine.execute));
@@ -120,8 +119,8 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     sharedTokensOf(state.intent, self().tokenNameOf(service)).some(({ isReplaced }) => isReplaced);
   const enrollment = createEnrollmentHandler({ ...common, self, hasReplacedToken, provenToPeers: options.provenToPeers });
   const overwatch = world.log.node;
-  const { keys, sharedSecret = () => undefined } = options;
-  const credentials = createCredentialSender({ ...common, overwatch, sharedSecret, gossipKeys: () => keys?.texts() ?? [] });
+  const { keys, sharedSecret } = options;
+  const credentials = createCredentialSender(host.randomness, { ...common, overwatch, sharedSecret, gossipKeys: () => keys.texts() });
   const announcer = createAnnouncer({ ...common, overwatch, credentials, agents: () => state.trust.keys() });
   const heartbeats = createHeartbeatReceiver({
     ...common,
@@ -135,16 +134,15 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
   });
   const legacy = createLegacyAgents({ ...common, accepts: () => acceptsLegacy(state) });
   const connections = createConnectionMessages(overwatch, sessions, messenger);
-  const dispatcher = createMessageDispatcher({
+  const dispatcher = createMessageDispatcher(host.time, {
     enrollment,
     heartbeats,
     announcer,
     credentials,
     connections,
-    clusters: createClusterMessages({ ...common, overwatch }),
+    clusters: createClusterMessages(host.time, { ...common, overwatch }),
     legacy,
     rejections,
-    elapsed: options.elapsed,
   });
   const membership = { joins: 0, leaves: 0 };
   let begun = false;
@@ -162,7 +160,7 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     },
   };
   let gossip: RestartingGossip | undefined;
-  gossip = await openOverwatchGossip(options, listeners, messenger.clear);
+  gossip = await openOverwatchGossip(host, options, listeners, messenger.clear);
   const { current, close } = gossip;
 
   const { isConnected } = messenger;
@@ -212,8 +210,11 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
 }
 
 /** The certificate with the active tokens, which a reload may have changed. */
-function currentIdentity({ engine, world, identity, secrets, sharedSecret }: AgentsOptions): EnrollmentOptions['self'] {
-  const nonceKey = randomBytes(32);
+function currentIdentity(
+  randomness: Randomness,
+  { engine, world, identity, secrets, sharedSecret }: AgentsOptions,
+): EnrollmentOptions['self'] {
+  const nonceKey = randomness.bytes(32);
   let tokens: ReadonlyMap<string, string> = new Map();
   let sources: readonly unknown[] = [];
   const nameOf = (service: string) => {

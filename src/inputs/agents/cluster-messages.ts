@@ -22,6 +22,7 @@ import { noNonce } from '../../cluster/identity/proofs.ts';
 import { unservedNamesOf } from '../../commands/agents/unserved-names.ts';
 import { isRejection } from '../../commands/command.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { type Sender, sourceText } from './agent-messenger.ts';
 import type { HeartbeatOptions } from './heartbeats.ts';
@@ -36,7 +37,10 @@ type Options = Pick<HeartbeatOptions, 'state' | 'overwatch' | 'sessions' | 'comm
 /** In ASCII, so that the list fits a message whatever the errors of checks contain. */
 const textLengthMax = 500;
 
-export function createClusterMessages({ state, overwatch, sessions, commands, budget, rejections, messenger }: Options): ClusterMessages {
+export function createClusterMessages(
+  time: Time,
+  { state, overwatch, sessions, commands, budget, rejections, messenger }: Options,
+): ClusterMessages {
   const latest = new WeakMap<Session, Mark>();
   /** The agents whose list is being computed. */
   const listing = new Set<string>();
@@ -50,7 +54,7 @@ export function createClusterMessages({ state, overwatch, sessions, commands, bu
 
   async function listUnserved(agent: string): Promise<MessageOf<'names-ack'>['unserved']> {
     listing.add(agent);
-    const unserved = await runInSlices(unservedNamesOf(state as Configured, agent)).finally(() => listing.delete(agent));
+    const unserved = await runInSlices(time, unservedNamesOf(state as Configured, agent)).finally(() => listing.delete(agent));
     const cut = (text: string) => text.slice(0, textLengthMax).replace(/[^ -~]/g, '?');
     return unserved.map(({ name, reason, remedy }) => ({ name, reason: cut(reason), remedy: cut(remedy) }));
   }

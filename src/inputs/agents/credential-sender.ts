@@ -6,6 +6,7 @@ import { fingerprintOf } from '../../cluster/gossip/host/gossip-keys.ts';
 import { encodeAuthenticated, isAuthentic, type Mark, type MessageMac, type MessageOf } from '../../cluster/identity/agent-messages.ts';
 import { type Credentials, encryptCredentials, tokenIdOfDigest } from '../../cluster/identity/credentials.ts';
 import { lacksCredentials } from '../../cluster/identity/member-metadata.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { isRecipient, rekeyOf, rekeyVersionOf } from '../../projections/agents/rekey.ts';
 import { sharedTokensOf } from '../../projections/agents/shared-tokens.ts';
 import { trusted } from '../../projections/agents/trust.ts';
@@ -33,7 +34,7 @@ export interface CredentialSenderOptions {
   readonly sharedSecret: (digest: string) => string | undefined;
 }
 
-export function createCredentialSender(options: CredentialSenderOptions): CredentialSender {
+export function createCredentialSender(randomness: Randomness, options: CredentialSenderOptions): CredentialSender {
   const { state, overwatch, sessions, messenger } = options;
   const confirmed = new WeakMap<Session, string>();
   const isTooOld = (agent: string): boolean => lacksCredentials(messenger.versionOf(agent) ?? '');
@@ -45,7 +46,12 @@ export function createCredentialSender(options: CredentialSenderOptions): Creden
       if (confirmed.get(session) === rekeyVersionOf(state.intent)) return;
       const credentials = credentialsFor(agent, options);
       if (credentials === undefined || isTooOld(agent)) return;
-      const message = { type: 'credentials', overwatch, ...mark, encrypted: encryptCredentials(credentials, session.key) } as const;
+      const message = {
+        type: 'credentials',
+        overwatch,
+        ...mark,
+        encrypted: encryptCredentials(randomness, credentials, session.key),
+      } as const;
       messenger.announce(agent, from, 'credentials', encodeAuthenticated(message, session.key));
     },
     receiveAck(decoded) {

@@ -7,6 +7,7 @@
 import { assertNever } from '../../base/assert-never.ts';
 import type { UserMessage } from '../../cluster/gossip/host/gossip.ts';
 import { decodeAgentMessage, isAgentMessage, type MessageType } from '../../cluster/identity/agent-messages.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { addressText } from './agent-messenger.ts';
 import type { Announcer } from './announcer.ts';
 import type { ClusterMessages } from './cluster-messages.ts';
@@ -37,12 +38,10 @@ export interface MessageDispatcherOptions {
   readonly clusters?: ClusterMessages;
   readonly legacy: LegacyAgents;
   readonly rejections: RejectionLog;
-  /** Milliseconds that limit each time slice. Default: those of the machine. */
-  readonly elapsed?: (() => number) | undefined;
 }
 
-export function createMessageDispatcher(options: MessageDispatcherOptions): MessageDispatcher {
-  const { enrollment, heartbeats, legacy, rejections, elapsed = () => performance.now() } = options;
+export function createMessageDispatcher(time: Time, options: MessageDispatcherOptions): MessageDispatcher {
+  const { enrollment, heartbeats, legacy, rejections } = options;
   const counts = new Map<MessageType, number>();
   let waiting: UserMessage[] = [];
   /** Number of processed messages in `waiting`, and the size of the others. */
@@ -54,8 +53,8 @@ export function createMessageDispatcher(options: MessageDispatcherOptions): Mess
 
   function dispatchQueued(): void {
     isScheduled = false;
-    const deadline = elapsed() + agentLimits.dispatchMs;
-    while (processed < waiting.length && elapsed() < deadline) {
+    const deadline = time.working() + agentLimits.dispatchMs;
+    while (processed < waiting.length && time.working() < deadline) {
       const message = waiting[processed++] as UserMessage;
       waitingBytes -= message.bytes.length;
       dispatch(message);

@@ -9,9 +9,12 @@ import type { Gossip, GossipOptions } from '../../cluster/gossip/host/gossip.ts'
 import { openStoredKeys, type StoredKeys, withStoredKeys } from '../../cluster/gossip/host/gossip-keys.ts';
 import { startGossip } from '../../cluster/gossip/host/start-gossip.ts';
 import { writeMetadata } from '../../cluster/identity/member-metadata.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import type { World } from '../../engine/world.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { agentLimits } from './limits.ts';
 
@@ -25,28 +28,28 @@ export interface RestartingGossip {
 export interface OverwatchGossipOptions {
   readonly world: World;
   readonly configuration: Configuration;
-  /** Data folder of the node. */
-  readonly folder: string;
   readonly version: string;
   readonly logger: Logger;
-  /** Starts the gossip. Default: in a worker thread. */
-  readonly start?: typeof startGossip;
-  /** Default: those in the data folder. */
-  readonly keys?: StoredKeys;
+  readonly keys: StoredKeys;
 }
 
 type Listeners = Omit<GossipOptions['listeners'], 'failed'>;
 
-export function openOverwatchKeys({ folder, configuration }: Pick<OverwatchGossipOptions, 'folder' | 'configuration'>): StoredKeys {
-  return openStoredKeys(join(folder, 'secrets', 'gossip.keys'), configuration.overwatch.gossip?.encryption_key ?? '');
+export function openOverwatchKeys(files: Files, { folder, configuration }: Pick<Runtime, 'folder' | 'configuration'>): StoredKeys {
+  return openStoredKeys(files, join(folder, 'secrets', 'gossip.keys'), configuration.overwatch.gossip?.encryption_key ?? '');
 }
 
 /** `lost`: clears the known members after a failure; the next gossip reports them again. */
-export function openOverwatchGossip(options: OverwatchGossipOptions, listeners: Listeners, lost: () => void): Promise<RestartingGossip> {
-  const { configuration, logger, world, start = startGossip, keys = openOverwatchKeys(options) } = options;
+export function openOverwatchGossip(
+  host: Host,
+  options: OverwatchGossipOptions,
+  listeners: Listeners,
+  lost: () => void,
+): Promise<RestartingGossip> {
+  const { configuration, logger, world, keys } = options;
   if (keys.mismatch !== undefined) logger.warn(keys.mismatch, 'configured gossip key is not primary');
   const { join: addresses = [] } = configuration.overwatch.gossip ?? {};
-  const parts = { start: withStoredKeys(keys, start), join: addresses, clock: world.clock, logger, lost };
+  const parts = { start: withStoredKeys(keys, (options) => startGossip(host, options)), join: addresses, clock: world.clock, logger, lost };
   return openRestartingGossip({ ...gossipOptions(options), listeners }, parts);
 }
 
@@ -70,7 +73,7 @@ function gossipOptions({ configuration, world, version }: OverwatchGossipOptions
 }
 
 export interface RestartingGossipParts {
-  readonly start: typeof startGossip;
+  readonly start: (options: GossipOptions) => Promise<Gossip>;
   /** Members to join after each start; the gossip repeats it while they are absent. */
   readonly join: readonly string[];
   readonly clock: Clock;

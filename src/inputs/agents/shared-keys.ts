@@ -23,7 +23,7 @@ const fileBytesMax = 1_048_576;
 export function followSharedKeys(node: Runtime, secrets: SharedSecrets, agents: Agents, stored: StoredKeys): void {
   const { engine, logger } = node;
   const file = join(node.folder, 'secrets', 'gossip.keys.applied');
-  const text = readPrivateFile(file, fileBytesMax)?.toString() ?? '';
+  const text = readPrivateFile(node.host, file, fileBytesMax)?.toString() ?? '';
   const applied = new Set(z.array(z.string()).safeParse(parseJson(text)).data);
   let running: Promise<void> | undefined;
 
@@ -54,7 +54,7 @@ export function followSharedKeys(node: Runtime, secrets: SharedSecrets, agents: 
     for (const change of due) {
       if (!(await apply(change))) return;
       applied.add(change.id);
-      replaceSynced(file, JSON.stringify(changes.map(({ id }) => id).filter((id) => applied.has(id))), 0o600);
+      replaceSynced(node.host.files, file, JSON.stringify(changes.map(({ id }) => id).filter((id) => applied.has(id))), 0o600);
     }
     // The recipients of a rekey need not wait for their next heartbeat.
     if (due.length > 0 && rekeyOf(engine.state.intent) !== undefined)

@@ -12,6 +12,7 @@ import {
 import { missingFamilies, unservedSettings } from '../../dns/geography/databases.ts';
 import { builtinPackage, databaseFile } from '../../dns/geography/load-database.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { type DatabaseSetting, databaseSettingsOf } from '../../projections/clients/geo-mappings.ts';
 
 const remedies: Readonly<Record<CountryDatabaseErrorCode, string>> = {
@@ -21,14 +22,14 @@ const remedies: Readonly<Record<CountryDatabaseErrorCode, string>> = {
   'country-database-without-asns': 'use a database of autonomous systems, such as GeoLite2-ASN.mmdb',
 };
 
-export function countryDatabaseProblems(configuration: Configuration): readonly ConfigurationProblem[] {
+export function countryDatabaseProblems(host: Host, configuration: Configuration): readonly ConfigurationProblem[] {
   if (configuration.mode !== 'overwatch') return [];
   const databases: Partial<Record<DatabaseSetting, CountryDatabase>> = {};
   const problems: ConfigurationProblem[] = [];
   for (const setting of databaseSettingsOf(configuration)) {
     const file = configuration.overwatch.geolocation[setting] as string;
     try {
-      databases[setting] = readCountryDatabase(databaseFile(file), setting);
+      databases[setting] = readCountryDatabase(host, databaseFile(host.system, file), setting);
     } catch (thrown) {
       if (!(thrown instanceof CountryDatabaseError)) throw thrown;
       const remedy =

@@ -3,7 +3,7 @@
 import type { RateLimit } from '../../dns/server/table-readers.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import type { State } from '../../projections/state.ts';
-import type { ActiveSecrets } from './reload.ts';
+import type { ActiveSecrets } from './reload/reload.ts';
 import { restoreSecrets } from './secrets.ts';
 
 const dnsOf = ({ configuration }: Pick<State, 'configuration'>) => (configuration as ActiveConfiguration).configuration.dns;

@@ -4,7 +4,7 @@
  * variable, as in a shell. Expansion is not recursive. A line end at the end of a value is removed: files and
  * secret stores often add one, and it is never part of a token. PATH may contain `$NAME`, and begin with `~/`.
  */
-import { resolve } from 'node:path';
+import type { Host } from '../../platform/host/host.ts';
 import { homeFolder, hostPath } from '../../platform/host-path.ts';
 import { configurationLimits } from './limits.ts';
 import { readSourceFile } from './source-file.ts';
@@ -33,7 +33,7 @@ const filePrefix = 'file:';
  * `folder`: where relative paths of `${file:PATH}` begin. Default: the working directory. `isSecret`: whether the text may be a secret,
  * which must not have a default.
  */
-export function expand(text: string, environment: Environment, folder = '.', isSecret = () => false): Expansion {
+export function expand(host: Host, text: string, environment: Environment, folder = '.', isSecret = () => false): Expansion {
   const problems: { message: string; remedy: string }[] = [];
   const variables: string[] = [];
   let references = 0;
@@ -46,12 +46,14 @@ export function expand(text: string, environment: Environment, folder = '.', isS
       whole ||= match === text;
       const path = content
         .slice(filePrefix.length)
-        .replace(/^~(?=\/)/, () => homeFolder(environment))
+        .replace(/^~(?=\/)/, () => homeFolder(host.system, environment))
         .replace(/\$([A-Za-z_]\w*)/g, (_, name: string) => {
           if (environment[name] === undefined) problems.push(notSet(name));
           return environment[name] ?? '';
         });
-      return problems.length > 0 ? '' : readValueFile(resolve(folder, hostPath(path)), (problem) => problems.push(problem));
+      return problems.length > 0
+        ? ''
+        : readValueFile(host, host.system.resolve(folder, hostPath(path, host.env)), (problem) => problems.push(problem));
     }
     const [, name, fallback] = variable.exec(content ?? '') ?? [];
     if (name === undefined) {
@@ -106,13 +108,13 @@ export function withoutLineEnd(text: string): string {
  * The content of a secret file, as Docker, Kubernetes and systemd provide them. Its permissions are theirs to set: they
  * mount such files readable by all users of a container.
  */
-function readValueFile(path: string, report: (problem: { message: string; remedy: string }) => void): string {
+function readValueFile(host: Host, path: string, report: (problem: { message: string; remedy: string }) => void): string {
   let isReported = false;
   const complain = (message: string, remedy: string) => {
     isReported = true;
     report({ message: `${path}: ${message}`, remedy });
   };
-  const text = withoutLineEnd(readSourceFile(path, complain, 'text file')?.text ?? '');
+  const text = withoutLineEnd(readSourceFile(host, path, complain, 'text file')?.text ?? '');
   if (text === '' && !isReported) complain('is empty', 'write the value to the file');
   return text;
 }

@@ -3,8 +3,9 @@
  * begin with a dot are matched only by a pattern that begins with a dot, and `**` does not follow symbolic links.
  * Brackets and braces are literal.
  */
-import { type Dirent, readdirSync, statSync } from 'node:fs';
+import type { Dirent } from 'node:fs';
 import { isAbsolute, join, parse } from 'node:path';
+import type { Files } from '../../platform/host/files.ts';
 import { configurationLimits } from './limits.ts';
 
 export function isPattern(text: string): boolean {
@@ -19,7 +20,7 @@ export interface Matches {
 }
 
 /** Returns the files that match `pattern`, relative to `folder`. Unreadable folders are skipped. */
-export function matchFiles(pattern: string, folder: string): Matches {
+export function matchFiles(files: Files, pattern: string, folder: string): Matches {
   const root = isAbsolute(pattern) ? parse(pattern).root : '';
   const segments = pattern
     .slice(root.length)
@@ -30,7 +31,7 @@ export function matchFiles(pattern: string, folder: string): Matches {
 
   const entriesOf = (path: string): Dirent[] => {
     if (visited > configurationLimits.globEntriesMax) return [];
-    const entries = folderEntries(path);
+    const entries = folderEntries(files, path);
     visited += entries.length + 1;
     return entries;
   };
@@ -45,7 +46,7 @@ export function matchFiles(pattern: string, folder: string): Matches {
         if (entry.name.startsWith('.')) continue;
         const inner = join(path, entry.name);
         if (entry.isDirectory()) search(inner, index);
-        else if (last && isFile(inner)) found.add(inner);
+        else if (last && isFile(files, inner)) found.add(inner);
       }
     } else if (isPattern(segment)) {
       for (const { name } of entriesOf(path)) if (matchesName(segment, name)) step(join(path, name), index, last);
@@ -54,24 +55,24 @@ export function matchFiles(pattern: string, folder: string): Matches {
 
   const step = (path: string, index: number, last: boolean): void => {
     if (!last) search(path, index + 1);
-    else if (isFile(path)) found.add(path);
+    else if (isFile(files, path)) found.add(path);
   };
 
   search(root === '' ? folder : root, 0);
   return { files: [...found].sort(), isTruncated: visited > configurationLimits.globEntriesMax };
 }
 
-function folderEntries(path: string): Dirent[] {
+function folderEntries(files: Files, path: string): Dirent[] {
   try {
-    return readdirSync(path, { withFileTypes: true });
+    return files.readdirSync(path, { withFileTypes: true });
   } catch {
     return [];
   }
 }
 
-function isFile(path: string): boolean {
+function isFile(files: Files, path: string): boolean {
   try {
-    return statSync(path).isFile();
+    return files.statSync(path).isFile();
   } catch {
     return false;
   }

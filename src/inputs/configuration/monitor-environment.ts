@@ -3,20 +3,21 @@
  * `OPENGSLB_LISTEN` adds the API and metrics. All other settings have their defaults, except for the data folder.
  */
 
-import { accessSync, constants } from 'node:fs';
-import { homedir } from 'node:os';
+import { constants } from 'node:fs';
 import { join } from 'node:path';
 import { ProgramError } from '../../base/program-error.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { configurationProblems } from '../../commands/settings/validate.ts';
 import { type Configuration, configuration } from '../../events/settings/configuration.ts';
 import { token as tokenSchema } from '../../events/settings/fields.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { parseListenAddress } from '../../platform/listen.ts';
 import { withCompatibility } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 
 /** Undefined: the variable for the database is not set. Throws an error with a remedy if a value is not valid. */
-export function monitorConfiguration(environment: Environment): Configuration | undefined {
+export function monitorConfiguration(host: Host, environment: Environment): Configuration | undefined {
   const { DB_CONN_STRING: url, DATACENTER_ID: datacenter } = environment;
   if (url === undefined || url === '') return undefined;
   if (datacenter === undefined || datacenter === '') {
@@ -27,7 +28,11 @@ export function monitorConfiguration(environment: Environment): Configuration | 
   }
   const parsed = configuration.safeParse({
     mode: 'monitor',
-    monitor: { datacenter, from_database: true, data_dir: join(dataFolder(environment), `monitor-${datacenter}`) },
+    monitor: {
+      datacenter,
+      from_database: true,
+      data_dir: join(dataFolder(host, environment, systemFolder, host.system.userId() === 0), `monitor-${datacenter}`),
+    },
     postgres: { url },
     ...listeners(environment),
   });
@@ -72,18 +77,19 @@ const systemFolder = '/var/lib/opengslb';
  *     not set                     other  not writable        that of the user
  */
 export function dataFolder(
+  host: Host,
   { STATE_DIRECTORY: ofService = '', XDG_STATE_HOME: ofUser }: Environment,
-  ofSystem = systemFolder,
-  isRoot = process.getuid?.() === 0,
+  ofSystem: string,
+  isRoot: boolean,
 ): string {
   const [first = ''] = ofService.split(':');
   if (first !== '') return first;
-  return isRoot || isWritable(ofSystem) ? ofSystem : join(ofUser || join(homedir(), '.local/state'), 'opengslb');
+  return isRoot || isWritable(host.files, ofSystem) ? ofSystem : join(ofUser || join(host.system.homeFolder(), '.local/state'), 'opengslb');
 }
 
-function isWritable(folder: string): boolean {
+function isWritable(files: Files, folder: string): boolean {
   try {
-    accessSync(folder, constants.W_OK | constants.X_OK);
+    files.accessSync(folder, constants.W_OK | constants.X_OK);
     return true;
   } catch {
     return false;

@@ -10,6 +10,7 @@ import type { AppliedFile } from '../../commands/configuration/applied-file.ts';
 import { appliedFileProblems, appliedWebhookProblems } from '../../commands/configuration/applied-file-problems.ts';
 import { type Configuration, configuration as schema } from '../../events/settings/configuration.ts';
 import { dns } from '../../events/settings/dns.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { recordSetName } from '../../projections/configuration/record-sets.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Environment } from './environment.ts';
@@ -33,7 +34,7 @@ export interface ReadAppliedFile {
 }
 
 /** Throws a `ConfigurationError` with all problems. */
-export function readAppliedFile(path: string, environment: Environment, wantsWebhooks = false): ReadAppliedFile {
+export function readAppliedFile(host: Host, path: string, environment: Environment, wantsWebhooks = false): ReadAppliedFile {
   const problems = problemList('file');
   const warnings = new Set<string>();
   let withWebhooks = wantsWebhooks;
@@ -48,13 +49,13 @@ export function readAppliedFile(path: string, environment: Environment, wantsWeb
     };
   const report = filtered(problems.report);
   const warn = filtered((problem) => warnings.add(formatProblem(problem)));
-  const { tree: whole } = readSources({ path, environment, report, warn });
+  const { tree: whole } = readSources(host, { path, environment, report, warn });
   if (whole === undefined) return problems.fail();
   withWebhooks ||= [...whole.entries.keys()].every((key) => key === 'webhooks' || key.startsWith('x-'));
   if (withWebhooks) for (const note of deferred) note();
   const { tree, notApplied } = sharedPart(withoutMeaninglessSettings(whole, warn), withWebhooks);
-  const written = typedValue(tree, schema, { environment, folder: '.', report, warn });
-  const parsed = parseTree(schema, tree, written);
+  const written = typedValue(host, tree, schema, { environment, folder: '.', report, warn });
+  const parsed = parseTree(host.env, schema, tree, written);
   if ('problems' in parsed) {
     const reported = problems.locations();
     for (const problem of parsed.problems) if (!reported.has(formatLocation(problem))) problems.report(withServiceNames(problem, written));

@@ -1,5 +1,6 @@
 /** Reads a file without includes by the rules of a configuration: a scenario, or the settings of the command line. */
 import type { z } from 'zod';
+import type { Host } from '../../platform/host/host.ts';
 import type { Environment } from './environment.ts';
 import { formatLocation, formatProblem, type Problem, type Report } from './problem.ts';
 import { parseTree } from './schema-problems.ts';
@@ -24,7 +25,7 @@ export interface ReadDocument<T> {
 }
 
 /** Undefined if problems were reported. */
-export function readDocument<S extends z.ZodType>(schema: S, source: DocumentSource): ReadDocument<z.output<S>> | undefined {
+export function readDocument<S extends z.ZodType>(host: Host, schema: S, source: DocumentSource): ReadDocument<z.output<S>> | undefined {
   const warnings = new Set<string>();
   const reported = new Set<string>();
   const warn = (problem: Problem) => warnings.add(formatProblem(problem));
@@ -32,9 +33,14 @@ export function readDocument<S extends z.ZodType>(schema: S, source: DocumentSou
     reported.add(formatLocation(problem));
     source.report(problem);
   };
-  const tree = yamlTree({ ...source, report, warn });
+  const tree = yamlTree(host, { ...source, report, warn });
   if (tree === undefined || reported.size > 0) return undefined;
-  const parsed = parseTree(schema, tree, typedValue(tree, schema, { ...source, folder: folderOf(source.file), report, warn }));
+  const parsed = parseTree(
+    host.env,
+    schema,
+    tree,
+    typedValue(host, tree, schema, { ...source, folder: folderOf(host.system, source.file), report, warn }),
+  );
   if ('problems' in parsed) parsed.problems.filter((problem) => !reported.has(formatLocation(problem))).forEach(report);
   return 'problems' in parsed || reported.size > 0 ? undefined : { value: parsed.value, tree, warnings: [...warnings] };
 }

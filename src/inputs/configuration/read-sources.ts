@@ -6,6 +6,7 @@
 import { configuration } from '../../events/settings/configuration.ts';
 import { knownKeys } from '../../events/settings/known-keys.ts';
 import { modeRemedy } from '../../platform/file-modes.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Environment } from './environment.ts';
 import { isPattern, matchFiles } from './glob.ts';
 import { configurationLimits } from './limits.ts';
@@ -39,7 +40,7 @@ export interface SourcesOptions {
   readonly withLocations?: boolean;
 }
 
-export function readSources({ path, environment, report, warn, withLocations = true }: SourcesOptions): Sources {
+export function readSources(host: Host, { path, environment, report, warn, withLocations = true }: SourcesOptions): Sources {
   const files: string[] = [];
   const variables = new Set<string>();
   const trees: MapTree[] = [];
@@ -49,7 +50,7 @@ export function readSources({ path, environment, report, warn, withLocations = t
 
   /** `above`: the including files, outermost first. `from`: location of the include. */
   const load = (file: string, above: readonly string[], from: Origin): void => {
-    const identity = fileIdentity(file);
+    const identity = fileIdentity(host.files, file);
     if (seen.has(identity) && !above.includes(identity)) return;
     const problem = includeProblem(identity, above, seen);
     if (problem !== undefined) {
@@ -65,13 +66,13 @@ export function readSources({ path, environment, report, warn, withLocations = t
     }
     trees.push(withoutIncludes(tree));
     for (const { pattern, origin } of includesOf(tree, report)) {
-      for (const inner of matches(pattern, folderOf(file), origin)) load(inner, [...above, identity], origin);
+      for (const inner of matches(pattern, folderOf(host.system, file), origin)) load(inner, [...above, identity], origin);
     }
   };
 
   const read = (file: string): MapTree | undefined => {
     const reportFile: ReportFile = (message, remedy, line = 1) => report({ file, line, column: 1, path: '', message, remedy });
-    const source = readArgumentFile(file, reportFile);
+    const source = readArgumentFile(host, file, reportFile);
     if (source === undefined) return undefined;
     bytes += source.bytes;
     if (bytes > configurationLimits.totalBytesMax) {
@@ -81,14 +82,14 @@ export function readSources({ path, environment, report, warn, withLocations = t
       );
       return undefined;
     }
-    const tree = treeOf({ text: source.text, file, environment, variables, report, warn, withLocations });
+    const tree = treeOf(host, { text: source.text, file, environment, variables, report, warn, withLocations });
     if (tree !== undefined && source.worldReadable) rejectReadableSecrets(tree, file, report);
     return tree;
   };
 
   const matches = (pattern: string, folder: string, from: Origin): readonly string[] => {
-    const { path, error } = writtenPath(pattern, folder, environment);
-    const { files: found, isTruncated: givenUp } = matchFiles(path, folder);
+    const { path, error } = writtenPath(host, pattern, folder, environment);
+    const { files: found, isTruncated: givenUp } = matchFiles(host.files, path, folder);
     const at = { ...from, value: quoted(pattern) };
     if (error !== undefined) report({ ...at, ...error });
     else if (givenUp) {
@@ -107,8 +108,8 @@ export function readSources({ path, environment, report, warn, withLocations = t
   return { tree: isMainRead ? mergeSources(main, included, report) : undefined, isComplete, files, variables };
 }
 
-function treeOf(source: YamlSource): MapTree | undefined {
-  return source.withLocations ? yamlTree(source) : (jsonTree(source) ?? treeWithPlainLists(source));
+function treeOf(host: Host, source: YamlSource): MapTree | undefined {
+  return source.withLocations ? yamlTree(host, source) : (jsonTree(source) ?? treeWithPlainLists(host, source));
 }
 
 /** Returns why a file cannot be included: a circular include, or a limit. */

@@ -5,13 +5,13 @@
  * be a consequence of earlier ones are omitted.
  */
 
-import { resolve } from 'node:path';
 import { defaultEngineAddress } from '../../base/values/engine-address.ts';
 import { configuredChecks } from '../../commands/settings/health-checks.ts';
 import { type ConfigurationProblem, error } from '../../commands/settings/problem.ts';
 import { configurationProblems, problemsOfValidPart } from '../../commands/settings/validate.ts';
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { conditionProblems } from '../../platform/compile-condition.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
@@ -56,43 +56,41 @@ export interface ReadConfiguration {
  * Throws a `ConfigurationError` with all problems. The first pass omits locations, which take most of the time and
  * memory; they are read only if there is a problem.
  */
-export function readConfiguration(options: ReadConfigurationOptions): ReadConfiguration {
-  return readWithoutLocations(options) ?? readWithLocations(options);
+export function readConfiguration(host: Host, options: ReadConfigurationOptions): ReadConfiguration {
+  return readWithoutLocations(host, options) ?? readWithLocations(host, options);
 }
 
 /** The same for a running node, which has read a pipe to its end. */
-export function readConfigurationAgain(options: ReadConfigurationOptions): ReadConfiguration {
-  if (!isPipe(options.path)) return readConfiguration(options);
+export function readConfigurationAgain(host: Host, options: ReadConfigurationOptions): ReadConfiguration {
+  if (!isPipe(host.files, options.path)) return readConfiguration(host, options);
   const explanation = { message: 'is a pipe, which cannot be read again', remedy: 'restart the node; start it with a file to use reloads' };
   throw new ConfigurationError([{ file: options.path, line: 1, column: 1, path: '', ...explanation }]);
 }
 
 /** `overwatch.data_dir` of a file that may have problems; undefined: it names none. */
-export function writtenDataFolder(path: string, environment: Environment): string | undefined {
+export function writtenDataFolder(host: Host, path: string, environment: Environment): string | undefined {
   const ignored = { report: () => {}, warn: () => {} };
-  const { tree } = readSources({ path, environment, ...ignored, withLocations: false });
-  const written = tree && typedValue(tree, configurationSchema, { environment, folder: '.', ...ignored });
+  const { tree } = readSources(host, { path, environment, ...ignored, withLocations: false });
+  const written = tree && typedValue(host, tree, configurationSchema, { environment, folder: '.', ...ignored });
   const folder: unknown = Object(Object(written).overwatch).data_dir;
-  return typeof folder === 'string' ? resolve(folder) : undefined;
+  return typeof folder === 'string' ? host.system.resolve(folder) : undefined;
 }
 
 /** Undefined if there is any problem or warning. */
-function readWithoutLocations({
-  path,
-  mode,
-  environment,
-  hostProblems = tlsFileProblems,
-}: ReadConfigurationOptions): ReadConfiguration | undefined {
+function readWithoutLocations(
+  host: Host,
+  { path, mode, environment, hostProblems = (configuration) => tlsFileProblems(host, configuration) }: ReadConfigurationOptions,
+): ReadConfiguration | undefined {
   let isValid = true;
   const report = () => {
     isValid = false;
   };
-  const { tree: original, files, variables } = readSources({ path, environment, report, warn: report, withLocations: false });
+  const { tree: original, files, variables } = readSources(host, { path, environment, report, warn: report, withLocations: false });
   if (original === undefined || !isValid) return undefined;
   const tree = withoutMeaninglessSettings(withCurrentNames(original, report), report);
-  const { onFilePath, notes } = relativePaths(report);
-  const written = typedValue(tree, configurationSchema, { environment, folder: '.', report, warn: report, onFilePath });
-  const parsed = parseTree(configurationSchema, tree, mode === undefined ? written : { ...written, mode });
+  const { onFilePath, notes } = relativePaths(host, report);
+  const written = typedValue(host, tree, configurationSchema, { environment, folder: '.', report, warn: report, onFilePath });
+  const parsed = parseTree(host.env, configurationSchema, tree, mode === undefined ? written : { ...written, mode });
   if ('problems' in parsed) return undefined;
   rejectDigests(tree, written, report);
   const { configuration, warnings } = withCompatibility(withDockerHost(parsed.value, written, environment), written, environment);
@@ -100,20 +98,26 @@ function readWithoutLocations({
   return { configuration, files, variables: [...variables], warnings, notes: linesOf(notes) };
 }
 
-function readWithLocations(options: ReadConfigurationOptions): ReadConfiguration {
-  const { path, mode, environment, requireConsistency = true, hostProblems = tlsFileProblems } = options;
+function readWithLocations(host: Host, options: ReadConfigurationOptions): ReadConfiguration {
+  const {
+    path,
+    mode,
+    environment,
+    requireConsistency = true,
+    hostProblems = (configuration) => tlsFileProblems(host, configuration),
+  } = options;
   const problems = problemList();
   const warnings = new Set<string>();
   const warn = (problem: Problem) => warnings.add(formatProblem(problem));
-  const sources = readSources({ path, environment, report: problems.report, warn, withLocations: true });
+  const sources = readSources(host, { path, environment, report: problems.report, warn, withLocations: true });
   const { tree: original, isComplete, files, variables } = sources;
   if (original === undefined) return problems.fail();
 
   const tree = withoutMeaninglessSettings(withCurrentNames(original, problems.report), warn);
-  const { onFilePath, notes } = relativePaths(warn);
-  const written = typedValue(tree, configurationSchema, { environment, folder: '.', report: problems.report, warn, onFilePath });
+  const { onFilePath, notes } = relativePaths(host, warn);
+  const written = typedValue(host, tree, configurationSchema, { environment, folder: '.', report: problems.report, warn, onFilePath });
   const withMode = mode === undefined ? written : { ...written, mode };
-  const parsed = parseTree(configurationSchema, tree, withMode);
+  const parsed = parseTree(host.env, configurationSchema, tree, withMode);
   if ('problems' in parsed || !isComplete) {
     // Values that could not be expanded or read are already reported, so their schema errors are omitted.
     const reported = problems.locations();

@@ -21,12 +21,13 @@ export const fileKeys: readonly string[] = ['includes'];
 
 /** Validates a tree. Returns either a value, with the paths of this host, or problems, never both. */
 export function parseTree<S extends z.ZodType>(
+  env: NodeJS.ProcessEnv,
   schema: S,
   tree: MapTree,
   plain: unknown,
 ): { readonly value: z.output<S> } | { readonly problems: readonly Problem[] } {
   const parsed = schema.safeParse(plain, { error: messageFor });
-  if (parsed.success) return { value: withHostPaths(parsed.data) };
+  if (parsed.success) return { value: withHostPaths(parsed.data, env) };
   return { problems: issuesOf(parsed.error).flatMap((issue) => problemsOf(issue, { schema, tree, plain })) };
 }
 

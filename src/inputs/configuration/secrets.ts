@@ -4,7 +4,6 @@
  */
 
 import { createHmac } from 'node:crypto';
-import { getOrCreate } from '../../base/maps.ts';
 import { keywordsToUrl } from '../../base/values/postgres-keywords.ts';
 import { proxyWords } from '../../base/values/proxy-url.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -24,16 +23,6 @@ export interface RedactedConfiguration {
 
 export function redactSecrets(configuration: Configuration, key: Uint8Array): RedactedConfiguration {
   const { redacted, secrets } = redact(configuration, keyedDigest(key));
-  return { configuration: redacted, digest: configurationDigest(redacted), secrets };
-}
-
-/** The same for a simulation, which has no key of its own: the digests depend on the number of each secret, not on its text. */
-export function numberSecrets(configuration: Configuration): RedactedConfiguration {
-  const numbers = new Map<string, number>();
-  const { redacted, secrets } = redact(configuration, (plaintext) => {
-    const number = getOrCreate(numbers, plaintext, () => numbers.size + 1);
-    return number.toString(16).padStart(64, '0');
-  });
   return { configuration: redacted, digest: configurationDigest(redacted), secrets };
 }
 

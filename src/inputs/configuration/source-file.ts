@@ -3,10 +3,12 @@
  * encoding or world-writable. A file that the command line names may also be a pipe, or `-` for standard input.
  */
 import { isUtf8 } from 'node:buffer';
-import { closeSync, constants, fstatSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
+import { constants } from 'node:fs';
 import { dirname } from 'node:path';
-import { isatty } from 'node:tty';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { FileContent, System } from '../../platform/host/system.ts';
 import { configurationLimits } from './limits.ts';
 
 export interface SourceFile {
@@ -20,7 +22,6 @@ export interface SourceFile {
 export type ReportFile = (message: string, remedy: string, line?: number) => void;
 
 type FileProblem = Readonly<Parameters<ReportFile>>;
-type Content = { readonly bytes: Buffer; readonly mode: number } | { readonly problem: FileProblem };
 
 const reasons: Readonly<Record<string, FileProblem>> = {
   ENOENT: ['file not found', 'check the path'],
@@ -34,68 +35,67 @@ const reasons: Readonly<Record<string, FileProblem>> = {
  * Returns the text, or undefined if the file cannot be read. A world-writable file is reported, and still read.
  * `expected`: what the path should lead to, for messages.
  */
-export function readSourceFile(file: string, reportFile: ReportFile, expected = 'YAML file'): SourceFile | undefined {
-  return sourceOf(file, contentOf(file, false, expected), reportFile);
+export function readSourceFile(host: Host, file: string, reportFile: ReportFile, expected = 'YAML file'): SourceFile | undefined {
+  return sourceOf(file, contentOf(host, file, false, expected), reportFile);
 }
 
-/** A pipe can be read only once, and a configuration with problems is read twice. */
-const piped = new Map<string, Content>();
-
 /** The same for a file that the command line names. */
-export function readArgumentFile(file: string, reportFile: ReportFile): SourceFile | undefined {
-  if (!piped.has(file) && !isPipe(file)) return readSourceFile(file, reportFile);
-  const content = piped.get(file) ?? contentOf(file, true, 'YAML file');
-  piped.set(file, content);
+export function readArgumentFile(host: Host, file: string, reportFile: ReportFile): SourceFile | undefined {
+  // A configuration with problems is read twice.
+  const { pipes } = host.system;
+  if (!pipes.has(file) && !isPipe(host.files, file)) return readSourceFile(host, file, reportFile);
+  const content = pipes.get(file) ?? contentOf(host, file, true, 'YAML file');
+  pipes.set(file, content);
   return sourceOf(file, content, reportFile);
 }
 
 const isStandardInput = (file: string) => file === '-' || file === '/dev/stdin';
 
 /** Whether it is standard input or another pipe, such as that of `<(command)`. */
-export function isPipe(file: string): boolean {
+export function isPipe(files: Files, file: string): boolean {
   try {
-    return isStandardInput(file) || statSync(file).isFIFO();
+    return isStandardInput(file) || files.statSync(file).isFIFO();
   } catch {
     return false;
   }
 }
 
 /** Where the paths of other files begin that this file names. A pipe has no folder of its own. */
-export function folderOf(file: string): string {
-  return piped.has(file) ? '.' : dirname(file);
+export function folderOf(system: System, file: string): string {
+  return system.pipes.has(file) ? '.' : dirname(file);
 }
 
-function contentOf(file: string, mayBePipe: boolean, expected: string): Content {
+function contentOf(host: Host, file: string, mayBePipe: boolean, expected: string): FileContent {
   let descriptor = 0;
   try {
     // Without O_NONBLOCK, opening a named pipe would block until it has a writer.
-    if (!(mayBePipe && isStandardInput(file))) descriptor = openSync(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
-    const status = fstatSync(descriptor);
+    if (!(mayBePipe && isStandardInput(file))) descriptor = host.files.openSync(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+    const status = host.files.fstatSync(descriptor);
     if (status.isDirectory()) return { problem: ['is a folder', `use a ${expected}`] };
     if (!status.isFile() && !mayBePipe) return { problem: ['is not a regular file', `use a ${expected}`] };
-    if (isatty(descriptor)) return { problem: ['is a terminal', `pipe a ${expected} into the command, or name one`] };
+    if (host.system.isTerminal(descriptor)) return { problem: ['is a terminal', `pipe a ${expected} into the command, or name one`] };
     const limit = configurationLimits.fileBytesMax;
-    const bytes = status.size > limit ? undefined : readToEnd(descriptor, limit);
+    const bytes = status.size > limit ? undefined : readToEnd(host.files, descriptor, limit);
     if (bytes === undefined) return { problem: [`is larger than ${limit / 1024 / 1024} MiB`, 'split it with includes:'] };
     if (mayBePipe && bytes.length === 0) return { problem: ['the pipe is empty', 'check the command that writes to it'] };
-    return { bytes, mode: status.isFile() ? checkedMode(status.mode) : 0 };
+    return { bytes, mode: status.isFile() ? checkedMode(host.env, status.mode) : 0 };
   } catch (error) {
     const code = String((error as NodeJS.ErrnoException | undefined)?.code ?? error);
     return { problem: reasons[code] ?? [`cannot be read (${code})`, 'check the path'] };
   } finally {
-    if (descriptor !== 0) closeSync(descriptor);
+    if (descriptor !== 0) host.files.closeSync(descriptor);
   }
 }
 
 const pipePollMs = 5;
 
 /** Undefined if there are more than `bytesMax`. */
-function readToEnd(descriptor: number, bytesMax: number): Buffer | undefined {
+function readToEnd(files: Files, descriptor: number, bytesMax: number): Buffer | undefined {
   const buffer = Buffer.allocUnsafe(65_536);
   const chunks: Buffer[] = [];
   for (let total = 0; total <= bytesMax; ) {
     try {
-      const length = readSync(descriptor, buffer);
+      const length = files.readSync(descriptor, buffer);
       if (length === 0) return Buffer.concat(chunks);
       chunks.push(Buffer.from(buffer.subarray(0, length)));
       total += length;
@@ -110,7 +110,7 @@ function readToEnd(descriptor: number, bytesMax: number): Buffer | undefined {
   return undefined;
 }
 
-function sourceOf(file: string, content: Content, reportFile: ReportFile): SourceFile | undefined {
+function sourceOf(file: string, content: FileContent, reportFile: ReportFile): SourceFile | undefined {
   if ('problem' in content) return void reportFile(...content.problem);
   const { bytes, mode } = content;
   if ((mode & 0o002) !== 0) reportFile('is world-writable', modeRemedy(`chmod o-w ${file}`));
@@ -141,9 +141,9 @@ function firstLineNotUtf8(bytes: Buffer): number {
 }
 
 /** Returns an identity that is equal for all paths to the same file. */
-export function fileIdentity(file: string): string {
+export function fileIdentity(files: Files, file: string): string {
   try {
-    return realpathSync(file);
+    return files.realpathSync(file);
   } catch {
     return file;
   }

@@ -5,6 +5,7 @@
 import { type ConfiguredConnection, configuredConnections } from '../../commands/settings/connections.ts';
 import type { ConfigurationProblem } from '../../commands/settings/problem.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { createClientContext, systemCaPath, TlsFileError, type TlsFilePaths, tlsFilePathsOf } from '../../platform/tls-files.ts';
 
 const settings = {
@@ -15,7 +16,7 @@ const settings = {
 } as const;
 
 /** Only of the checks that this node runs: one file may be for both modes. Each combination of files is read once. */
-export function tlsFileProblems(configuration: Configuration): readonly ConfigurationProblem[] {
+export function tlsFileProblems(host: Host, configuration: Configuration): readonly ConfigurationProblem[] {
   const unused = [configuration.mode === 'agent' ? 'regions' : 'agent', ...(configuration.mode === 'monitor' ? [] : ['monitor'])];
   const seen = new Set<string>();
   const problems: ConfigurationProblem[] = [];
@@ -26,37 +27,37 @@ export function tlsFileProblems(configuration: Configuration): readonly Configur
     const key = JSON.stringify(files);
     if (written.length === 0 || seen.has(key)) continue;
     seen.add(key);
-    const error = errorOf(files);
+    const error = errorOf(host, files);
     if (error === undefined) continue;
     const setting = settings[error.file];
     // A file that the region names is reported there.
     const place = own[setting] === undefined ? written[0] : setting;
     problems.push({ path: [...path, place as string], ...explain(error, files), severity: 'error' });
   }
-  return [...problems, ...systemProblems(connections), ...etcdProblems(configuration)];
+  return [...problems, ...systemProblems(host, connections), ...etcdProblems(host, configuration)];
 }
 
 /** At the first place that needs the authorities of the system. */
-function systemProblems(connections: readonly ConfiguredConnection[]): readonly ConfigurationProblem[] {
+function systemProblems(host: Host, connections: readonly ConfiguredConnection[]): readonly ConfigurationProblem[] {
   const first = connections.find(({ own }) => own.system_ca === true);
-  const error = first && errorOf({ caPath: systemCaPath() });
+  const error = first && errorOf(host, { caPath: systemCaPath(host) });
   if (first === undefined || error === undefined) return [];
-  const { message } = explain(error, { caPath: systemCaPath() });
+  const { message } = explain(error, { caPath: systemCaPath(host) });
   return [
     { path: [...first.path, 'system_ca'], message, remedy: 'install the package ca-certificates, or set SSL_CERT_FILE', severity: 'error' },
   ];
 }
 
-function etcdProblems({ mode, etcd }: Configuration): readonly ConfigurationProblem[] {
+function etcdProblems(host: Host, { mode, etcd }: Configuration): readonly ConfigurationProblem[] {
   if (mode === 'agent' || etcd === undefined) return [];
   const files = tlsFilePathsOf(etcd);
-  const error = errorOf(files);
+  const error = errorOf(host, files);
   return error === undefined ? [] : [{ path: ['etcd', settings[error.file]], ...explain(error, files), severity: 'error' }];
 }
 
-function errorOf(files: TlsFilePaths): TlsFileError | undefined {
+function errorOf(host: Host, files: TlsFilePaths): TlsFileError | undefined {
   try {
-    createClientContext(files);
+    createClientContext(host, files);
     return undefined;
   } catch (error) {
     if (error instanceof TlsFileError) return error;

@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { asciiName } from '../../base/values/scalars.ts';
 import { type SettingType, settingType, typedText } from '../../events/settings/setting-type.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { type Environment, withoutLineEnd } from './environment.ts';
 import { foreignVariableIn, paddingIn } from './misreadings.ts';
 import { type Explanation, type Location, type Path, pathText, quoted, type Report } from './problem.ts';
@@ -31,7 +32,12 @@ const foreignKeys: readonly unknown[] = ['on_gained', 'on_lost', 'body'];
 const commaKeys: readonly unknown[] = ['on_gained', 'on_lost', 'text', 'regions', 'nearest', 'allowed_regions', 'conditions'];
 
 /** Secrets have no line end at the end: no token contains one. */
-export function typedValue(root: MapTree, schema: z.ZodType, { environment, folder, report, warn, onFilePath }: Typing): object {
+export function typedValue(
+  host: Host,
+  root: MapTree,
+  schema: z.ZodType,
+  { environment, folder, report, warn, onFilePath }: Typing,
+): object {
   const path: (string | number)[] = [];
   const note = (to: Report, location: Location, explanation: Explanation | undefined) => {
     if (explanation !== undefined) to({ ...location, path: pathText(path), ...explanation });
@@ -108,7 +114,7 @@ export function typedValue(root: MapTree, schema: z.ZodType, { environment, fold
   }
 
   function filePathOf(text: string, location: Location): string {
-    const { path: filePath, error, warning } = writtenPath(text, folder, environment);
+    const { path: filePath, error, warning } = writtenPath(host, text, folder, environment);
     note(report, location, error);
     note(warn, location, warning);
     onFilePath?.(filePath, location, path);

@@ -8,8 +8,8 @@
  *     any of these two rows    exists                     as written, with a warning: a node may have its data there
  *     with a control character -                          an error: "C:\new" contains a line end
  */
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
+import type { Host } from '../../platform/host/host.ts';
 import { homeFolder } from '../../platform/host-path.ts';
 import type { Environment } from './environment.ts';
 import type { Explanation } from './problem.ts';
@@ -21,16 +21,16 @@ export interface WrittenPath {
 }
 
 /** `folder`: where a relative path begins. The result is still relative to it. */
-export function writtenPath(written: string, folder: string, environment: Environment): WrittenPath {
+export function writtenPath(host: Host, written: string, folder: string, environment: Environment): WrittenPath {
   const path = written.replace(/^(?:unix|file):\/\/(?=\/)/, '');
   if (/\p{Cc}/u.test(path))
     return { path, error: { message: 'contains a control character', remedy: 'put a path with backslashes in single quotes' } };
   const [special] = /^~[^/\\]*|^%\w+%[^/\\]*|^.*?\$[A-Za-z_(][^/\\]*/.exec(path) ?? [];
   if (special === undefined) return { path };
-  if (existsSync(resolve(folder, special))) {
-    const message = `is not expanded, because ${resolve(folder, special)} exists`;
+  if (host.files.existsSync(host.system.resolve(folder, special))) {
+    const message = `is not expanded, because ${host.system.resolve(folder, special)} exists`;
     return { path, warning: { message, remedy: `move its content to the intended place and remove it; write variables as \${NAME}` } };
   }
-  if (special === '~') return { path: join(homeFolder(environment), path.slice(1)) };
+  if (special === '~') return { path: join(homeFolder(host.system, environment), path.slice(1)) };
   return { path, error: { message: `${special} is not expanded`, remedy: `write \${NAME} with braces, ~/ or the whole path` } };
 }

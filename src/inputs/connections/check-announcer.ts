@@ -12,7 +12,8 @@ import { type Endpoint, endpointText } from '../../projections/servers/endpoint.
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { ConnectionMessages } from '../agents/connection-messages.ts';
-import { type CheckConnection, subscribeToCheckConnections } from '../health/connection/check-connections.ts';
+import type { CheckConnection } from '../health/connection/check-connections.ts';
+import type { Probes } from '../probes.ts';
 
 export interface CheckAnnouncer {
   /** The agent counts the connections of this endpoint; nothing is announced for others. */
@@ -31,7 +32,12 @@ type Batch = Map<string, Entry[]>;
 const batchMs = 400;
 const keptMs = 60_000;
 
-export function createCheckAnnouncer(state: State, clock: Clock, messages: Pick<ConnectionMessages, 'sendChecks'>): CheckAnnouncer {
+export function createCheckAnnouncer(
+  state: State,
+  clock: Clock,
+  messages: Pick<ConnectionMessages, 'sendChecks'>,
+  onCheckConnection: Probes['onCheckConnection'],
+): CheckAnnouncer {
   /** endpoint -> agent -> time of its last report. */
   const agentsAt = new Map<string, Map<string, number>>();
   let [sentOnce, unsent]: [Batch, Batch] = [new Map(), new Map()];
@@ -63,7 +69,7 @@ export function createCheckAnnouncer(state: State, clock: Clock, messages: Pick<
 
   return {
     add(agent, endpoint) {
-      unsubscribe ??= subscribeToCheckConnections(checked);
+      unsubscribe ??= onCheckConnection(checked);
       getOrCreate(agentsAt, keyOf(endpoint), () => new Map()).set(agent, clock.now());
     },
     announceDrains(agent, servers = claimedServers(state.claims, state.registry, agent)) {

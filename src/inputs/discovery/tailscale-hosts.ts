@@ -3,6 +3,7 @@
  * list: they may still be reachable.
  */
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { readTailnet, type Tailnet, TailscaleError } from './tailscale.ts';
 
@@ -40,7 +41,10 @@ export interface TailscaleHostsOptions extends Selection {
 }
 
 /** Resolves after the first request, whether it succeeded or not. */
-export async function watchTailscaleHosts({ socket, clock, logger, ...selection }: TailscaleHostsOptions): Promise<TailscaleHosts> {
+export async function watchTailscaleHosts(
+  host: Host,
+  { socket, clock, logger, ...selection }: TailscaleHostsOptions,
+): Promise<TailscaleHosts> {
   let own: string | undefined;
   let selected: readonly string[] = [];
   let problem: ReturnType<TailscaleHosts['problem']>;
@@ -64,7 +68,7 @@ export async function watchTailscaleHosts({ socket, clock, logger, ...selection 
     problem = { reason, remedy };
   };
   const update = async () => {
-    const result = await readTailnet(socket).catch((error: unknown) => {
+    const result = await readTailnet(host, socket).catch((error: unknown) => {
       if (error instanceof TailscaleError) return error;
       throw error;
     });

@@ -9,6 +9,7 @@ import { readMetadata } from '../../cluster/identity/member-metadata.ts';
 import type { PeerView } from '../../cluster/peers/peer-links.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { parseListenAddress } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Facts } from '../../projections/problems/facts.ts';
@@ -33,15 +34,14 @@ export interface TailscaleMembersOptions {
 }
 
 /** Undefined: `tailscale` is not set. */
-export async function openTailscaleMembers({
-  configuration,
-  clock,
-  logger,
-}: TailscaleMembersOptions): Promise<TailscaleMembers | undefined> {
+export async function openTailscaleMembers(
+  host: Host,
+  { configuration, clock, logger }: TailscaleMembersOptions,
+): Promise<TailscaleMembers | undefined> {
   const { tailscale } = configuration;
   if (tailscale === undefined) return undefined;
   const { socket, tags, port } = tailscale;
-  const hosts = await watchTailscaleHosts({ socket, tags, withSelf: () => false, clock, logger });
+  const hosts = await watchTailscaleHosts(host, { socket, tags, withSelf: () => false, clock, logger });
   const failures = new Map<string, string>();
   let cancel = () => {};
   let isStopped = false;

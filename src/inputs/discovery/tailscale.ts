@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { connectionErrorCode } from '../../platform/error-code.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { requestJson } from '../../platform/http-request.ts';
 import { truncateWithEllipsis } from '../../platform/truncate-text.ts';
 
@@ -43,14 +44,14 @@ const status = z.object({
 });
 
 /** Rejects with a `TailscaleError`. */
-export async function readTailnet(socket: string): Promise<Tailnet> {
-  return tailnetOf(await requestStatus(socket));
+export async function readTailnet(host: Host, socket: string): Promise<Tailnet> {
+  return tailnetOf(await requestStatus(host, socket));
 }
 
-async function requestStatus(socketPath: string): Promise<unknown> {
+async function requestStatus(host: Host, socketPath: string): Promise<unknown> {
   // tailscaled rejects any other host name, against requests from browsers.
   const url = 'http://local-tailscaled.sock/localapi/v0/status';
-  const { status: code, bytes: body } = await requestJson(url, { socketPath, agent: false, ...limits }).catch((error: unknown) => {
+  const { status: code, bytes: body } = await requestJson(host, url, { socketPath, agent: false, ...limits }).catch((error: unknown) => {
     throw connectionError(socketPath, error);
   });
   if (code === 403) throw permissionDenied(socketPath);

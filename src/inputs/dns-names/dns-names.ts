@@ -11,11 +11,12 @@ import { createNameResolver, type NameProblem, type NameResolver, type NameResol
 import type { Engine } from '../../engine/engine.ts';
 import type { World } from '../../engine/world.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { dnsNamesIn } from '../../projections/servers/dns-names.ts';
-import type { ActiveSecrets } from '../configuration/reload.ts';
-import { createChecks } from '../health/checks/check-kinds.ts';
+import type { ActiveSecrets } from '../configuration/reload/reload.ts';
 import type { ServerCheckResult } from '../health/shared-checks.ts';
+import type { Probes } from '../probes.ts';
 import { firstChecksOf, runFirstChecks } from './first-checks.ts';
 
 export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'stop'> {
@@ -28,6 +29,7 @@ export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'st
 
 export interface DnsNamesOptions extends Pick<World, 'clock' | 'random'> {
   readonly engine: Engine;
+  readonly probes: Probes;
   readonly secrets: ActiveSecrets;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
@@ -36,8 +38,8 @@ type Resolved = Parameters<NameResolverOptions['onAddresses']>[1];
 
 const actor = { kind: 'system', name: 'overwatch' } as const;
 
-export function resolveDnsNames({ engine, clock, random, logger, secrets }: DnsNamesOptions): DnsNames {
-  const lookups = createAddressLookups();
+export function resolveDnsNames(host: Host, { engine, clock, random, logger, secrets, probes }: DnsNamesOptions): DnsNames {
+  const lookups = createAddressLookups(host);
   const problemLog = createProblemLog(clock, logger);
   let settings: LookupSettings | undefined;
   let lookedUp: ReadonlySet<string> = new Set();
@@ -51,7 +53,7 @@ export function resolveDnsNames({ engine, clock, random, logger, secrets }: DnsN
     const targets = firstChecksOf(engine.state, name, resolved.addresses, secrets.current);
     if (targets.length === 0) return record(name, resolved, []);
     waiting.set(name, resolved);
-    const passed = await runFirstChecks(targets, { clock, checks: createChecks(), signal: stopped.signal });
+    const passed = await runFirstChecks(targets, { clock, checks: probes.checks(), signal: stopped.signal });
     if (!stopped.signal.aborted) await record(name, resolved, passed);
     const newest = waiting.get(name);
     waiting.delete(name);

@@ -10,6 +10,9 @@
 import type { Socket } from 'node:net';
 import { durationText } from '../../base/values/duration.ts';
 import { noAnswer, stageWords } from '../../events/health/health.ts';
+import type { Host } from '../../platform/host/host.ts';
+import { machine } from '../../platform/host/machine.ts';
+import type { Time, Timer } from '../../platform/host/time.ts';
 import { type CheckTarget, checkLimits, type FullResult, type TlsSession } from './check.ts';
 import { printableReason, reasonOf } from './failure-reasons.ts';
 
@@ -20,6 +23,7 @@ type Findings = Pick<FullResult, 'status' | 'address' | 'certificateExpiresAt' |
 const noFindings: Findings = { status: null, address: null, certificateExpiresAt: null, response: null };
 
 export interface Attempt {
+  readonly host: Host;
   readonly target: CheckTarget;
   /** Names that were resolved: a redirect to the same host does not resolve it again. */
   readonly addresses: Map<string, readonly string[]>;
@@ -50,8 +54,14 @@ export interface Attempt {
   fail(error: unknown): void;
 }
 
-/** `open` starts the first connection. */
-export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt: Attempt) => void): Promise<FullResult> {
+/** `open` starts the first connection. Checks run only on the machine; notifications pass their host. */
+export function attempt(
+  target: CheckTarget,
+  signal: AbortSignal,
+  open: (attempt: Attempt) => void,
+  host: Host = machine,
+): Promise<FullResult> {
+  const { time } = host;
   return new Promise((resolve) => {
     let socket: Socket | undefined;
     let findings = noFindings;
@@ -59,7 +69,7 @@ export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt
     let isComplete = false;
     let ended = false;
     const releases: (() => void)[] = [];
-    const stopwatch = startStopwatch();
+    const stopwatch = startStopwatch(time);
 
     const end = (reason: string | null, atUs = stopwatch.elapsedUs()) => {
       if (ended) return;
@@ -74,7 +84,7 @@ export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt
       };
       if (socket === undefined || socket.closed) return closed();
       socket.once('close', closed);
-      readRest(socket);
+      readRest(time, socket);
     };
     const abandon = (reason: string) => {
       end(reason);
@@ -121,7 +131,7 @@ export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt
       const expiries = [findings.certificateExpiresAt, more.certificateExpiresAt].filter((at) => typeof at === 'number');
       findings = { ...findings, ...more, certificateExpiresAt: expiries.length === 0 ? null : Math.min(...expiries) };
     };
-    const timeout = startTimeout(Math.min(target.timeoutMs, checkLimits.timeoutMsMax), expire);
+    const timeout = startTimeout(time, Math.min(target.timeoutMs, checkLimits.timeoutMsMax), expire);
 
     if (signal.aborted) return end('cancelled', 0);
     signal.addEventListener('abort', cancel, { once: true });
@@ -129,6 +139,7 @@ export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt
       const { elapsedUs, enter } = stopwatch;
       const clearDeadline = timeout.stop;
       open({
+        host,
         target,
         addresses: new Map(),
         elapsedUs,
@@ -150,11 +161,11 @@ export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt
 }
 
 /** Reads and discards what the server still sends until it closes the connection, or until a limit is reached. */
-function readRest(socket: Socket): void {
+function readRest(time: Time, socket: Socket): void {
   const { restBytesMax, restMsMax } = checkLimits;
   const bytesBefore = socket.bytesRead;
-  const timer = setTimeout(() => socket.destroy(), restMsMax);
-  socket.once('close', () => clearTimeout(timer));
+  const timer = time.setTimeout(() => socket.destroy(), restMsMax);
+  socket.once('close', () => time.clear(timer));
   socket.on('data', () => {
     if (socket.bytesRead - bytesBefore > restBytesMax) socket.destroy();
   });
@@ -172,30 +183,30 @@ export function closedBy(stage: Stage): string {
  * Waits in intervals of a tenth of the timeout. A timer that fires late shows that the process did not run, which reduced the
  * time for the server. `stop` returns whether the stalls exceeded a quarter of the timeout.
  */
-function startTimeout(timeoutMs: number, expire: () => void): { readonly stop: () => boolean } {
-  const endsAt = performance.now() + timeoutMs;
+function startTimeout(time: Time, timeoutMs: number, expire: () => void): { readonly stop: () => boolean } {
+  const endsAt = time.monotonic() + timeoutMs;
   let dueAt = 0;
   let stalledMs = 0;
-  let timer: NodeJS.Timeout;
+  let timer: Timer;
   const measure = () => {
-    const now = Math.max(dueAt, performance.now());
+    const now = Math.max(dueAt, time.monotonic());
     stalledMs += now - dueAt;
     dueAt = now;
   };
   const wait = () => {
-    const now = performance.now();
+    const now = time.monotonic();
     const waitMs = Math.ceil(Math.min(timeoutMs / 10, endsAt - now));
     dueAt = now + waitMs;
-    timer = setTimeout(() => {
+    timer = time.setTimeout(() => {
       measure();
-      if (performance.now() < endsAt) wait();
+      if (time.monotonic() < endsAt) wait();
       else expire();
     }, waitMs);
   };
   wait();
   return {
     stop() {
-      clearTimeout(timer);
+      time.clear(timer);
       measure();
       return stalledMs > timeoutMs / 4;
     },
@@ -203,12 +214,12 @@ function startTimeout(timeoutMs: number, expire: () => void): { readonly stop: (
 }
 
 /** Measures contiguous stages. Without any stage, all durations are null and the total is 0: the check did not start. */
-function startStopwatch() {
-  const startedAt = performance.now();
+function startStopwatch(time: Time) {
+  const startedAt = time.monotonic();
   const lapsesUs: Partial<Record<Stage, number>> = {};
   let current: Stage | undefined;
   let enteredUs = 0;
-  const elapsedUs = () => Math.round((performance.now() - startedAt) * 1000);
+  const elapsedUs = () => Math.round((time.monotonic() - startedAt) * 1000);
   const endStage = (atUs: number) => {
     if (current === undefined) return;
     lapsesUs[current] = (lapsesUs[current] ?? 0) + atUs - enteredUs;

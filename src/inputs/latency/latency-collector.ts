@@ -6,7 +6,6 @@
 
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { openTcpInfo } from '../../native/select-tcp-info.ts';
 import type { TcpInfo, TcpInfoOptions, TcpInfoPoll, TcpInfoStatus } from '../../native/tcp-info.ts';
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
@@ -22,7 +21,7 @@ export interface LatencyCollectorOptions {
   /** Called when the state changes. */
   readonly onStatus: (status: TcpInfoStatus) => void;
   /** Default: the statistics of this machine. */
-  readonly open?: (options: TcpInfoOptions) => Promise<TcpInfo>;
+  readonly open: (options: TcpInfoOptions) => Promise<TcpInfo>;
 }
 
 export interface LatencyCollector {
@@ -46,7 +45,7 @@ const intervalMsMax = 300_000;
 
 /** Starts at once, or never if latency learning is disabled. */
 export function startLatencyCollector(options: LatencyCollectorOptions): LatencyCollector {
-  const { settings, ports, clock, random, counters, onStatus, open = openTcpInfo } = options;
+  const { settings, ports, clock, random, counters, onStatus, open } = options;
   const intervalMs = durationMs(settings.poll_interval);
   const latencies = createSubnetLatencies({
     prefixes: { ipv4: settings.ipv4_prefix, ipv6: settings.ipv6_prefix },

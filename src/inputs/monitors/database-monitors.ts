@@ -10,6 +10,7 @@ import { describeError, ProgramError } from '../../base/program-error.ts';
 import { isRejection } from '../../commands/command.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { redactedSecret } from '../../events/settings/secret-paths.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { openPostgres } from '../../platform/postgres/postgres.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
@@ -57,9 +58,9 @@ export async function followDatabaseMonitors(node: Runtime, options: DatabaseMon
   const { engine, world, folder, logger } = node;
   const file = join(folder, 'secrets', 'database-monitors.json');
   // One connection listens.
-  const postgres = openPostgres({ url, timeoutMs, connectionsMax: 2 });
+  const postgres = openPostgres(node.host.network, { url, timeoutMs, connectionsMax: 2 });
   const reportOldAgents = watchOldAgents(postgres.query, datacenter, logger);
-  let secrets = storedSecrets(file, logger);
+  let secrets = storedSecrets(node.host, file, logger);
   let problemsBefore = '';
   let failure: unknown;
   let isStopped = false;
@@ -78,7 +79,8 @@ export async function followDatabaseMonitors(node: Runtime, options: DatabaseMon
     // Both until the events are applied, which look up secrets immediately.
     secrets = new Map([...before, ...redacted.secrets]);
     const isNew = [...redacted.secrets.keys()].some((digest) => !before.has(digest));
-    if (isNew || before.size !== redacted.secrets.size) replaceSynced(file, JSON.stringify(Object.fromEntries(redacted.secrets)), 0o600);
+    if (isNew || before.size !== redacted.secrets.size)
+      replaceSynced(node.host.files, file, JSON.stringify(Object.fromEntries(redacted.secrets)), 0o600);
     const command = { kind: 'defineMonitors', monitors: redacted.monitors } as const;
     const outcome = await engine.execute({ actor: { kind: 'system', name: 'database' }, command });
     if (isRejection(outcome)) throw new ProgramError(outcome.error, outcome.remedy);
@@ -167,13 +169,16 @@ export async function followDatabaseMonitors(node: Runtime, options: DatabaseMon
 const storedShape = z.record(z.string().regex(redactedSecret), z.string());
 
 /** Without the file, monitors with secrets wait for the database. */
-function storedSecrets(file: string, logger: Logger): ReadonlyMap<string, string> {
-  const stored = readPrivateFile(file, secretsBytesMax);
+function storedSecrets(host: Host, file: string, logger: Logger): ReadonlyMap<string, string> {
+  const stored = readPrivateFile(host, file, secretsBytesMax);
   if (stored === undefined) return new Map();
   try {
     return new Map(Object.entries(storedShape.parse(JSON.parse(stored.toString()))));
   } catch {
-    logger.warn({ file, copy: keepDamaged(file) }, 'stored secrets of monitors are damaged; they are loaded from the database again');
+    logger.warn(
+      { file, copy: keepDamaged(host.files, file) },
+      'stored secrets of monitors are damaged; they are loaded from the database again',
+    );
     return new Map();
   }
 }

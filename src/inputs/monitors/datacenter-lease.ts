@@ -33,7 +33,7 @@ export async function holdDatacenterLease(
 ): Promise<DatacenterLease> {
   const lease = datacenterLease(settings.datacenter);
   const leaseSettings = { ...node.configuration, ...settings.lease };
-  const leases = openNodeLeases(node, leaseSettings);
+  const leases = openNodeLeases(node.host, node, leaseSettings);
   let othersUntil = leaseStoreOf(leaseSettings) === 'local' ? 0 : startedAt;
   let lastToken = node.engine.state.leases.get(lease)?.token;
   const store: LeaseSource = {

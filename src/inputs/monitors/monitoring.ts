@@ -2,13 +2,12 @@
 
 import type { Listener } from '../../engine/engine.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import { openFilesLimit } from '../../platform/file-limit.ts';
 import type { MonitorState } from '../../projections/monitors/monitors.ts';
 import type { FullResult } from '../health/check.ts';
-import { createChecks } from '../health/checks/check-kinds.ts';
 import { readDefaultAuthorities } from '../health/connection/default-authorities.ts';
 import { createTlsContexts } from '../health/connection/tls-contexts.ts';
 import { createCapacityWarning, loadOfMonitors } from '../health/scheduling/capacity.ts';
+import type { Probes } from '../probes.ts';
 import { createRunner, type Runner } from './runner.ts';
 import { checkTargetOfMonitor, type Secrets, scheduledMonitors } from './scheduled-monitors.ts';
 
@@ -21,6 +20,7 @@ export interface Monitoring {
 }
 
 export interface MonitoringOptions {
+  readonly probes: Probes;
   readonly maxConcurrent: number;
   readonly secrets: Secrets;
   readonly checkStarted: (lateMs: number) => void;
@@ -28,16 +28,16 @@ export interface MonitoringOptions {
 
 /** Runs nothing before the runner has a term. */
 export function prepareMonitoring(
-  { engine, world, onChange, onReload, configuration, logger }: Runtime,
+  { engine, world, onChange, onReload, configuration, logger, host }: Runtime,
   options: MonitoringOptions,
 ): Monitoring {
   const { maxConcurrent, secrets, checkStarted: started } = options;
-  const tlsContexts = createTlsContexts(() => readDefaultAuthorities(process.env, (details, message) => logger.warn(details, message)));
+  const tlsContexts = createTlsContexts(() => readDefaultAuthorities(host.env, (details, message) => logger.warn(details, message)));
   onReload(tlsContexts.reload);
-  const checks = createChecks(tlsContexts);
+  const checks = options.probes.checks(tlsContexts);
   const runner = createRunner({ clock: world.clock, checks, maxConcurrent, started, record: (event) => engine.observe(event) });
   const monitors = scheduledMonitors(engine.state.monitors, secrets);
-  const warnOfCapacity = createCapacityWarning(configuration, openFilesLimit(), logger);
+  const warnOfCapacity = createCapacityWarning(configuration, host.system.openFilesLimit(), logger);
   const assign = () => {
     const scheduled = monitors();
     warnOfCapacity(loadOfMonitors(scheduled.map(({ settings }) => settings)));

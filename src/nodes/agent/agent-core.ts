@@ -1,16 +1,17 @@
 /**
  * Connects the parts of an agent that need no socket: checks, drains and signals, and the links that report changes to each overwatch.
- * `agent.ts` opens the files and sockets, and a simulation replaces them.
+ * `agent.ts` opens the files and sockets.
  */
 
 import type { Gossip } from '../../cluster/gossip/host/gossip.ts';
 import type { RenewingIdentity } from '../../cluster/identity/node-identity.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import type { Checks } from '../../inputs/health/checks/check-kinds.ts';
 import { countDiscardedResults } from '../../inputs/health/scheduling/discarded-results.ts';
+import type { Probes } from '../../inputs/probes.ts';
 import type { OpenSocketWatch } from '../../native/select-tcp-info.ts';
-import type { Clock, RandomSource } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import type { Closer } from '../../platform/close-all.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Supervisor } from '../../platform/supervisor.ts';
 import { type AgentMetrics, createAgentMetrics } from './agent-metrics.ts';
@@ -56,12 +57,8 @@ export interface AgentCoreOptions {
   /** Functions that close the opened parts, in the order of opening. */
   readonly closers: Closer[];
   readonly memory: AgentMemory;
-  /** Default: `Math.random`. */
-  readonly random?: RandomSource;
-  /** Default: those that connect to the backends. */
-  readonly checks?: Checks;
-  /** Default: connections are not counted. */
-  readonly openWatch?: OpenSocketWatch;
+  readonly probes: Probes;
+  readonly openWatch: OpenSocketWatch;
 }
 
 /** The parts that need no socket and no file. */
@@ -76,14 +73,15 @@ export interface AgentCore {
   readonly metrics: AgentMetrics;
   readonly report: () => AgentReport;
   readonly status: () => AgentStatus;
-  /** Starts to report to the overwatches. Without `keyRing`, new credentials are ignored. */
-  readonly begin: (gossip: Gossip, keyRing?: AgentKeyRing) => void;
+  /** Starts to report to the overwatches. */
+  readonly begin: (gossip: Gossip, keyRing: AgentKeyRing) => void;
   /** Resolves when the configuration applies. */
   readonly apply: (configuration: Configuration) => Promise<void>;
 }
 
-export function createAgentCore(options: AgentCoreOptions): AgentCore {
-  const { configuration, version, logger, clock, closers, supervisor, overwatches, memory, openWatch, random = Math.random } = options;
+export function createAgentCore(host: Host, options: AgentCoreOptions): AgentCore {
+  const { configuration, version, logger, clock, closers, supervisor, overwatches, memory, openWatch, probes } = options;
+  const random = host.randomness.number;
   const { name, folder, boot } = memory;
   const report = (): AgentReport => active.current();
   const publisher = createClaimPublisher(clock, report);
@@ -97,21 +95,21 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
 
   let gossip: Gossip | undefined;
   const discarded = countDiscardedResults(clock, logger);
-  const metrics = metricsOf(options, {
+  const metrics = metricsOf(host, options, {
     status,
     report,
     containers: () => containers,
     gossip: () => gossip,
     discardedResults: discarded.total,
   });
-  const active = openActiveReport({
+  const active = openActiveReport(host, {
     configuration,
     clock,
     logger,
     folder,
     closers,
     drains,
-    checks: options.checks,
+    probes,
     hostAddress: overwatches.hostAddress,
     changed: publisher.publish,
     checked: metrics.checked,
@@ -121,7 +119,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   const { containers } = active;
 
   const logEvent = createLinkLog(logger, name);
-  const agentLinks = createAgentLinks({
+  const agentLinks = createAgentLinks(host.randomness, {
     clock,
     random,
     boot,
@@ -135,7 +133,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     publisher,
     report,
     transport: gossipTransport(() => gossip as Gossip),
-    checks: (message) => connections?.receiveChecks(message),
+    checks: (message) => connections.receiveChecks(message),
     onEvent,
   });
   const { links } = agentLinks;
@@ -145,11 +143,12 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     random,
     logger,
     links,
+    open: probes.tcpInfo,
     counters: metrics.latency,
   });
   closers.push(() => latency.stop());
-  const connections = openWatch && startConnectionReports({ clock, openWatch, report, drains, links });
-  closers.push(() => connections?.stop());
+  const connections = startConnectionReports({ clock, openWatch, onCheckConnection: probes.onCheckConnection, report, drains, links });
+  closers.push(() => connections.stop());
   closers.push(() => publisher.stop());
 
   function status(): AgentStatus {
@@ -163,14 +162,15 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     if (event.kind === 'enrolled') {
       containers.setUnknown(event.node, event.unknownDiscovered ?? [], event.ignoresLabels);
       publisher.endWait();
-      connections?.sendAll();
+      connections.sendAll();
       known.enrolled(event.node, event.overwatch);
-      links.replaceNodes(known.addresses());
     }
+    if (event.kind === 'unreachable') known.unreachable(event.node);
+    if (event.kind === 'enrolled' || event.kind === 'unreachable') links.replaceNodes(known.addresses());
     if (event.kind !== 'sent' && event.kind !== 'latencies-sent') supervisor.reportProblem(isAccepted(status()) ? undefined : notAccepted);
   }
 
-  function begin(started: Gossip, keys?: AgentKeyRing): void {
+  function begin(started: Gossip, keys: AgentKeyRing): void {
     gossip = started;
     keyRing = keys;
     agentLinks.start();
@@ -198,10 +198,11 @@ interface MeasuredParts extends Pick<AgentCore, 'status' | 'report'> {
   readonly discardedResults: ReturnType<typeof countDiscardedResults>['total'];
 }
 
-function metricsOf({ configuration, version, lostLines, memory }: AgentCoreOptions, parts: MeasuredParts): AgentMetrics {
+function metricsOf(host: Host, { configuration, version, lostLines, memory }: AgentCoreOptions, parts: MeasuredParts): AgentMetrics {
   const { status, report, containers, gossip, discardedResults } = parts;
   const { region } = (configuration.agent as AgentSettings).identity;
   return createAgentMetrics(
+    host,
     {
       version,
       agent: memory.name,

@@ -13,6 +13,7 @@ import {
 } from '../../outputs/metrics/exposition.ts';
 import { gossipMetrics } from '../../outputs/metrics/gossip.ts';
 import { processMetrics, reloadCounter } from '../../outputs/metrics/node.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { AgentStatus, BackendConnections } from './control/control-messages.ts';
 import type { LinkEvent } from './links/link.ts';
@@ -51,8 +52,8 @@ export interface AgentMetrics extends AgentCounters {
   readonly contentType: string;
 }
 
-export function createAgentMetrics(readings: AgentReadings, isEnabled = true): AgentMetrics {
-  const exposition = isEnabled ? createExposition() : disabledExposition;
+export function createAgentMetrics(host: Host, readings: AgentReadings, isEnabled = true): AgentMetrics {
+  const exposition = isEnabled ? createExposition(host) : disabledExposition;
   const { version, agent, region, status, discardedResults, lostLines } = readings;
   const checks = createLabelledCounter();
 

@@ -16,13 +16,14 @@ import type { Environment } from '../../inputs/configuration/environment.ts';
 import { ConfigurationError } from '../../inputs/configuration/problem.ts';
 import { readConfigurationAgain } from '../../inputs/configuration/read.ts';
 import { changesNeedingRestart, logVariables } from '../../inputs/configuration/restart-required.ts';
-import { selectSocketWatch } from '../../native/select-tcp-info.ts';
 import { serveMetrics } from '../../outputs/metrics/listen.ts';
 import { type Clock, systemClock } from '../../platform/clock.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { openSupervisor, type Supervisor } from '../../platform/supervisor.ts';
 import { logThreadHangs } from '../../platform/threads/watched-thread.ts';
+import type { NodeHost } from '../node-host.ts';
 import { type AgentCore, type AgentMemory, createAgentCore } from './agent-core.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import { type Drains, drainBeforeStop, stopDrainMs, watchDrainFile } from './backends/drains.ts';
@@ -62,17 +63,19 @@ export interface AgentOptions {
 }
 
 /** Rejects with an error that has a sentence and a remedy; everything is closed then. */
-export async function startAgent(options: AgentOptions): Promise<Agent> {
+export async function startAgent(options: AgentOptions, host: NodeHost): Promise<Agent> {
   const closers: Closer[] = [];
   const { environment, logger } = options;
-  const clock = systemClock();
+  const { probes } = host;
+  const clock = systemClock(host.time);
   try {
-    const supervisor = await openSupervisor({ environment, clock, logger, startupStatus: 'Starting' });
-    closers.push(() => supervisor.close(), logThreadHangs(logger));
-    const overwatches = await openOverwatchAddresses({ configuration: options.configuration, clock, logger });
+    const supervisor = await openSupervisor(host.system, { environment, clock, logger, startupStatus: 'Starting' });
+    closers.push(() => supervisor.close());
+    if (host.hasThreads) closers.push(logThreadHangs(logger));
+    const overwatches = await openOverwatchAddresses(host, { configuration: options.configuration, clock, logger });
     closers.push(() => overwatches.stop());
-    const parts = { ...options, clock, closers, supervisor, overwatches, openWatch: await selectSocketWatch() };
-    return await openListeners({ ...parts, core: createAgentCore({ ...parts, memory: openMemory(parts) }) });
+    const parts = { ...options, clock, closers, supervisor, overwatches, probes, openWatch: await probes.socketWatch() };
+    return await openListeners(host, { ...parts, core: createAgentCore(host, { ...parts, memory: openMemory(host, parts) }) });
   } catch (error) {
     await closeAll(closers, logger);
     throw error;
@@ -80,19 +83,18 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
 }
 
 /** Opens the files of the agent. */
-function openMemory({
-  configuration,
-  clock,
-  logger,
-}: Pick<AgentOptions, 'configuration' | 'logger'> & { readonly clock: Clock }): AgentMemory {
+function openMemory(
+  host: Host,
+  { configuration, clock, logger }: Pick<AgentOptions, 'configuration' | 'logger'> & { readonly clock: Clock },
+): AgentMemory {
   const settings = configuration.agent as AgentSettings;
-  const paths = agentPaths(settings);
-  const folder = openStateFolder(settings.state_dir);
+  const paths = agentPaths(host, settings);
+  const folder = openStateFolder(host, settings.state_dir);
   return {
     name: paths.id,
     folder,
-    boot: countBoot(join(folder.path, 'boot'), clock.now(), (sentence) => logger.warn(sentence)),
-    openIdentity: (renewed) => openAgentIdentity({ paths, clock, logger, renewed }),
+    boot: countBoot(host.files, join(folder.path, 'boot'), clock.now(), (sentence) => logger.warn(sentence)),
+    openIdentity: (renewed) => openAgentIdentity(host, { paths, clock, logger, renewed }),
   };
 }
 
@@ -106,7 +108,7 @@ interface ListenerOptions extends AgentOptions {
 }
 
 /** Opens all sockets, and starts to report. */
-async function openListeners(options: ListenerOptions): Promise<Agent> {
+async function openListeners(host: Host, options: ListenerOptions): Promise<Agent> {
   const { configuration, version, logger, clock, closers, supervisor, core, overwatches } = options;
   const settings = configuration.agent as AgentSettings;
   const { name, boot, drains, links, containers, metrics, report, status } = core;
@@ -122,21 +124,24 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
     return executeControl(request, { drains, services, status });
   };
   const translation = hasOldWords(configuration.compatibility) ? oldAgentReply : undefined;
-  const socket = await openControlSocket(controlPath(settings), execute, translation);
+  const socket = await openControlSocket(host, controlPath(settings), execute, translation);
   closers.push(() => socket.close());
-  const metricsListener = configuration.metrics.enabled ? await serveMetrics(metrics, configuration.metrics, logger) : undefined;
+  const metricsListener = configuration.metrics.enabled
+    ? await serveMetrics(host.network, metrics, configuration.metrics, logger)
+    : undefined;
   closers.push(() => metricsListener?.close());
-  const drainFile = settings.drain_file === undefined ? undefined : watchDrainFile(drainFileOptions(settings.drain_file, drains, clock));
+  const drainFile =
+    settings.drain_file === undefined ? undefined : watchDrainFile(host, drainFileOptions(settings.drain_file, drains, clock));
   closers.push(() => drainFile?.close());
   let failed: (error: Error) => void = () => {};
   const broken = new Promise<Error>((resolve) => {
     failed = resolve;
   });
-  const storedKeys = openStoredKeys(join(core.folder, 'gossip.keys'), settings.gossip.encryption_key);
+  const storedKeys = openStoredKeys(host.files, join(core.folder, 'gossip.keys'), settings.gossip.encryption_key);
   if (storedKeys.mismatch !== undefined) logger.warn(storedKeys.mismatch, 'configured gossip key is not primary');
   const own = overwatches.hostAddress();
   const peers = [...overwatches.current(), ...(own === undefined ? [] : [own])];
-  const gossip = await startAgentGossip({ settings, keys: storedKeys, agent: name, version, now: clock.now(), peers, links, failed });
+  const gossip = await startAgentGossip(host, { settings, keys: storedKeys, agent: name, version, now: clock.now(), peers, links, failed });
   keys = gossip.keys;
   const reportKeys = () => links.reportKeys(storedKeys.texts().map(fingerprintOf));
   reportKeys();
@@ -154,7 +159,7 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
     }
     core.begin(gossip, keyRing);
   });
-  const reload = createReload(options);
+  const reload = createReload(host, options);
   const ports = { gossipPort: gossip.port, metricsPort: metricsListener?.port ?? null };
   logger.info({ agent: name, boot, ...ports, socket: socket.path }, 'agent started');
   supervisor.ready(`Watching ${report().backends().length} backends`);
@@ -197,10 +202,10 @@ function drainFileOptions(path: string, drains: Drains, clock: Clock) {
  * Returns a function that applies the current file; it returns whether that succeeded. The whole file is validated first; an invalid
  * file changes nothing. Changes of identity and listen addresses apply at the next start. Reloads are sequential.
  */
-function createReload({ path, environment, configuration: started, logger, core }: ListenerOptions): () => Promise<boolean> {
+function createReload(host: Host, { path, environment, configuration: started, logger, core }: ListenerOptions): () => Promise<boolean> {
   const reload = async (): Promise<boolean> => {
     try {
-      const { configuration, variables, warnings } = readConfigurationAgain({ path, mode: 'agent', environment });
+      const { configuration, variables, warnings } = readConfigurationAgain(host, { path, mode: 'agent', environment });
       for (const warning of warnings) logger.warn(warning);
       await core.apply(configuration);
       logger.info({ needRestart: changesNeedingRestart('agent', started, configuration) }, 'configuration reloaded');

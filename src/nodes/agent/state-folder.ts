@@ -3,13 +3,14 @@
  * Writes are atomic and durable. A damaged JSON file stops the start, because losing a drain or a pin is worse than not starting.
  */
 
-import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { CodedError } from '../../base/program-error.ts';
 import { sha256 } from '../../base/values/scalars.ts';
 import { toIdentityError } from '../../cluster/identity/own-certificate.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { isDiskUnwritable, keepDamaged, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
 
@@ -29,28 +30,29 @@ export interface StateFolder {
 const fileBytesMax = 1_048_576;
 
 /** Opens or creates the folder, with its parents. Throws `StateFolderError`. */
-export function openStateFolder(folder: string): StateFolder {
-  const path = resolve(folder);
+export function openStateFolder(host: Host, folder: string): StateFolder {
+  const path = host.system.resolve(folder);
   withStateErrors(path, () => {
-    makeSyncedFolder(path);
-    checkFolder(path);
+    makeSyncedFolder(host.files, path);
+    checkFolder(host, path);
   });
-  return stateFolderAt(path);
+  return stateFolderAt(host.files, path);
 }
 
 /** Opens a folder only if it exists, and changes nothing. Throws `StateFolderError`. */
-export function existingStateFolder(folder: string): StateFolder | undefined {
-  const path = resolve(folder);
-  if (!existsSync(path)) return undefined;
-  withStateErrors(path, () => checkFolder(path));
-  return stateFolderAt(path);
+export function existingStateFolder(host: Host, folder: string): StateFolder | undefined {
+  const path = host.system.resolve(folder);
+  if (!host.files.existsSync(path)) return undefined;
+  withStateErrors(path, () => checkFolder(host, path));
+  return stateFolderAt(host.files, path);
 }
 
-function stateFolderAt(path: string): StateFolder {
+function stateFolderAt(files: Files, path: string): StateFolder {
   return {
     path,
-    read: (name, schema) => withStateErrors(join(path, name), () => readJson(join(path, name), schema)),
-    write: (name, value) => withStateErrors(join(path, name), () => replaceSynced(join(path, name), `${JSON.stringify(value)}\n`, 0o600)),
+    read: (name, schema) => withStateErrors(join(path, name), () => readJson(files, join(path, name), schema)),
+    write: (name, value) =>
+      withStateErrors(join(path, name), () => replaceSynced(files, join(path, name), `${JSON.stringify(value)}\n`, 0o600)),
   };
 }
 
@@ -64,20 +66,20 @@ function withStateErrors<T>(path: string, action: () => T): T {
   }
 }
 
-function checkFolder(path: string): void {
-  const status = statSync(path);
+function checkFolder(host: Host, path: string): void {
+  const status = host.files.statSync(path);
   if (!status.isDirectory()) throw new StateFolderError('state-damaged', `${path} is not a folder`, 'move it away');
-  if ((checkedMode(status.mode) & 0o077) !== 0) {
+  if ((checkedMode(host.env, status.mode) & 0o077) !== 0) {
     const mode = (status.mode & 0o777).toString(8);
     throw new StateFolderError('state-exposed', `${path} is open to other users (mode ${mode})`, modeRemedy(`chmod 700 ${path}`));
   }
 }
 
-function readJson<T>(file: string, schema: z.ZodType<T>): T | undefined {
+function readJson<T>(files: Files, file: string, schema: z.ZodType<T>): T | undefined {
   let text: string;
   try {
-    if (lstatSync(file).size > fileBytesMax) throw damaged(file);
-    text = readFileSync(file, 'utf8');
+    if (files.lstatSync(file).size > fileBytesMax) throw damaged(file);
+    text = files.readFileSync(file, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
@@ -148,12 +150,12 @@ export function openPins(folder: StateFolder): Pins {
  * Seconds rise faster than any supervisor restarts, so the number also rises if the file was lost or restored from an old copy,
  * unless the clock was set back as far. On a full or read-only disk the agent starts with a warning.
  */
-export function countBoot(path: string, now: number, warn: (sentence: string) => void = () => {}): number {
+export function countBoot(files: Files, path: string, now: number, warn: (sentence: string) => void = () => {}): number {
   try {
-    makeSyncedFolder(dirname(path));
-    const boot = Math.max(previousBoot(path) + 1, Math.floor(now / 1000), 1);
+    makeSyncedFolder(files, dirname(path));
+    const boot = Math.max(previousBoot(files, path) + 1, Math.floor(now / 1000), 1);
     try {
-      replaceSynced(path, `${boot}\n`, 0o600);
+      replaceSynced(files, path, `${boot}\n`, 0o600);
     } catch (error) {
       if (!isDiskUnwritable(error)) throw error;
       warn(`cannot store the boot number: ${(error as Error).message}. Free space on the disk, or make it writable.`);
@@ -165,15 +167,15 @@ export function countBoot(path: string, now: number, warn: (sentence: string) =>
 }
 
 /** 0: the file is missing or damaged. */
-function previousBoot(path: string): number {
+function previousBoot(files: Files, path: string): number {
   let text: string;
   try {
-    text = readFileSync(path, 'utf8');
+    text = files.readFileSync(path, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0;
     throw error;
   }
   if (/^\d{1,15}\n$/.test(text)) return Number(text);
-  keepDamaged(path);
+  keepDamaged(files, path);
   return 0;
 }

@@ -4,12 +4,13 @@
  * own folder, beside that of the overwatch, and its container mounts only that one.
  */
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import type { OwnCertificate } from '../../cluster/identity/certificate.ts';
 import { credentialsReference } from '../../inputs/configuration/shared-settings.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { agentFiles } from './agent-files.ts';
 import { checkEmpty, checkHost, localAddress, type NewNode } from './new-node.ts';
 import { type OverwatchFiles, type OverwatchSetup, overwatchFiles } from './overwatch-files.ts';
@@ -32,20 +33,20 @@ function agentOf(node: NewNode): NewNode {
 const traefikFolder = ({ dataDir }: NewNode): string => `${dataDir}-traefik`;
 
 /** Throws unless the files beside those of the overwatch can be created. */
-export async function checkContainerHost(node: NewNode): Promise<void> {
-  await checkHost(agentOf(node), ['gossip']);
-  checkEmpty(traefikFolder(node));
+export async function checkContainerHost(host: Host, node: NewNode): Promise<void> {
+  await checkHost(host, agentOf(node), ['gossip']);
+  checkEmpty(host.files, traefikFolder(node));
 }
 
 /** Adds a wildcard whose servers are the proxies of the hosts, and below which agents add containers. Overwatches that join copy it. */
-export function withWildcard({ settings, secrets, ...others }: OverwatchSetup, zone: string): OverwatchSetup {
+export function withWildcard(randomness: Randomness, { settings, secrets, ...others }: OverwatchSetup, zone: string): OverwatchSetup {
   const name = `*.${zone}`;
   const overwatch = settings.overwatch as { readonly server_networks?: readonly string[] };
   // The public addresses of later hosts are unknown, and each host is a peer, which may change all answers.
   const token = { token: `${credentialsReference}agents.token}`, networks: overwatch.server_networks ? undefined : ['0.0.0.0/0', '::/0'] };
   return {
     ...others,
-    secrets: { ...secrets, 'agents.token': randomBytes(24).toString('hex') },
+    secrets: { ...secrets, 'agents.token': randomness.bytes(24).toString('hex') },
     settings: {
       ...settings,
       overwatch: { ...overwatch, agent_tokens: { [name]: token } },
@@ -66,6 +67,7 @@ const needed = z.object({
 });
 
 export function containerHostFiles(
+  randomness: Randomness,
   node: NewNode,
   setup: OverwatchSetup,
   privateAddress?: string,
@@ -96,10 +98,10 @@ export function containerHostFiles(
   );
 
   // Hosts that order at once must not delete each other's challenges, whatever their names are.
-  const key = { name: `traefik-${randomBytes(6).toString('hex')}`, secret: randomBytes(32).toString('base64') };
+  const key = { name: `traefik-${randomness.bytes(6).toString('hex')}`, secret: randomness.bytes(32).toString('base64') };
   const own = { name: key.name, secret: `${credentialsReference}acme.key}`, names: [wildcard.name], local: true };
   const settings = { ...setup.settings, dns: { ...shared.dns, acme_keys: [...shared.dns.acme_keys, own] }, publishers: { traefik } };
-  const files = overwatchFiles(node, { ...setup, settings, secrets: { ...setup.secrets, 'acme.key': key.secret } }, identity);
+  const files = overwatchFiles(randomness, node, { ...setup, settings, secrets: { ...setup.secrets, 'acme.key': key.secret } }, identity);
   const ofTraefik = Object.entries({ ...key, server: joinHostPort(localAddress(node), node.ports.dns) });
   return {
     ...files,

@@ -9,7 +9,6 @@
  *     other files, such as secrets      yes                           unchanged: the overwatch may need them too
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, lstatSync, mkdirSync, readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { agentPaths } from '../../cluster/identity/node-identity.ts';
 import { identityFiles } from '../../cluster/identity/own-certificate.ts';
@@ -17,6 +16,7 @@ import type { Environment } from '../../inputs/configuration/environment.ts';
 import { ConfigurationError, type Problem } from '../../inputs/configuration/problem.ts';
 import { readSources } from '../../inputs/configuration/read-sources.ts';
 import { plainValue, type Tree, treeAt } from '../../inputs/configuration/tree.ts';
+import { machine } from '../../platform/host/machine.ts';
 import { agentFolder, sharedFolder } from '../../platform/host-path.ts';
 import { renameSynced } from '../../platform/synced-files.ts';
 
@@ -30,19 +30,21 @@ export interface MoveOptions {
 /** Returns a sentence for each file or folder. */
 export function moveAgentState({ config, environment, root }: MoveOptions): readonly string[] {
   const [from, to] = [join(root, sharedFolder), linkTarget(root, agentFolder)];
-  if (!existsSync(from) || readdirSync(to).length > 0) return [];
+  if (!machine.files.existsSync(from) || machine.files.readdirSync(to).length > 0) return [];
   const tree = treeOf(config, environment);
   const own = presentIn(from, ownPaths(tree, root));
   const named = presentIn(from, tree === undefined ? [] : pathsIn(tree).map((path) => join(root, path)));
-  const others = named.filter((name) => !own.includes(name) && !lstatSync(join(from, name)).isDirectory() && !isIdentity(tree, name));
+  const others = named.filter(
+    (name) => !own.includes(name) && !machine.files.lstatSync(join(from, name)).isDirectory() && !isIdentity(tree, name),
+  );
   if (own.length + others.length === 0) return [];
 
   copyAll([...own, ...others], from, to);
-  const hasOverwatch = ['log', 'credentials/admin.token'].some((name) => existsSync(join(from, name)));
+  const hasOverwatch = ['log', 'credentials/admin.token'].some((name) => machine.files.existsSync(join(from, name)));
   const [moved, copied] = hasOverwatch ? [own, others] : [[...own, ...others], []];
   for (const name of moved.filter((each) => !moved.some((outer) => each.startsWith(`${outer}/`)))) {
-    rmSync(join(from, name), { recursive: true });
-    symlinkSync(join(agentFolder, name), join(from, name));
+    machine.files.rmSync(join(from, name), { recursive: true });
+    machine.files.symlinkSync(join(agentFolder, name), join(from, name));
   }
   return [
     ...moved.map((name) => `moved ${join(sharedFolder, name)} to ${agentFolder}`),
@@ -53,14 +55,14 @@ export function moveAgentState({ config, environment, root }: MoveOptions): read
 /** The folder of a dynamic user is a link into /var/lib/private. */
 function linkTarget(root: string, folder: string): string {
   const path = join(root, folder);
-  return lstatSync(path).isSymbolicLink() ? join(root, resolve(dirname(folder), readlinkSync(path))) : path;
+  return machine.files.lstatSync(path).isSymbolicLink() ? join(root, resolve(dirname(folder), machine.files.readlinkSync(path))) : path;
 }
 
 /** Its secrets cannot be read yet, so it is not validated. Undefined: there is no such file, as when a drop-in names another. */
 function treeOf(path: string, environment: Environment): Tree | undefined {
-  if (!existsSync(path)) return undefined;
+  if (!machine.files.existsSync(path)) return undefined;
   const problems: Problem[] = [];
-  const { tree, isComplete } = readSources({ path, environment, report: (problem) => problems.push(problem), warn: () => {} });
+  const { tree, isComplete } = readSources(machine, { path, environment, report: (problem) => problems.push(problem), warn: () => {} });
   if (!isComplete) throw new ConfigurationError(problems);
   return tree;
 }
@@ -79,8 +81,8 @@ function ownPaths(tree: Tree | undefined, root: string): readonly string[] {
   const settings = settingsOf(tree, root);
   const { state_dir: folder } = settings;
   const isWhole = relative(join(root, sharedFolder), folder) === '';
-  const files = () => readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
-  return [...identityFiles(agentPaths(settings)), ...(isWhole ? files().map(({ name }) => join(folder, name)) : [folder])];
+  const files = () => machine.files.readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
+  return [...identityFiles(agentPaths(machine, settings)), ...(isWhole ? files().map(({ name }) => join(folder, name)) : [folder])];
 }
 
 function isIdentity(tree: Tree | undefined, name: string): boolean {
@@ -99,16 +101,16 @@ function pathsIn(tree: Tree): readonly string[] {
 function presentIn(folder: string, paths: readonly string[]): readonly string[] {
   const names = [...new Set(paths.map((path) => relative(folder, path)))].filter((name) => name !== '' && !name.startsWith('..'));
   return names.filter((name) => {
-    const status = lstatSync(join(folder, name), { throwIfNoEntry: false });
-    return status !== undefined && !(status.isSymbolicLink() && readlinkSync(join(folder, name)).startsWith(agentFolder));
+    const status = machine.files.lstatSync(join(folder, name), { throwIfNoEntry: false });
+    return status !== undefined && !(status.isSymbolicLink() && machine.files.readlinkSync(join(folder, name)).startsWith(agentFolder));
   });
 }
 
 function copyAll(names: readonly string[], from: string, to: string): void {
   const staging = `${to}.new`;
-  rmSync(staging, { recursive: true, force: true });
-  mkdirSync(staging, { mode: 0o700 });
+  machine.files.rmSync(staging, { recursive: true, force: true });
+  machine.files.mkdirSync(staging, { mode: 0o700 });
   execFileSync('cp', ['--archive', '--parents', '--force', '--target-directory', staging, '--', ...names], { cwd: from });
   execFileSync('sync', ['--file-system', staging]);
-  renameSynced(staging, to);
+  renameSynced(machine.files, staging, to);
 }

@@ -4,13 +4,15 @@
  * The configuration only refers to them, and all users can read it.
  */
 import { once } from 'node:events';
-import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { ProgramError } from '../../base/program-error.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { errorCode } from '../../platform/error-code.ts';
-import { makeSyncedFolder, syncFolder } from '../../platform/synced-files.ts';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Network } from '../../platform/host/network.ts';
+import { fillSynced, makeSyncedFolder, syncFolder } from '../../platform/synced-files.ts';
 
 export interface NewNode {
   readonly name: string;
@@ -48,41 +50,41 @@ export function gossipAddresses(node: NewNode): { readonly bind_address: string;
 }
 
 /** Throws unless the files can be created and the ports are free. */
-export async function checkHost(node: NewNode, ports: readonly PortName[]): Promise<void> {
+export async function checkHost(host: Host, node: NewNode, ports: readonly PortName[]): Promise<void> {
   const { config, dataDir } = node;
-  if (lstatSync(config, { throwIfNoEntry: false }) !== undefined)
+  if (host.files.lstatSync(config, { throwIfNoEntry: false }) !== undefined)
     throw new ProgramError(`${config} already exists`, 'start that node, or select another file with --config');
-  checkEmpty(dataDir);
+  checkEmpty(host.files, dataDir);
   if (/[${}]/.test(dataDir)) throw new ProgramError(`${dataDir} contains $ or a brace`, 'select another folder with --data-dir');
-  for (const folder of [dirname(config), dataDir]) checkWritable(nearestExisting(folder));
-  for (const port of ports) await checkPort(node, port);
+  for (const folder of [dirname(config), dataDir]) checkWritable(host, nearestExisting(host.files, folder));
+  for (const port of ports) await checkPort(host.network, node, port);
 }
 
-export function checkEmpty(folder: string): void {
-  if (existsSync(folder) && readdirSync(folder).some((name) => name !== 'lost+found'))
+export function checkEmpty(files: Files, folder: string): void {
+  if (files.existsSync(folder) && files.readdirSync(folder).some((name) => name !== 'lost+found'))
     throw new ProgramError(`${folder} is not empty`, 'move it away, or select another folder with --data-dir');
 }
 
-const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)));
+const nearestExisting = (files: Files, path: string): string => (files.existsSync(path) ? path : nearestExisting(files, dirname(path)));
 
 const probeBytes = 64 * 1024;
 
-function checkWritable(folder: string): void {
-  const probe = join(folder, `.opengslb-${process.pid}`);
+function checkWritable(host: Host, folder: string): void {
+  const probe = join(folder, `.opengslb-${host.randomness.bytes(6).toString('hex')}`);
   try {
     // A real file also finds a full disk, before a join token is spent.
-    writeFileSync(probe, Buffer.alloc(probeBytes), { flag: 'wx' });
+    host.files.writeFileSync(probe, Buffer.alloc(probeBytes), { flag: 'wx' });
   } catch (error) {
     if (errorCode(error) === 'ENOSPC' || errorCode(error) === 'EDQUOT')
       throw new ProgramError(`the disk of ${folder} is full`, 'free some space', error);
     throw new ProgramError(`cannot create files in ${folder}`, 'use sudo, or select other places with --config and --data-dir', error);
   } finally {
-    if (existsSync(probe)) rmSync(probe);
+    if (host.files.existsSync(probe)) host.files.rmSync(probe);
   }
 }
 
-async function tryListening(host: string, port: number): Promise<void> {
-  const server = createServer().listen({ host, port });
+async function tryListening(network: Network, host: string, port: number): Promise<void> {
+  const server = network.adopt(createServer(), 'trial').listen({ host, port });
   await once(server, 'listening');
   await once(server.close(), 'close');
 }
@@ -90,10 +92,10 @@ async function tryListening(host: string, port: number): Promise<void> {
 const metricsPorts = { first: 9090, last: 9099 };
 
 /** The first port is also that of Prometheus, which often runs on the host. */
-export async function freeMetricsAddress({ listen, ports }: NewNode): Promise<string> {
+export async function freeMetricsAddress(network: Network, { listen, ports }: NewNode): Promise<string> {
   const host = listen.startsWith('127.') || listen === '::1' ? listen : '127.0.0.1';
   const isFree = (port: number) =>
-    tryListening(host, port).then(
+    tryListening(network, host, port).then(
       () => !Object.values(ports).includes(port),
       () => false,
     );
@@ -106,9 +108,9 @@ export async function freeMetricsAddress({ listen, ports }: NewNode): Promise<st
  * A privileged port is left to the start, which may have other rights. On all addresses, DNS has a socket for each, and starts beside
  * systemd-resolved on 127.0.0.53.
  */
-async function checkPort(node: NewNode, name: PortName): Promise<void> {
+async function checkPort(network: Network, node: NewNode, name: PortName): Promise<void> {
   try {
-    await tryListening(name === 'dns' ? localAddress(node) : node.listen, node.ports[name]);
+    await tryListening(network, name === 'dns' ? localAddress(node) : node.listen, node.ports[name]);
   } catch (error) {
     if (errorCode(error) === 'EACCES') return;
     if (errorCode(error) === 'EADDRINUSE')
@@ -122,25 +124,27 @@ async function checkPort(node: NewNode, name: PortName): Promise<void> {
 }
 
 /** Writes all files, or none. The configuration comes last. */
-export function writeFiles({ config }: NewNode, { configuration, secrets, agent }: NodeFiles): void {
+export function writeFiles(files: Files, { config }: NewNode, { configuration, secrets, agent }: NodeFiles): void {
   const written: string[] = [];
   const write = (path: string, content: string, mode: number) => {
-    writeFileSync(path, '', { flag: 'wx', mode });
+    files.writeFileSync(path, '', { flag: 'wx', mode });
     written.push(path);
-    writeFileSync(path, content, { flush: true });
-    chmodSync(path, mode);
-    syncFolder(dirname(path));
+    fillSynced(files, path, content, mode);
+    syncFolder(files, dirname(path));
   };
   try {
     for (const [path, content] of secrets) {
-      makeSyncedFolder(dirname(path));
+      makeSyncedFolder(files, dirname(path));
       write(path, content, 0o600);
     }
-    if (mkdirSync(dirname(config), { recursive: true }) !== undefined) chmodSync(dirname(config), 0o755);
+    if (!files.existsSync(dirname(config))) {
+      makeSyncedFolder(files, dirname(config), 0o777);
+      files.chmodSync(dirname(config), 0o755);
+    }
     if (agent !== undefined) write(agent.path, agent.configuration, 0o644);
     write(config, configuration, 0o644);
   } catch (error) {
-    for (const path of written) rmSync(path, { force: true });
+    for (const path of written) files.rmSync(path, { force: true });
     throw error;
   }
 }

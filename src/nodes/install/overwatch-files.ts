@@ -1,5 +1,4 @@
 /** The configuration, secrets and certificates of a new overwatch: the first one, or one that a peer has admitted. */
-import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { generateGossipKey } from '../../cluster/gossip/host/gossip-keys.ts';
@@ -10,6 +9,7 @@ import type { OverwatchAdmission } from '../../cluster/peers/join-protocol.ts';
 import { markFile } from '../../engine/backup/unconfirmed-mark.ts';
 import { credentialsReference, initialGuards } from '../../inputs/configuration/shared-settings.ts';
 import { yamlText } from '../../inputs/configuration/yaml/yaml-text.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { credentialsOf, gossipAddresses, listenAddress, localAddress, type NewNode, type NodeFiles } from './new-node.ts';
 
 export interface OverwatchFiles extends NodeFiles {
@@ -43,7 +43,7 @@ const comments = {
 /** Overwatches that join copy these, with all other settings that decide answers. */
 export const initialValidation = { retry_interval: '2s', recheck_region_after: 3, tls_resumption: true } as const;
 
-export function firstOverwatch(zone: string, serverNetworks: readonly string[] | undefined): OverwatchSetup {
+export function firstOverwatch(randomness: Randomness, zone: string, serverNetworks: readonly string[] | undefined): OverwatchSetup {
   const overwatch = {
     server_networks: serverNetworks,
     validation: initialValidation,
@@ -51,11 +51,12 @@ export function firstOverwatch(zone: string, serverNetworks: readonly string[] |
     dnssec: { bootstrap: true },
   };
   const settings = { dns: { zones: [zone], return_last_healthy: true, return_drained: false }, overwatch };
-  return { settings, secrets: { 'gossip.key': generateGossipKey() }, peers: [], nameserver: 'ns1' };
+  return { settings, secrets: { 'gossip.key': generateGossipKey(randomness) }, peers: [], nameserver: 'ns1' };
 }
 
 /** `identity`: the certificate that the peers have pinned. Omitted: the first start creates one. */
 export function overwatchFiles(
+  randomness: Randomness,
   node: NewNode,
   { settings, secrets, peers, nameserver, replaced, apiNetworks = [] }: OverwatchSetup,
   identity?: OwnCertificate,
@@ -63,8 +64,8 @@ export function overwatchFiles(
   const { name, address, dataDir } = node;
   const folder = credentialsOf(node);
   const local = localAddress(node);
-  const api = makeAuthority(name, [...new Set([address, local])]);
-  const own = { 'admin.token': randomBytes(24).toString('hex'), 'api.crt': pemOf(api), 'api.key': keyPem(api.privateKey) };
+  const api = makeAuthority(randomness, name, [...new Set([address, local])]);
+  const own = { 'admin.token': randomness.bytes(24).toString('hex'), 'api.crt': pemOf(api), 'api.key': keyPem(api.privateKey) };
   const files = new Map(Object.entries({ ...secrets, ...own }).map(([file, content]) => [join(folder, file), content]));
   // Resolvers may query a replacement before it has any name.
   if (replaced !== undefined) files.set(...markFile(dataDir, 'recovering'));

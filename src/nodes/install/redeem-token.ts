@@ -12,6 +12,7 @@ import {
   redeem,
 } from '../../cluster/peers/join-protocol.ts';
 import { PeerError } from '../../cluster/peers/operation.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { NewNode } from './new-node.ts';
 
 export { type OverwatchAdmission, parseJoinToken } from '../../cluster/peers/join-protocol.ts';
@@ -26,34 +27,36 @@ const timeoutMs = 60_000;
 
 /** `certificate`: an overwatch is a member under it. */
 export async function redeemToken(
+  host: Host,
   token: JoinToken & { readonly role: 'overwatch' | 'agent' },
   node: NewNode,
   { region, containers }: { readonly region?: string | undefined; readonly containers?: true | undefined },
 ): Promise<{ readonly admission: OverwatchAdmission | AgentAdmission; readonly certificate: OwnCertificate }> {
   const { role, secret } = token;
-  const certificate = makeCertificate({ role, id: node.name, now: Date.now() });
+  const certificate = makeCertificate(host.randomness, { role, id: node.name, now: host.time.wall() });
   const url = `https://${joinHostPort(node.address, node.ports.peer)}`;
   const request: JoinRequest =
     role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url, containers, canReplace: true };
-  const admission = await requestAdmission(token, request, certificate);
+  const admission = await requestAdmission(host, token, request, certificate);
   if (admission.role === 'cluster') throw new TokenRejected('the token is for a Kubernetes cluster', 'use it unchanged');
   return { admission, certificate };
 }
 
 /** The admission names the cluster, so the certificate of this request is not the one that its agent uses. */
-export async function redeemClusterToken(token: JoinToken): Promise<ClusterAdmission> {
-  const certificate = makeCertificate({ role: 'agent', id: 'cluster', now: Date.now() });
-  const admission = await requestAdmission(token, { role: 'cluster', secret: token.secret }, certificate);
+export async function redeemClusterToken(host: Host, token: JoinToken): Promise<ClusterAdmission> {
+  const certificate = makeCertificate(host.randomness, { role: 'agent', id: 'cluster', now: host.time.wall() });
+  const admission = await requestAdmission(host, token, { role: 'cluster', secret: token.secret }, certificate);
   if (admission.role !== 'cluster') throw new TokenRejected(`the token is for an ${admission.role}`, 'use it unchanged');
   return admission;
 }
 
 async function requestAdmission(
+  host: Host,
   { url, fingerprint }: JoinToken,
   request: JoinRequest,
   certificate: OwnCertificate,
 ): Promise<OverwatchAdmission | AgentAdmission | ClusterAdmission> {
-  const inviter = connectPeer({ url, fingerprint }, { certificate, rotation: null }, () => {});
+  const inviter = connectPeer(host, { url, fingerprint }, { certificate, rotation: null }, () => {});
   try {
     const admission = await inviter.request(redeem, request, timeoutMs);
     if ('error' in admission) throw new TokenRejected(admission.error, admission.remedy);

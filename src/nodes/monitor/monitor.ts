@@ -1,7 +1,6 @@
 /** A monitor node is this list of features. They stop in the reverse order. */
 
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import type { LeaseStatus } from '../../cluster/leases/lease-keeper.ts';
 import type { RegisterMetrics } from '../../outputs/metrics/metrics.ts';
 import { logHeadMetrics } from '../features/audit/metrics.ts';
@@ -9,6 +8,7 @@ import { prepareExports, setupExports } from '../features/exports/setup.ts';
 import { setupMonitors } from '../features/monitors/setup.ts';
 import { problemRoutes } from '../features/problems/routes.ts';
 import { setupProblems } from '../features/problems/setup.ts';
+import type { NodeHost } from '../node-host.ts';
 import type { NodeOptions, RunningNode } from '../node-runner.ts';
 import { runNode } from '../node-runner.ts';
 
@@ -17,14 +17,14 @@ export interface MonitorNode extends RunningNode {
   readonly lease: () => LeaseStatus;
 }
 
-export function startMonitor(options: NodeOptions): Promise<MonitorNode> {
-  return runNode(options, async (runner) => {
+export function startMonitor(options: NodeOptions, host: NodeHost): Promise<MonitorNode> {
+  return runNode(options, host, async (runner) => {
     const { monitor: settings } = options.configuration;
     assert(settings !== undefined, 'a configuration in monitor mode has monitors');
     const exports = prepareExports(options.configuration);
     let firstUnsummarized = (): number => 0;
     const firstNeeded = () => Math.min(exports.firstNeeded(), firstUnsummarized());
-    const data = { folder: resolve(settings.data_dir), nodeId: settings.node_id, firstNeeded };
+    const data = { folder: host.system.resolve(settings.data_dir), nodeId: settings.node_id, firstNeeded };
     const { node, configure, serve, reportReady } = await runner.open(data);
     const startedAt = Math.floor(node.world.clock.now());
     await configure();
@@ -37,7 +37,8 @@ export function startMonitor(options: NodeOptions): Promise<MonitorNode> {
     const { list } = setupProblems(node, { ...monitoring.facts, ...exportFacts });
     node.routes((api, context) => problemRoutes(api, context, { list }));
 
-    const running = await serve();
+    const checks = host.probes.checks();
+    const running = await serve({ check: (target, signal) => checks[target.type](target, signal) });
     const { monitors, position } = node.engine.state;
     const ports = { api: running.apiPort, metrics: running.metricsPort };
     node.logger.info({ node: node.world.log.node, ...ports, monitors: monitors.size, lease: lease().state, position }, 'serving');

@@ -31,7 +31,7 @@ export function keepRecord(node: Node, hasRecord: boolean): Promise<void> {
     if (!isNeeded || log.synced.position === 0) return;
     const members = changesOf([...(state.intent.get('peer')?.values() ?? [])].flat());
     try {
-      await writeMembership(folder, { node: log.node, position: log.synced.position, members });
+      await writeMembership(node.host.files, folder, { node: log.node, position: log.synced.position, members });
     } catch (error) {
       logger.warn({ err: error, remedy: `let this user write ${recordPath(folder)}` }, 'cannot write membership record');
       writeAfter(retryMs);

@@ -3,14 +3,12 @@
  * the reverse order, so publishers end before their lease is released.
  */
 
-import { resolve } from 'node:path';
 import { CodedError } from '../../base/program-error.ts';
 import { followCauses } from '../../cluster/peers/current-causes.ts';
 import { needsConfirmation } from '../../cluster/recovery/data-status.ts';
-import { startSpareThreads } from '../../dns/server/spare-threads.ts';
-import { threadsFor } from '../../dns/server/table-server.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { setupAcme } from '../features/acme/setup.ts';
@@ -38,6 +36,7 @@ import { setupReadiness } from '../features/readiness/setup.ts';
 import { setupRecovery } from '../features/recovery/setup.ts';
 import { setupTraffic } from '../features/traffic/setup.ts';
 import { setupTrafficMoves } from '../features/traffic-moves/setup.ts';
+import type { NodeHost } from '../node-host.ts';
 import type { NodeOptions, RunningNode } from '../node-runner.ts';
 import { runNode } from '../node-runner.ts';
 
@@ -47,15 +46,15 @@ export interface Overwatch extends RunningNode {
   readonly gossipPort: number | null;
 }
 
-export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
-  return runNode(options, async (runner) => {
+export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Overwatch> {
+  return runNode(options, host, async (runner) => {
     const { configuration, logger } = options;
-    checkZones(configuration, logger);
-    const dnsThreads = startSpareThreads(threadsFor(configuration.dns.workers));
-    runner.onStop(dnsThreads.close);
-    const folder = resolve(configuration.overwatch.data_dir);
+    checkZones(host.network, configuration, logger);
+    const workers = await host.startDnsWorkers(configuration.dns.workers);
+    runner.onStop(workers.close);
+    const folder = host.system.resolve(configuration.overwatch.data_dir);
     // Before the log: Traefik may start at the same time, and gets the last document.
-    const traefik = await openTraefik({ configuration, folder, logger, onStop: runner.onStop });
+    const traefik = await openTraefik(host, { configuration, folder, logger, onStop: runner.onStop });
     const exports = prepareExports(configuration);
     const nodeId = configuration.overwatch.identity.node_id;
     const changes = prepareChanges();
@@ -73,7 +72,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const history = changes.setup(node, () => countries.geography.databases);
     const dnssec = await setupDnssec(node, peers.channel, recovery);
     await peers.hasPeerTime;
-    const answers = await setupAnswers(node, { countries, dnssec, recovery, incomplete: peers.joining.incomplete });
+    const answers = await setupAnswers(node, { countries, dnssec, recovery, incomplete: peers.joining.incomplete, workers });
     setupAudit(node);
     const checks = setupChecks(node);
     const { agents, facts: agentFacts } = await setupAgents(node, peers, isUnconfirmed);
@@ -99,7 +98,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const { answersLike } = peers.joining;
     recovery.start({ fetchKeys: dnssec.fetchKeys, answersLike, isChecked: checks.isReady, isPublished: answers.publisher.isCurrent });
     await peers.open(answers.publisher.isCurrent);
-    const dnsPort = await setupDns(node, answers, dnsThreads, updates);
+    const dnsPort = await setupDns(node, answers, workers, updates);
     const publishers = setupPublishers(node, {
       answerOf: answers.readers.writer.answerOf,
       // It would delete the records of names that it does not know.
@@ -129,8 +128,8 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     };
     const problems = setupProblems(node, facts, causes);
     if (configuration.api.enabled) {
-      const { overwatchRoutes } = await import('./overwatch-routes.ts');
-      const { setupAvailability } = await import('../features/availability/setup.ts');
+      const { overwatchRoutes } = await host.time.waitFor(import('./overwatch-routes.ts'));
+      const { setupAvailability } = await host.time.waitFor(import('../features/availability/setup.ts'));
       const { recentQueries } = node;
       node.routes(
         overwatchRoutes({
@@ -160,8 +159,8 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
 }
 
 /** Rejects zones that cannot be served, and logs warnings about the others. */
-function checkZones(configuration: Configuration, logger: Logger): void {
-  const { problems, warnings } = zoneSet(configuration, reachableListenAddresses(configuration.dns.listen_address));
+function checkZones(network: Network, configuration: Configuration, logger: Logger): void {
+  const { problems, warnings } = zoneSet(configuration, reachableListenAddresses(network, configuration.dns.listen_address));
   for (const warning of warnings) logger.warn(warning);
   if (problems.length === 0) return;
   throw new CodedError('zones-inconsistent', problems.join('\n'), 'correct dns.zones in the configuration');

@@ -19,7 +19,7 @@ const shutdownTimeoutMs = 300_000;
 export type SystemCommand = readonly [string, ...string[]];
 
 /** Folder of the configuration, the log and all data. */
-export const serviceFolder = (): string => hostPath('/var/lib/opengslb');
+export const serviceFolder = (): string => hostPath('/var/lib/opengslb', process.env);
 
 export interface Installation {
   /** Path of Node. */

@@ -2,9 +2,9 @@
  * Identifies the log of a node. The id is stored beside the log, so that it ends with it: a new log, which uses the same positions again,
  * has another one.
  */
-import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Files } from '../../platform/host/files.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { keepDamaged, replaceSynced } from '../../platform/synced-files.ts';
 
 export interface LogId {
@@ -17,12 +17,12 @@ export interface LogId {
 const form = /^[0-9a-f-]{36}$/;
 
 /** `directory`: that of the log. */
-export function openLogId(directory: string): LogId {
+export function openLogId(host: Host, directory: string): LogId {
   const path = join(directory, 'export-id');
-  let id = readId(path);
+  let id = readId(host.files, path);
   function create(): string {
-    const created = randomUUID();
-    replaceSynced(path, created, 0o600);
+    const created = host.randomness.uuid();
+    replaceSynced(host.files, path, created, 0o600);
     id = created;
     return created;
   }
@@ -34,13 +34,13 @@ export function openLogId(directory: string): LogId {
   };
 }
 
-function readId(path: string): string | undefined {
+function readId(files: Files, path: string): string | undefined {
   try {
-    const text = readFileSync(path, 'utf8').trim();
+    const text = files.readFileSync(path, 'utf8').trim();
     if (form.test(text)) return text;
   } catch {
     // There is none yet, or it is kept below.
   }
-  keepDamaged(path);
+  keepDamaged(files, path);
   return undefined;
 }

@@ -16,6 +16,7 @@ import type { EventSource } from '../../engine/log/log.ts';
 import type { ReplaySource } from '../../engine/log/offline-log.ts';
 import type { Event } from '../../events/event.ts';
 import { readLine } from '../../events/ndjson.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { openPostgres, type Query } from '../../platform/postgres/postgres.ts';
 import { eventsTable } from './postgres-events.ts';
 
@@ -118,9 +119,13 @@ const findStart = `select coalesce(
   1) as position`;
 
 /** Rejects with an error that has a remedy, and never contains the password. */
-export async function openPostgresSource(text: string, { skipBad }: { readonly skipBad: boolean }): Promise<ReplaySource> {
+export async function openPostgresSource(
+  network: Network,
+  text: string,
+  { skipBad }: { readonly skipBad: boolean },
+): Promise<ReplaySource> {
   const selection = parseSelection(text);
-  const postgres = openPostgres({ url: selection.url, timeoutMs, connectionsMax: 1 });
+  const postgres = openPostgres(network, { url: selection.url, timeoutMs, connectionsMax: 1 });
   const { query } = postgres;
   const bad: BadLines = { count: 0, first: [] };
 

@@ -6,6 +6,7 @@
 
 import { formatTime } from '../../base/format-time.ts';
 import type { Event } from '../../events/event.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { openPostgres, type Postgres, type Query, withTables } from '../../platform/postgres/postgres.ts';
 import { PostgresError } from '../../platform/postgres/postgres-error.ts';
 import type { Checkpoint, Delivery, ExportedEvent, ExportTarget, Receipt } from './export-target.ts';
@@ -65,8 +66,8 @@ export interface PostgresTargetOptions {
 const contentErrors = /^(22|23(?!514)|54|P0001)/;
 
 /** Throws a `PostgresError` if the URL is not valid. */
-export function openPostgresTarget({ url, logId, node, table, timeoutMs = 30_000 }: PostgresTargetOptions): ExportTarget {
-  const postgres = openPostgres({ url, timeoutMs, connectionsMax: 1 });
+export function openPostgresTarget(network: Network, { url, logId, node, table, timeoutMs = 30_000 }: PostgresTargetOptions): ExportTarget {
+  const postgres = openPostgres(network, { url, timeoutMs, connectionsMax: 1 });
   const { name, failureMessage, encode } = table;
   const creating = <T>(work: () => Promise<T>) => withTables(postgres.query, [checkpointsTable, gapsTable, ...table.tables], work);
   /** The log whose checkpoint was read last. */

@@ -6,6 +6,7 @@
 import { createRequire } from 'node:module';
 import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 
 export interface MetricOptions {
@@ -73,19 +74,19 @@ export const disabledExposition: Exposition = {
 };
 
 /** Includes the library's process metrics, `process_*` and `nodejs_*`. */
-export function createExposition(): Exposition {
+export function createExposition(host: Host): Exposition {
   const { collectDefaultMetrics, Registry } = require('prom-client') as typeof import('prom-client');
   const register = new Registry();
-  collectDefaultMetrics({ register });
+  if (host.system.isMeasurable) collectDefaultMetrics({ register });
   /** Each returns the text of one metric. */
   const writers: (() => Promise<string>)[] = [];
   const countedHistogram: Exposition['countedHistogram'] = (options, read) => {
-    writers.push(() => runInSlices(histogramText(options, read())));
+    writers.push(() => runInSlices(host.time, histogramText(options, read())));
   };
 
   return {
-    counter: (options, read) => writers.push(() => runInSlices(textOf('counter', options, read()))),
-    gauge: (options, read) => writers.push(async () => runInSlices(textOf('gauge', options, await read()))),
+    counter: (options, read) => writers.push(() => runInSlices(host.time, textOf('counter', options, read()))),
+    gauge: (options, read) => writers.push(async () => runInSlices(host.time, textOf('gauge', options, await read()))),
     histogram(options) {
       const { buckets } = options;
       const series = new Map<string, { readonly labels: readonly string[]; readonly counts: number[]; sum: number }>();

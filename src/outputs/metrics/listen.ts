@@ -5,6 +5,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { limitConnections } from '../../platform/connection-limit.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { ListenError, openHttpListener } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Metrics } from './metrics.ts';
@@ -32,24 +33,25 @@ export interface MetricsListener {
  * Listens on `host:port`. Port 0 selects a free port; without a host, it listens on all addresses. Rejects with a
  * ListenError.
  */
-async function listenMetrics(metrics: ReadableMetrics, listenAddress: string, probes: Probes): Promise<MetricsListener> {
+async function listenMetrics(network: Network, metrics: ReadableMetrics, listenAddress: string, probes: Probes): Promise<MetricsListener> {
   const { requestMsMax } = limits;
   const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
   const paths = new Map(Object.entries({ '/health': () => undefined, ...probes }));
   const server = createServer(timeouts, (request, response) => void answer(metrics, paths, request, response));
   limitConnections(server, limits.connectionsMax);
-  return openHttpListener(server, 'metrics', listenAddress);
+  return openHttpListener(network, server, 'metrics', listenAddress);
 }
 
 /** Undefined: the listener is not required, and cannot start. */
 export async function serveMetrics(
+  network: Network,
   metrics: ReadableMetrics,
   { address, required = true }: Configuration['metrics'],
   logger: Logger,
   probes: Probes = {},
 ): Promise<MetricsListener | undefined> {
   try {
-    return await listenMetrics(metrics, address, probes);
+    return await listenMetrics(network, metrics, address, probes);
   } catch (error) {
     if (required || !(error instanceof ListenError)) throw error;
     logger.error({ reason: error.message, remedy: error.remedy }, 'metrics are not served');

@@ -6,6 +6,7 @@
 import { hasOldWords, type OldRelease } from '../../base/compatibility/mode.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exposition } from './exposition.ts';
@@ -47,8 +48,8 @@ export interface Metrics {
 
 const removingTypes: ReadonlySet<Event['type']> = new Set(['server.deregistered', 'server.updated', 'agent.revoked', 'agent.forgotten']);
 
-export function createMetrics(options: MetricsOptions): Metrics {
-  const exposition = hasOldWords(options.compatibility) ? withOldMetrics(createExposition()) : createExposition();
+export function createMetrics(host: Host, options: MetricsOptions): Metrics {
+  const exposition = hasOldWords(options.compatibility) ? withOldMetrics(createExposition(host)) : createExposition(host);
   processMetrics(exposition, options.lostLines);
   const node = nodeMetrics(exposition, options);
   const features: MetricHooks[] = [{ onEvent: node.count }];

@@ -3,6 +3,8 @@
  * rank among those that respond, and then sends what no other one has sent. A message is recorded after its delivery, so the next rank takes
  * over from a node that fails, and each side of a partition sends. It does not while the receiver has a message and is slow to confirm it.
  */
+
+import type { Host } from '../../platform/host/host.ts';
 import type { Causes } from '../../projections/causes/causes.ts';
 import type { Problems } from '../../projections/problems/problems.ts';
 import { type CauseChange, type NotifiableCause, sentRecordOf, withLabels } from './cause-changes.ts';
@@ -48,13 +50,13 @@ interface Running {
 const intervalMsMax = 2_000;
 
 /** Serves the peers from now on. */
-export function createCauseNotifier(options: CauseNotifierOptions): CauseNotifier {
+export function createCauseNotifier(host: Host, options: CauseNotifierOptions): CauseNotifier {
   const { node, clock } = options;
   const aborting = new AbortController();
   const recipients = new Map<string, CauseRecipient>();
   const updateRecipients = () =>
     followWebhooks(recipients, options.webhooks(), (settings) => {
-      const webhook = createWebhook(settings, { ...options, signal: aborting.signal });
+      const webhook = createWebhook(host, settings, { ...options, signal: aborting.signal });
       return { webhook, sent: new Map(), waiting: new Map(), grewAt: 0, repeatedAt: 0, delivering: [], peersDelivering: new Set<string>() };
     });
   updateRecipients();

@@ -5,6 +5,8 @@
  * The note is written before a message as well: after a crash, the successor knows which changes may have arrived, and repeats them with the
  * same id. Writing it fails if another node holds the lease.
  */
+
+import type { Host } from '../../platform/host/host.ts';
 import type { MonitorState, Monitors } from '../../projections/monitors/monitors.ts';
 import { selectionOf } from '../../projections/monitors/webhook-routing.ts';
 import type { SentStatuses } from './lease-note.ts';
@@ -38,17 +40,22 @@ export interface Notifier {
   stop(): Promise<void>;
 }
 
-export function startNotifier(options: NotifierOptions): Notifier {
+export function startNotifier(host: Host, options: NotifierOptions): Notifier {
   const { datacenter, monitors, isInMaintenance, clock, logger } = options;
   const aborting = new AbortController();
   const recipients = new Map<string, Recipient>();
-  const currentSession = openSessions(options);
+  const currentSession = openSessions(host, options);
   /** Since when this node runs the checks; undefined: it does not. */
   let activeSince: number | undefined;
 
   const updateRecipients = () =>
     followWebhooks(recipients, options.webhooks(), (settings) => {
-      return createRecipient({ webhook: createWebhook(settings, { ...options, signal: aborting.signal }), datacenter, monitors, clock });
+      return createRecipient({
+        webhook: createWebhook(host, settings, { ...options, signal: aborting.signal }),
+        datacenter,
+        monitors,
+        clock,
+      });
     });
 
   function reportedStatuses(token: number, since: number): ReadonlyMap<string, CurrentStatus> {

@@ -11,7 +11,6 @@
  * commands, so that their sum does not grow with the recipients or with a reply that never ends.
  */
 import { isIP, type Socket } from 'node:net';
-import { hostname } from 'node:os';
 import { unescape as percentDecoded } from 'node:querystring';
 import { Readable } from 'node:stream';
 import { durationText } from '../../base/values/duration.ts';
@@ -26,6 +25,7 @@ import { createTlsContexts } from '../../inputs/health/connection/tls-contexts.t
 import { printableReason, reasonOfCode } from '../../inputs/health/failure-reasons.ts';
 import { urlTarget } from '../../inputs/health/url-target.ts';
 import type { Clock } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Outcome, SendOptions } from './send-message.ts';
 
 export interface Email {
@@ -64,7 +64,7 @@ interface SmtpError extends Error {
 }
 
 /** Never rejects. */
-export async function sendEmail(email: Email, options: EmailOptions): Promise<Outcome> {
+export async function sendEmail(host: Host, email: Email, options: EmailOptions): Promise<Outcome> {
   const { timeoutMs, signal, mayStillSend, clock, deadlines } = options;
   const { from, to, subject, text, connection } = email;
   const url = URL.canParse(email.url) ? new URL(email.url) : undefined;
@@ -79,24 +79,23 @@ export async function sendEmail(email: Email, options: EmailOptions): Promise<Ou
     headers: {},
     expectedStatus: [],
   };
-  const [{ default: SmtpConnection }, { default: MailComposer }] = await Promise.all([
-    import('nodemailer/lib/smtp-connection'),
-    import('nodemailer/lib/mail-composer'),
-  ]);
-  const tlsContexts = createTlsContexts();
+  const [{ default: SmtpConnection }, { default: MailComposer }] = await host.time.waitFor(
+    Promise.all([import('nodemailer/lib/smtp-connection'), import('nodemailer/lib/mail-composer')]),
+  );
+  const tlsContexts = createTlsContexts(undefined, host);
   let isSent = false;
   let outcome: Outcome | undefined;
 
   const converse = (attempt: Attempt, socket: Socket) => {
     attempt.enter('firstByte');
     attempt.clearDeadline();
-    const host = target.serverName ?? tlsServerName(target.address);
+    const serverName = target.serverName ?? tlsServerName(target.address);
     const { secureContext } = tlsContexts.get(target);
-    const tls = { secureContext, rejectUnauthorized: target.verifyTls, ...(isIP(host) === 0 && { servername: host }) };
+    const tls = { secureContext, rejectUnauthorized: target.verifyTls, ...(isIP(serverName) === 0 && { servername: serverName }) };
     const hasLogin = url.username !== '';
-    const name = clientName(hostname(), proxyOf(target) === undefined ? socket.localAddress : undefined, from);
+    const name = clientName(attempt.host.name, proxyOf(target, attempt.host.env) === undefined ? socket.localAddress : undefined, from);
     const security = { secure, secured: secure, requireTLS: hasLogin, tls };
-    const session = new SmtpConnection({ connection: socket, host, name, ...security, ...libraryTimeouts });
+    const session = new SmtpConnection({ connection: socket, host: serverName, name, ...security, ...libraryTimeouts });
     let cancelDeadline = () => {};
     attempt.atEnd(() => {
       cancelDeadline();
@@ -140,8 +139,11 @@ export async function sendEmail(email: Email, options: EmailOptions): Promise<Ou
       session.login({ user: percentDecoded(url.username), pass: percentDecoded(url.password) }, send);
     });
   };
-  const { error } = await attempt(target, signal, (attempt) =>
-    openConnection(attempt, { tlsContexts }, (socket) => converse(attempt, socket)),
+  const { error } = await attempt(
+    target,
+    signal,
+    (attempt) => openConnection(attempt, { tlsContexts }, (socket) => converse(attempt, socket)),
+    host,
   );
   return outcome ?? { kind: isSent ? 'unclear' : 'rejected', reason: String(signal.aborted ? signal.reason : error) };
 }

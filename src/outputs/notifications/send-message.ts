@@ -12,6 +12,8 @@ import type { CheckTarget } from '../../inputs/health/check.ts';
 import { type Forwarding, hostHeader, openConnection } from '../../inputs/health/connection/connection.ts';
 import { createTlsContexts } from '../../inputs/health/connection/tls-contexts.ts';
 import { urlTarget } from '../../inputs/health/url-target.ts';
+import type { Host } from '../../platform/host/host.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { parseRetryAfter } from '../../platform/http-request.ts';
 
 export interface Request {
@@ -53,7 +55,7 @@ export interface SendOptions {
 }
 
 /** Never rejects. */
-export async function sendMessage(message: Request, { timeoutMs, signal, mayStillSend }: SendOptions): Promise<Outcome> {
+export async function sendMessage(host: Host, message: Request, { timeoutMs, signal, mayStillSend }: SendOptions): Promise<Outcome> {
   const { headers, body, connection = {} } = message;
   const url = parseMonitorUrl(message.url);
   if (typeof url === 'string') return { kind: 'rejected', reason: 'the URL is not valid' };
@@ -84,21 +86,24 @@ export async function sendMessage(message: Request, { timeoutMs, signal, mayStil
       headers: { Host: hostHeader(target), ...headers, ...forwarding?.headers, 'Content-Length': Buffer.byteLength(body) },
     });
     isSent = true;
-    post.on('error', attempt.fail).once('response', (response) => end(outcomeOf(response, message)));
+    post.on('error', attempt.fail).once('response', (response) => end(outcomeOf(attempt.host.time, response, message)));
     post.end(body);
   };
   // Messages are rare, so each reads the TLS files again.
-  const options = { tlsContexts: createTlsContexts() };
-  const { error } = await attempt(target, signal, (attempt) =>
-    openConnection(attempt, options, (socket, forwarding) => send(attempt, socket, forwarding)),
+  const options = { tlsContexts: createTlsContexts(undefined, host) };
+  const { error } = await attempt(
+    target,
+    signal,
+    (attempt) => openConnection(attempt, options, (socket, forwarding) => send(attempt, socket, forwarding)),
+    host,
   );
   return outcome ?? { kind: isSent ? 'unclear' : 'rejected', reason: signal.aborted ? 'the node stopped' : String(error) };
 }
 
-function outcomeOf({ statusCode: status = 0, headers }: IncomingMessage, { retryAfterUnitMs }: Request): Outcome {
+function outcomeOf(time: Time, { statusCode: status = 0, headers }: IncomingMessage, { retryAfterUnitMs }: Request): Outcome {
   if (status >= 200 && status < 300) return { kind: 'accepted' };
   const isRejected = (status >= 300 && status < 500) || status === 502 || status === 503;
-  const retryAfterMs = parseRetryAfter(headers['retry-after'], Date.now(), retryAfterUnitMs);
+  const retryAfterMs = parseRetryAfter(headers['retry-after'], time.wall(), retryAfterUnitMs);
   return {
     kind: isRejected ? 'rejected' : 'unclear',
     reason: `the receiver answered ${status}${status >= 300 && status < 400 ? '; redirects are not followed' : ''}`,

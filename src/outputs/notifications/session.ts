@@ -11,6 +11,7 @@
  */
 import { z } from 'zod';
 import type { LeaseKeeper } from '../../cluster/leases/lease-keeper.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import { replaceSynced } from '../../platform/synced-files.ts';
@@ -53,8 +54,8 @@ const copyBytesMax = 256 * 1024 * 1024;
 const emptyNote = encodeNote(new Map());
 
 /** Returns the function to call before each comparison. It never rejects. Undefined: this node may not notify now. */
-export function openSessions({ lease, handovers, file, logger }: SessionOptions): () => Promise<Session | undefined> {
-  let copy = readCopy(file, logger);
+export function openSessions(host: Host, { lease, handovers, file, logger }: SessionOptions): () => Promise<Session | undefined> {
+  let copy = readCopy(host, file, logger);
   let { stored } = copy;
   const sent: SentByWebhook = decodeNote(copy.sent) ?? new Map();
   /** The term in which the note was read, and the one in which the store rejected it since. */
@@ -87,7 +88,7 @@ export function openSessions({ lease, handovers, file, logger }: SessionOptions)
 
   function writeCopy(text: string): void {
     if (file === undefined || (copy.stored === stored && copy.sent === text)) return;
-    replaceSynced(file, JSON.stringify({ stored, sent: text }), 0o600);
+    replaceSynced(host.files, file, JSON.stringify({ stored, sent: text }), 0o600);
     copy = { stored, sent: text };
   }
 
@@ -152,9 +153,9 @@ export function openSessions({ lease, handovers, file, logger }: SessionOptions)
   };
 }
 
-function readCopy(file: string | undefined, logger: SessionOptions['logger']): z.output<typeof copyShape> {
+function readCopy(host: Host, file: string | undefined, logger: SessionOptions['logger']): z.output<typeof copyShape> {
   try {
-    const text = file === undefined ? undefined : readPrivateFile(file, copyBytesMax);
+    const text = file === undefined ? undefined : readPrivateFile(host, file, copyBytesMax);
     if (text !== undefined) return copyShape.parse(JSON.parse(text.toString()));
   } catch {
     logger.warn({ file }, 'stored notifications are damaged, some are repeated');

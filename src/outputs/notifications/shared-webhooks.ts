@@ -1,8 +1,9 @@
 /** The secrets of shared webhooks: stores those of an applied file, and joins them with the intent for the notifier. */
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { isSame } from '../../base/plain-data.ts';
 import type { SharedSecrets } from '../../cluster/peers/shared-secrets.ts';
 import type { ApplyFile } from '../../commands/configuration/applied-file.ts';
+import type { Randomness } from '../../platform/host/randomness.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import type { Intent } from '../../projections/intent/intent.ts';
 import { openSettings, sharedWebhooksOf, webhookSecrets } from '../../projections/intent/shared-webhooks.ts';
@@ -21,7 +22,12 @@ export interface PreparedWebhooks {
 }
 
 /** Unchanged secrets keep their digest. It is public, so new ones get a salt, without which a guess could be tested. */
-export function prepareWebhooks(written: readonly WebhookSettings[] | undefined, intent: Intent, secrets: Secrets): PreparedWebhooks {
+export function prepareWebhooks(
+  randomness: Randomness,
+  written: readonly WebhookSettings[] | undefined,
+  intent: Intent,
+  secrets: Secrets,
+): PreparedWebhooks {
   if (written === undefined) return { fields: {}, newSecrets: [], replacesSecrets: false };
   const shared = sharedWebhooksOf(intent);
   const newSecrets: string[] = [];
@@ -31,7 +37,7 @@ export function prepareWebhooks(written: readonly WebhookSettings[] | undefined,
     const [current, wanted] = [digest && secretsIn(secrets, digest), webhookSecrets.parse(webhook)];
     if (digest !== undefined && isSame(current, wanted)) return digest;
     replacesSecrets ||= current !== undefined;
-    const text = JSON.stringify({ salt: randomBytes(32).toString('base64url'), ...wanted });
+    const text = JSON.stringify({ salt: randomness.bytes(32).toString('base64url'), ...wanted });
     newSecrets.push(text);
     return createHash('sha256').update(text).digest('hex');
   });

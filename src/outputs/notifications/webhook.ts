@@ -8,12 +8,13 @@ import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
+import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { type CauseMessage, causeTemplates } from './cause-templates.ts';
 import { type Content, discord, email, jsonContent, ntfy, pagerduty, slack, teams } from './formats.ts';
 import { type Message, templates } from './monitor-templates.ts';
 import { type Email, type MailDeadlines, sendEmail } from './send-email.ts';
-import { type Outcome, type Request, sendMessage } from './send-message.ts';
+import { type Outcome, type Request, type SendOptions, sendMessage } from './send-message.ts';
 import type { Summary } from './summary.ts';
 
 /** With its secrets, unless it is shared and this node has not received them. */
@@ -54,7 +55,7 @@ export interface WebhookWorld {
   /** Aborted when the node stops. */
   readonly signal: AbortSignal;
   /** Default: over HTTP. */
-  readonly transport?: typeof sendMessage;
+  readonly transport?: (message: Request, options: SendOptions) => Promise<Outcome>;
 }
 
 const withoutSecrets = 'this node lacks its URL and secrets; connect it to a peer that has them, or apply the webhook again';
@@ -72,8 +73,8 @@ const backoff = { firstMs: 5_000, maxMs: 300_000 };
  */
 const spacingMs: Partial<Record<WebhookSettings['template'], number>> = { teams: 12_000, ntfy: 5_000, pagerduty: 500 };
 
-export function createWebhook(initial: WebhookSettings, world: WebhookWorld): Webhook {
-  const { clock, random, logger, version, signal, transport = sendMessage } = world;
+export function createWebhook(host: Host, initial: WebhookSettings, world: WebhookWorld): Webhook {
+  const { clock, random, logger, version, signal, transport = (message, options) => sendMessage(host, message, options) } = world;
   let [accepted, failed, failedInRow, retryAt, spacedUntil] = [0, 0, 0, 0, 0];
   let error: string | undefined;
   let settings = initial;
@@ -87,7 +88,7 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
     if (signal.aborted) stop();
     signal.addEventListener('abort', stop);
     mailing.add(ending);
-    const outcome = await sendEmail(content, { timeoutMs, signal: ending.signal, mayStillSend, clock, deadlines });
+    const outcome = await sendEmail(host, content, { timeoutMs, signal: ending.signal, mayStillSend, clock, deadlines });
     mailing.delete(ending);
     signal.removeEventListener('abort', stop);
     return outcome;

@@ -10,8 +10,9 @@ import {
   type RecordSettings,
   type ZoneSettings,
 } from '../../events/settings/publishers.ts';
-import type { ActiveSecrets } from '../../inputs/configuration/reload.ts';
+import type { ActiveSecrets } from '../../inputs/configuration/reload/reload.ts';
 import { withSecrets } from '../../inputs/configuration/secrets.ts';
+import type { Host } from '../../platform/host/host.ts';
 import { mayChangeHosts } from '../../projections/agents/agent-host.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { cloudflareTargets } from './cloudflare/cloudflare-target.ts';
@@ -29,8 +30,6 @@ export interface RecordPublisherOptions extends Pick<Runtime, 'engine' | 'world'
   readonly isReady: () => boolean;
   /** Undefined: another node may write. */
   readonly permission: () => LeasePermission | undefined;
-  /** Opens the zone of a publisher. Default: at its provider. */
-  readonly openTarget?: (settings: RecordSettings) => RecordTarget;
 }
 
 export interface RecordPublishers {
@@ -50,12 +49,12 @@ interface Publisher {
   readonly open: () => RecordTarget;
 }
 
-export function prepareRecordPublishers(options: RecordPublisherOptions): RecordPublishers {
-  const { engine, world, secrets, answerOf, isReady, permission, logger, openTarget } = options;
+export function prepareRecordPublishers(host: Host, options: RecordPublisherOptions): RecordPublishers {
+  const { engine, world, secrets, answerOf, isReady, permission, logger } = options;
   const { state } = engine;
   const providers: { readonly [P in DnsProvider]: (settings: ZoneSettings<P>) => RecordTarget } = {
-    cloudflare: cloudflareTargets(world.clock),
-    dns_update: (settings) => createDnsUpdateTarget(settings, world),
+    cloudflare: cloudflareTargets(host, world.clock),
+    dns_update: (settings) => createDnsUpdateTarget(host, settings, world),
   };
   const openZone = <P extends DnsProvider>({ provider, settings }: PublishedZone<P>) => providers[provider](settings);
   /** By their settings as text. */
@@ -75,7 +74,7 @@ export function prepareRecordPublishers(options: RecordPublisherOptions): Record
       settings,
       permission,
       logger,
-      target: openTarget?.(settings) ?? open(),
+      target: open(),
       desired: () => (isReady() ? desiredRecords(state, settings, answerOf) : undefined),
       onPublished: (data) => engine.observe({ type: 'records.published', data }),
     });

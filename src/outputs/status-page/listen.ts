@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { Clock } from '../../platform/clock.ts';
 import { limitConnections } from '../../platform/connection-limit.ts';
+import type { Network } from '../../platform/host/network.ts';
 import { type HttpListener, openHttpListener } from '../../platform/listen.ts';
 import { contentSecurityPolicy, type PublicStatus, renderBadge, renderPage } from './render.ts';
 
@@ -25,7 +26,12 @@ export interface StatusPageListener extends HttpListener {
 }
 
 /** Rejects with a `ListenError`. */
-export async function listenStatusPage(read: () => Promise<PublicStatus>, address: string, clock: Clock): Promise<StatusPageListener> {
+export async function listenStatusPage(
+  network: Network,
+  read: () => Promise<PublicStatus>,
+  address: string,
+  clock: Clock,
+): Promise<StatusPageListener> {
   let cache: { until: number; readonly content: ReturnType<typeof prepare> } | undefined;
   const content = () => {
     if (cache !== undefined && clock.now() < cache.until) return cache.content;
@@ -45,7 +51,7 @@ export async function listenStatusPage(read: () => Promise<PublicStatus>, addres
   const clearCache = () => {
     cache = undefined;
   };
-  return { ...(await openHttpListener(server, 'status-page', address)), clearCache };
+  return { ...(await openHttpListener(network, server, 'status-page', address)), clearCache };
 }
 
 async function prepare(status: PublicStatus) {

@@ -3,9 +3,10 @@
  * would change what is read. The driver only handles the protocol: its own defaults and variables do not apply.
  */
 import { createRequire } from 'node:module';
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Client, ClientConfig } from 'pg';
+import type { Network } from '../host/network.ts';
 import { PostgresError, postgresError } from './postgres-error.ts';
 import { createLoginGuard, passwordOf } from './postgres-login.ts';
 import type { PostgresServer, PostgresTarget } from './postgres-url.ts';
@@ -40,7 +41,7 @@ const sessionConditions: Readonly<Record<string, string>> = {
 const nameOf = ({ host, port }: PostgresServer) => `${host}:${port}`;
 
 /** Returns a function that opens a connection, or rejects with a `PostgresError`. `timeoutMs`: for each attempt and each statement. */
-export function createConnector(target: PostgresTarget, timeoutMs: number): () => Promise<Connection> {
+export function createConnector(network: Network, target: PostgresTarget, timeoutMs: number): () => Promise<Connection> {
   const { servers, parameters } = target;
   // The server ends a statement as well: the driver only stops to wait.
   const settings = new Map(Object.entries({ statement_timeout: String(timeoutMs), ...fixedSettings }));
@@ -50,7 +51,7 @@ export function createConnector(target: PostgresTarget, timeoutMs: number): () =
   async function openWithSupported(server: PostgresServer, tls: ConnectionOptions | false): Promise<Client> {
     const sent = Object.fromEntries(settings);
     try {
-      return await openClient({ target, server, tls, settings: sent, timeoutMs });
+      return await openClient({ network, target, server, tls, settings: sent, timeoutMs });
     } catch (error) {
       const failure = postgresError(error, nameOf(server));
       const rejected = Object.keys(sent).filter((name) => failure.message.toLowerCase().includes(name.toLowerCase()));
@@ -120,6 +121,7 @@ export function createConnector(target: PostgresTarget, timeoutMs: number): () =
 }
 
 interface Attempt {
+  readonly network: Network;
   readonly target: PostgresTarget;
   readonly server: PostgresServer;
   readonly tls: ConnectionOptions | false;
@@ -127,13 +129,13 @@ interface Attempt {
   readonly timeoutMs: number;
 }
 
-async function openClient({ target, server, tls, settings, timeoutMs }: Attempt): Promise<Client> {
+async function openClient({ network, target, server, tls, settings, timeoutMs }: Attempt): Promise<Client> {
+  const socket = network.socketForDriver();
   // Loaded here, because most nodes have no database.
   const pg = require('pg') as typeof import('pg');
   const { parameters, startup } = target;
   const connectMs = 1_000 * Number(parameters.connect_timeout ?? 0);
   const { address, port } = server;
-  const socket = new Socket();
   const connect = socket.connect.bind(socket);
   const destination = address.startsWith('/') ? { path: `${address}/.s.PGSQL.${port}` } : { host: address, port };
   const client = new pg.Client({

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { type ConnectionOptions, checkServerIdentity, rootCertificates, type SecureContext, type SecureVersion } from 'node:tls';
 import { describeError } from '../../base/program-error.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
+import { machine } from '../host/machine.ts';
 import { createClientContext, systemBundles, TlsFileError } from '../tls-files.ts';
 import { invalidUrl, type PostgresParameters, readPostgresParameters } from './postgres-parameters.ts';
 
@@ -131,7 +132,7 @@ function contextOf(parameters: PostgresParameters, folder: string, environment: 
   };
   const remedy = 'check the files of sslrootcert, sslcrl, sslcert and sslkey, and sslpassword';
   try {
-    return createClientContext(paths, {
+    return createClientContext(machine, paths, {
       minVersion: min as SecureVersion,
       maxVersion: max as SecureVersion,
       ...(passphrase !== undefined && { passphrase }),

@@ -2,6 +2,7 @@
  * Connections to PostgreSQL. Nothing waits longer than the timeout, also if the server hangs or a firewall dropped the connection. A
  * connection on which a statement failed is closed, because its state is unknown; that also rolls its transaction back.
  */
+import type { Network } from '../host/network.ts';
 import { createConnector } from './postgres-connection.ts';
 import { PostgresError, postgresError } from './postgres-error.ts';
 import { createPool } from './postgres-pool.ts';
@@ -42,8 +43,8 @@ export interface PostgresOptions {
 }
 
 /** Connects with the first statement. Throws a `PostgresError` if the URL is not valid. */
-export function openPostgres({ url, timeoutMs, connectionsMax, environment }: PostgresOptions): Postgres {
-  const pool = createPool(createConnector(parsePostgresUrl(url, environment), timeoutMs), connectionsMax, timeoutMs);
+export function openPostgres(network: Network, { url, timeoutMs, connectionsMax, environment }: PostgresOptions): Postgres {
+  const pool = createPool(createConnector(network, parsePostgresUrl(url, environment), timeoutMs), connectionsMax, timeoutMs);
 
   async function withConnection<T>(work: (query: Query) => Promise<T>): Promise<T> {
     const connection = await pool.take();

@@ -4,6 +4,7 @@
  * removal of one certificate covers all.
  */
 import { z } from 'zod';
+import { memoize } from '../../base/memoize.ts';
 import { address } from '../../base/values/addresses.ts';
 import { sha256 } from '../../base/values/scalars.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -66,7 +67,8 @@ const renewedValue = z.array(sha256);
 export function renewalsIn(intent: Intent): ReadonlyMap<string, readonly string[]> {
   const renewals = new Map<string, readonly string[]>();
   for (const [first, entries] of intent.get('peer') ?? []) {
-    const renewed = renewedValue.safeParse(entries.find(({ setting }) => setting === 'renewed')?.value).data;
+    const entry = entries.find(({ setting }) => setting === 'renewed');
+    const renewed = entry && renewedValue.safeParse(entry.value).data;
     if (renewed !== undefined) for (const fingerprint of [first, ...renewed]) renewals.set(fingerprint, [first, ...renewed]);
   }
   return renewals;
@@ -105,11 +107,15 @@ export function isRemoved(intent: Intent, fingerprint: string, renewals = renewa
   return (renewals.get(fingerprint) ?? [fingerprint]).some((each) => storedMember(intent, each) === null);
 }
 
+/** The members are listed for each request of a peer. */
+const parsedMember = memoize((stored: object) => memberValue.safeParse(stored).data);
+
 /** May contain this node itself. `url` is that of the file, if it has one. */
 export function membersOf({ configuration, intent }: Membership): readonly Member[] {
   const listed = configuration === undefined ? [] : peerSettings(configuration.configuration.overwatch).peers;
   const joined = [...(intent.get('peer')?.keys() ?? [])].sort().flatMap((fingerprint) => {
-    const value = memberValue.safeParse(storedMember(intent, fingerprint)).data;
+    const stored = storedMember(intent, fingerprint);
+    const value = typeof stored === 'object' && stored !== null ? parsedMember(stored) : undefined;
     return value === undefined ? [] : [{ ...value, fingerprint }];
   });
   const renewals = renewalsIn(intent);

@@ -20,6 +20,7 @@ import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { signedZones } from '../../support/dnssec-keys.ts';
 import { applying, configurationOf, order, unchecked } from '../../support/given.ts';
 import { query, subnetOption } from '../../unit/dns/authority/demo.ts';
@@ -79,7 +80,7 @@ async function medianCpuMs(times: number, task: (round: number) => unknown): Pro
 
 const listeners: Listener[] = [];
 const log = openMemoryLog({ node: 'bench' });
-const engine = createEngine({ clock: virtualClock(1_000), random: () => 0.5, log }, listeners, (error) => {
+const engine = createEngine(machine.time, { clock: virtualClock(1_000), random: () => 0.5, log }, listeners, (error) => {
   throw error;
 });
 const execute = async (command: Parameters<typeof order>[0]) => {
@@ -90,14 +91,14 @@ engine.start();
 await execute(applying(configuration, { force: true }));
 const geography = createGeography(engine.state);
 const sent: TableBuffers[] = [];
-const publisher = answerPublisher(engine.state, geography);
+const publisher = answerPublisher(machine, engine.state, geography);
 const writer = createTableWriter(publisher.firstTable(signedZones([])), {
   workers: 1,
   onBuffers: (buffers) => sent.push(buffers),
 });
 const withoutClients = writer.size().usedBytes;
 
-const database = readCountryDatabase(databaseFile('builtin'));
+const database = readCountryDatabase(machine, databaseFile(machine.system, 'builtin'));
 const { type, builtAt, digest } = database;
 await execute({ kind: 'recordGeoDatabase', type, builtAt, digest });
 geography.databases = { database_path: database };

@@ -10,6 +10,7 @@ import { createSignatureStore } from '../../../src/dns/dnssec/signatures.ts';
 import type { ZoneSigning } from '../../../src/dns/dnssec/zone-signing.ts';
 import type { Zone } from '../../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../../src/dns/zones/zones.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { named, newKey, signingWith } from '../../support/dnssec-keys.ts';
 import { configure, serviceAnswer } from '../../unit/dns/authority/demo.ts';
 
@@ -35,7 +36,7 @@ const delay = monitorEventLoopDelay({ resolution: 1 });
 const before = process.cpuUsage();
 delay.enable();
 begun = performance.now();
-const made = await signMany(signatures, recordsToSign(table));
+const made = await signMany(machine, signatures, recordsToSign(table));
 const tookMs = millis(begun);
 delay.disable();
 const { user, system } = process.cpuUsage(before);

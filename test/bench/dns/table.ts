@@ -14,6 +14,7 @@ import { createTableVariantSelector } from '../../../src/dns/compiled/table-vari
 import { createTableWriter, type TableWriter } from '../../../src/dns/compiled/table-writer.ts';
 import { signMany } from '../../../src/dns/dnssec/sign-many.ts';
 import { zoneSet } from '../../../src/dns/zones/zones.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import type { ServiceAnswer } from '../../../src/projections/answers/answers.ts';
 import { rotatedAnswerSet } from '../../../src/projections/routing/answer-variants.ts';
 import { signedZones } from '../../support/dnssec-keys.ts';
@@ -112,7 +113,7 @@ const filled = timed(() => source.publish(domains.map((_, index) => answerOf(ind
 line('answers into the reference table', `${filled.ms.toFixed(0)} ms`);
 held('answers');
 if (signed !== undefined) {
-  await signMany(signed.signatures, recordsToSign(source));
+  await signMany(machine, signed.signatures, recordsToSign(source));
   held(`${signed.signatures.size.signatures} signatures of ${(signed.signatures.size.bytes / 2 ** 20).toFixed(0)} MiB`);
 }
 const made = timed(() => createTableWriter(source, { workers: 2 }));

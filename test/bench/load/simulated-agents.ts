@@ -20,6 +20,7 @@ import {
   type PendingEnrollment,
   verifyAcceptance,
 } from '../../../src/cluster/identity/handshake.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 
 export interface SimulatedAgent {
   readonly name: string;
@@ -63,7 +64,7 @@ export async function startSimulatedAgents({ agents, key, gossipPort, token }: S
   if (parsed === undefined) throw new Error('the gossip key must have 32 bytes');
   const ring = keyRing(parsed);
   const lives = agents.map(({ name, service }): Life => {
-    const certificate = makeCertificate({ role: 'agent', id: name, now: Date.now() });
+    const certificate = makeCertificate(machine.randomness, { role: 'agent', id: name, now: Date.now() });
     const self = { agent: name, region: 'r', version: '1', certificate, rotation: null, tokens: new Map([[service, token]]) };
     return { self, nonce: randomBytes(16), introduced: undefined, pairKey: undefined, isRegistered: false };
   });
@@ -100,7 +101,7 @@ export async function startSimulatedAgents({ agents, key, gossipPort, token }: S
       for (const { bytes } of batch) receive(bytes);
     },
   };
-  const gossip = await startGossip({ name, bind: `${host}:0`, key, preset: 'local', limits, listeners });
+  const gossip = await startGossip(machine, { name, bind: `${host}:0`, key, preset: 'local', limits, listeners });
   const [joined] = await gossip.join([`${host}:${gossipPort}`]);
   if (joined?.failure !== undefined) throw new Error(joined.failure);
 

@@ -1,4 +1,4 @@
-/** The behaviour of every log implementation, in memory and on disk. */
+/** The behaviour of every log implementation, in memory, on disk and in the simulated world. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,6 +12,7 @@ import type { Event, NewEvent } from '../../../src/events/event.ts';
 import { initialState } from '../../../src/projections/state.ts';
 import { madeUpFact, newerCatalogue } from '../../support/catalogues.ts';
 import { restated } from '../../support/given.ts';
+import { asNode, simulatedStorage } from '../../support/simulated-storage.ts';
 
 const fact = (reason: string): NewEvent => ({ type: 'node.stopped', data: { reason } });
 const facts = (count: number): NewEvent[] => Array.from({ length: count }, (_, index) => fact(`fact ${index}`));
@@ -58,9 +59,16 @@ async function diskPlace(): Promise<Place> {
   };
 }
 
+/** Its logs always have the program's own codec. */
+async function simulatedPlace(): Promise<Place> {
+  const { logs } = simulatedStorage().startProcess();
+  return { open: () => logs.openOwn('/var/lib/log', asNode('ow-1')), remove: async () => {} };
+}
+
 for (const [name, makePlace] of [
   ['in memory', memoryPlace],
   ['on disk', diskPlace],
+  ['in the simulated world', simulatedPlace],
 ] as const) {
   describe(`the log ${name}`, () => {
     let place: Place;
@@ -390,6 +398,7 @@ for (const [name, makePlace] of [
       });
     });
 
+    if (makePlace === simulatedPlace) return;
     test('uses the catalogue of the given codec', async () => {
       await log.close();
       log = await place.open(createCodec(newerCatalogue));

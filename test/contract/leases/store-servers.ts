@@ -5,6 +5,7 @@ import type { LeaseStore } from '../../../src/cluster/leases/lease-store.ts';
 import { createLocalLeases } from '../../../src/cluster/leases/local-leases.ts';
 import { openPostgresLeases } from '../../../src/cluster/leases/postgres-leases.ts';
 import { type Clock, systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { etcdMissing, startEtcd } from '../../support/etcd-server.ts';
 import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 
@@ -21,8 +22,8 @@ export interface StoreServer {
 
 /** The client of a node. */
 export const openers: Readonly<Record<'postgres' | 'etcd', (url: string, clock: Clock, timeoutMs: number) => LeaseStore>> = {
-  postgres: (url, _clock, timeoutMs) => openPostgresLeases({ url, timeoutMs }),
-  etcd: (url, clock, timeoutMs) => openEtcdLeases({ endpoints: [url], timeoutMs, clock }),
+  postgres: (url, _clock, timeoutMs) => openPostgresLeases(machine, { url, timeoutMs }),
+  etcd: (url, clock, timeoutMs) => openEtcdLeases(machine, { endpoints: [url], timeoutMs, clock }),
 };
 
 export const servers = {
@@ -38,7 +39,7 @@ interface Place {
 
 async function serverPlace(kind: keyof typeof servers): Promise<Place> {
   const server = await servers[kind].start();
-  return { open: () => openers[kind](server.url, systemClock(), 30_000), remove: server.remove };
+  return { open: () => openers[kind](server.url, systemClock(machine.time), 30_000), remove: server.remove };
 }
 
 /** Every store, with the reason to skip it or false. */
@@ -47,7 +48,7 @@ export const places: readonly (readonly [name: string, skip: string | false, ope
     'in memory',
     false,
     async () => {
-      const store = createLocalLeases(systemClock());
+      const store = createLocalLeases(machine, systemClock(machine.time));
       return { open: () => store, remove: async () => {} };
     },
   ],

@@ -9,6 +9,7 @@ import { openLocalValues } from '../../../src/cluster/leases/local-leases.ts';
 import { openPostgresValues } from '../../../src/cluster/leases/postgres-values.ts';
 import { updateValue, type ValueStore } from '../../../src/cluster/leases/value-store.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { openers, servers } from './store-servers.ts';
 
 const timeoutMs = 30_000;
@@ -19,9 +20,9 @@ async function temporaryFile() {
 }
 
 const places = [
-  { kind: 'local', skip: false, start: temporaryFile, open: openLocalValues },
-  { kind: 'postgres', ...servers.postgres, open: (url: string) => openPostgresValues({ url, timeoutMs }) },
-  { kind: 'etcd', ...servers.etcd, open: (url: string) => openEtcdValues({ endpoints: [url], timeoutMs }) },
+  { kind: 'local', skip: false, start: temporaryFile, open: (file: string) => openLocalValues(machine, file) },
+  { kind: 'postgres', ...servers.postgres, open: (url: string) => openPostgresValues(machine.network, { url, timeoutMs }) },
+  { kind: 'etcd', ...servers.etcd, open: (url: string) => openEtcdValues(machine, { endpoints: [url], timeoutMs }) },
 ] as const;
 
 for (const { kind, skip, start, open } of places) {
@@ -65,7 +66,7 @@ for (const { kind, skip, start, open } of places) {
     if (kind === 'local') return;
     test('shows no value as a lease', async () => {
       for (const key of ['named/term', 'named/held']) await a.swap(key, undefined, '{}');
-      const leases = openers[kind](place.url, systemClock(), timeoutMs);
+      const leases = openers[kind](place.url, systemClock(machine.time), timeoutMs);
       const held = await leases.list('');
       await leases.close();
       assert.deepEqual(held, []);

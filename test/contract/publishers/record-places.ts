@@ -3,6 +3,7 @@
 import { createDnsUpdateTarget } from '../../../src/outputs/publishers/dns-update/dns-update-target.ts';
 import type { RecordSet, RecordTarget } from '../../../src/outputs/publishers/records/record-target.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { startUpdateServer, tsig, updatePrograms, zone } from '../../support/update-servers.ts';
 
 export interface RecordPlace {
@@ -22,7 +23,12 @@ export const places: readonly (readonly [name: string, skip: string | false, ope
     async () => {
       const server = await startUpdateServer(name);
       return {
-        open: (owner) => createDnsUpdateTarget({ zone, owner, server: '127.0.0.1', port: server.port, tsig }, { clock: systemClock() }),
+        open: (owner) =>
+          createDnsUpdateTarget(
+            machine,
+            { zone, owner, server: '127.0.0.1', port: server.port, tsig },
+            { clock: systemClock(machine.time) },
+          ),
         published: server.records,
         change: (record, type, ...addresses) =>
           server.change(`update delete ${record} ${type}`, ...addresses.map((address) => `update add ${record} 60 ${type} ${address}`)),

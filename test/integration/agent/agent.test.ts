@@ -12,6 +12,8 @@ import { pino } from 'pino';
 import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
 import { type Agent, startAgent } from '../../../src/nodes/agent/agent.ts';
 import { requestAgentStatus } from '../../../src/nodes/agent/control/control-socket.ts';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { until } from '../../support/until.ts';
 
 const key = randomBytes(32).toString('base64');
@@ -43,8 +45,8 @@ describe('agent without an overwatch', () => {
   };
   const start = async (changes?: Readonly<Record<string, string>>) => {
     await writeFile(path, text(changes), { mode: 0o600 });
-    const { configuration } = readConfiguration({ path, mode: 'agent', environment: {} });
-    return startAgent({ path, configuration, version: '1.2.3', logger, environment: {} });
+    const { configuration } = readConfiguration(machine, { path, mode: 'agent', environment: {} });
+    return startAgent({ path, configuration, version: '1.2.3', logger, environment: {} }, machineNodeHost);
   };
   const scrape = async () => {
     const body = await (await fetch(`http://127.0.0.1:${agent.metricsPort}/metrics`)).text();
@@ -78,7 +80,7 @@ describe('agent without an overwatch', () => {
 
   test('checks its backends, retries connections, and reports its status', async () => {
     const status = await until('an attempt has failed', async () => {
-      const asked = await requestAgentStatus(join(folder, 'state', 'agent.sock'), { command: 'status' });
+      const asked = await requestAgentStatus(machine, join(folder, 'state', 'agent.sock'), { command: 'status' });
       return asked.overwatches[0]?.failures === 0 ? undefined : asked;
     });
     assert.deepEqual([status.agent, status.version, status.backends[0]?.healthy], ['web-1', '1.2.3', true]);
@@ -131,16 +133,18 @@ describe('agent without an overwatch', () => {
 
   test('rejects a second agent with the same folder', async () => {
     await assert.rejects(start(), { code: 'control-socket-in-use', remedy: /agent\.state_dir/ });
-    assert.equal((await requestAgentStatus(join(folder, 'state', 'agent.sock'), { command: 'status' })).agent, 'web-1');
+    assert.equal((await requestAgentStatus(machine, join(folder, 'state', 'agent.sock'), { command: 'status' })).agent, 'web-1');
   });
 
   test('fails with a remedy if a port is in use, and closes all sockets', async () => {
     const changes = { metrics: `127.0.0.1:${agent.metricsPort}` };
     await writeFile(path, text(changes).replace(`${folder}/state`, `${folder}/other-state`), { mode: 0o600 });
-    const { configuration } = readConfiguration({ path, mode: 'agent', environment: {} });
+    const { configuration } = readConfiguration(machine, { path, mode: 'agent', environment: {} });
     const options = { path, configuration, version: '1.2.3', logger, environment: {} };
-    await assert.rejects(startAgent(options), { code: 'metrics-address-in-use', remedy: /^stop the other program/ });
-    await assert.rejects(requestAgentStatus(join(folder, 'other-state', 'agent.sock'), { command: 'status' }), { kind: 'unreachable' });
+    await assert.rejects(startAgent(options, machineNodeHost), { code: 'metrics-address-in-use', remedy: /^stop the other program/ });
+    await assert.rejects(requestAgentStatus(machine, join(folder, 'other-state', 'agent.sock'), { command: 'status' }), {
+      kind: 'unreachable',
+    });
   });
 
   test('ends a drain before the stop on a signal, and immediately if no overwatch ever accepted the agent', async () => {

@@ -15,6 +15,7 @@ import { addressWordsOf } from '../../../src/inputs/connections/client-networks.
 import type { ServerConnections } from '../../../src/inputs/connections/server-connections.ts';
 import { selectSocketWatch } from '../../../src/native/select-tcp-info.ts';
 import type { SocketWatch } from '../../../src/native/socket-watch.ts';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { api, freePort, program, runProgram } from '../../e2e/overwatch-process.ts';
 import { app, configurationOf } from '../../support/given.ts';
@@ -43,29 +44,32 @@ test('counts short and open connections of clients, without checks and ignored n
   const [port, gossipPort] = [await startServer(context), await freePort()];
   const token = 'a token of app, long enough';
   const gossip = { encryption_key: randomBytes(32).toString('base64'), preset: 'local' } as const;
-  const overwatch = await startOverwatch({
-    path: join(folder, 'config.yaml'),
-    version: '1.2.3',
-    logger: pino({ level: 'silent' }),
-    configuration: configurationOf({
-      overwatch: {
-        data_dir: join(folder, 'data'),
-        agent_tokens: { [app]: token },
-        validation: { check_interval: '500ms', check_timeout: '500ms' },
-        gossip: { bind_address: `127.0.0.1:${gossipPort}`, ...gossip },
-      },
-      dns: { listen_address: '127.0.0.1:0' },
-      regions: [
-        {
-          name: 'eu',
-          health_check: { type: 'tcp' },
-          servers: [{ service: app, address: '127.0.0.2', port: await startServer(context, '127.0.0.2') }],
+  const overwatch = await startOverwatch(
+    {
+      path: join(folder, 'config.yaml'),
+      version: '1.2.3',
+      logger: pino({ level: 'silent' }),
+      configuration: configurationOf({
+        overwatch: {
+          data_dir: join(folder, 'data'),
+          agent_tokens: { [app]: token },
+          validation: { check_interval: '500ms', check_timeout: '500ms' },
+          gossip: { bind_address: `127.0.0.1:${gossipPort}`, ...gossip },
         },
-      ],
-      domains: [{ name: app, regions: ['eu'] }],
-      api: { enabled: true, address: '127.0.0.1:0' },
-    }),
-  });
+        dns: { listen_address: '127.0.0.1:0' },
+        regions: [
+          {
+            name: 'eu',
+            health_check: { type: 'tcp' },
+            servers: [{ service: app, address: '127.0.0.2', port: await startServer(context, '127.0.0.2') }],
+          },
+        ],
+        domains: [{ name: app, regions: ['eu'] }],
+        api: { enabled: true, address: '127.0.0.1:0' },
+      }),
+    },
+    machineNodeHost,
+  );
   const path = join(folder, 'agent.yaml');
   const settings = {
     identity: { agent_id: 'web-1', region: 'eu', service_token: token, cert_path: `${folder}/a.crt`, key_path: `${folder}/a.key` },

@@ -10,6 +10,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import type { AgentStatus, ControlReply, ControlRequest } from '../../../src/nodes/agent/control/control-messages.ts';
 import { type ControlSocket, openControlSocket, requestAgentStatus } from '../../../src/nodes/agent/control/control-socket.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 
 let folder: string;
 before(async () => {
@@ -34,7 +35,7 @@ async function withSocket(
   reply: ControlReply = { ok: true, status },
 ): Promise<void> {
   const asked: ControlRequest[] = [];
-  const socket = await openControlSocket(join(folder, name), (request) => {
+  const socket = await openControlSocket(machine, join(folder, name), (request) => {
     asked.push(request);
     return reply;
   });
@@ -55,8 +56,8 @@ async function say(path: string, bytes: string | Buffer): Promise<string> {
 
 test('request and response are one line each', () =>
   withSocket('one', async (path, asked) => {
-    assert.deepEqual(await requestAgentStatus(path, { command: 'status' }), status);
-    await requestAgentStatus(path, { command: 'drain-on', service: 'A.example.com.', reason: 'kernel update' });
+    assert.deepEqual(await requestAgentStatus(machine, path, { command: 'status' }), status);
+    await requestAgentStatus(machine, path, { command: 'drain-on', service: 'A.example.com.', reason: 'kernel update' });
     assert.deepEqual(asked, [{ command: 'status' }, { command: 'drain-on', service: 'a.example.com', reason: 'kernel update' }]);
     assert.equal(await say(path, '{"command": "status"}\nand more'), `${JSON.stringify({ ok: true, status })}\n`);
   }));
@@ -78,7 +79,7 @@ test('a rejection contains code, message and remedy', () =>
   withSocket(
     'refusal',
     (path) =>
-      assert.rejects(requestAgentStatus(path, { command: 'drain-off', service: null }), {
+      assert.rejects(requestAgentStatus(machine, path, { command: 'drain-off', service: null }), {
         kind: 'refused',
         code: 'not-draining',
         message: 'it is not',
@@ -111,7 +112,7 @@ for (const [name, bytes] of [
         );
       }
       assert.deepEqual(asked, []);
-      await requestAgentStatus(path, { command: 'status' });
+      await requestAgentStatus(machine, path, { command: 'status' });
     }));
 }
 
@@ -124,15 +125,15 @@ test('idle connections block no request, and connections above the limit are clo
       await once(socket, 'connect');
       silent.push(socket);
     }
-    assert.deepEqual(await requestAgentStatus(path, { command: 'status' }), status);
+    assert.deepEqual(await requestAgentStatus(machine, path, { command: 'status' }), status);
     const last = connect(path);
     await once(last, 'connect');
-    await assert.rejects(requestAgentStatus(path, { command: 'status' }), { kind: 'unreachable' });
+    await assert.rejects(requestAgentStatus(machine, path, { command: 'status' }), { kind: 'unreachable' });
     for (const socket of [...silent, last]) socket.destroy();
   }));
 
 test('closing ends all connections', async () => {
-  const socket = await openControlSocket(join(folder, 'closing'), () => ({ ok: true, status }));
+  const socket = await openControlSocket(machine, join(folder, 'closing'), () => ({ ok: true, status }));
   const client = connect(socket.path);
   await once(client, 'connect');
   await socket.close();
@@ -143,14 +144,14 @@ test('closing ends all connections', async () => {
 test('a second agent with the same socket is rejected, and the first continues', () =>
   withSocket('twice', async (path) => {
     await assert.rejects(
-      openControlSocket(path, () => ({ ok: true, status })),
+      openControlSocket(machine, path, () => ({ ok: true, status })),
       {
         code: 'control-socket-in-use',
         message: `another agent is running: it listens on ${path}`,
         remedy: /agent\.state_dir/,
       },
     );
-    assert.deepEqual(await requestAgentStatus(path, { command: 'status' }), status);
+    assert.deepEqual(await requestAgentStatus(machine, path, { command: 'status' }), status);
   }));
 
 test('the socket of a killed agent is replaced', async () => {
@@ -162,11 +163,11 @@ test('the socket of a killed agent is replaced', async () => {
   child.kill('SIGKILL');
   await once(child, 'close');
   assert(existsSync(path), 'the killed process left its socket');
-  await assert.rejects(requestAgentStatus(path, { command: 'status' }), {
+  await assert.rejects(requestAgentStatus(machine, path, { command: 'status' }), {
     kind: 'unreachable',
     message: /no agent listens on .* any more/,
   });
-  await withSocket('stale', async () => void assert.deepEqual(await requestAgentStatus(path, { command: 'status' }), status));
+  await withSocket('stale', async () => void assert.deepEqual(await requestAgentStatus(machine, path, { command: 'status' }), status));
 });
 
 test('a path that is not a socket is not replaced', async () => {
@@ -175,20 +176,20 @@ test('a path that is not a socket is not replaced', async () => {
   symlinkSync(file, join(folder, 'link'));
   for (const path of [file, join(folder, 'link'), folder, join(folder, 'no/such/folder'), join(folder, 'x'.repeat(100))])
     await assert.rejects(
-      openControlSocket(path, () => ({ ok: true, status })),
+      openControlSocket(machine, path, () => ({ ok: true, status })),
       { code: 'control-socket-unusable', remedy: /control_socket/ },
     );
   assert.equal(statSync(file).size, 8);
 });
 
 test('a failed request reports the reason', async () => {
-  await assert.rejects(requestAgentStatus(join(folder, 'nothing'), { command: 'status' }), {
+  await assert.rejects(requestAgentStatus(machine, join(folder, 'nothing'), { command: 'status' }), {
     kind: 'unreachable',
     message: /^no agent listens on/,
   });
   const impostor = createServer((socket) => socket.end('hello\n')).listen(join(folder, 'impostor'));
   await once(impostor, 'listening');
-  await assert.rejects(requestAgentStatus(join(folder, 'impostor'), { command: 'status' }), {
+  await assert.rejects(requestAgentStatus(machine, join(folder, 'impostor'), { command: 'status' }), {
     kind: 'unreachable',
     message: /^invalid reply from /,
   });
@@ -196,7 +197,7 @@ test('a failed request reports the reason', async () => {
 });
 
 test('a closed socket can be opened again', async () => {
-  const open = (): Promise<ControlSocket> => openControlSocket(join(folder, 'again'), () => ({ ok: true, status }));
+  const open = (): Promise<ControlSocket> => openControlSocket(machine, join(folder, 'again'), () => ({ ok: true, status }));
   await (await open()).close();
   await (await open()).close();
 });

@@ -11,7 +11,9 @@ import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
 import { startAgent } from '../../../src/nodes/agent/agent.ts';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { healthOf } from '../../../src/projections/health/health.ts';
 import { api, freePort, resolve } from '../../e2e/overwatch-process.ts';
 import { configurationOf } from '../../support/given.ts';
@@ -37,24 +39,27 @@ test('a cordoned host receives no new traffic until it is uncordoned, and is des
   const webPort = await startWebServer(context);
 
   const start = () =>
-    startOverwatch({
-      path: join(folder, 'config.yaml'),
-      version: '1.2.3',
-      logger,
-      configuration: configurationOf({
-        overwatch: {
-          data_dir: join(folder, 'data'),
-          identity: { node_id: 'overwatch-1' },
-          agent_tokens: { [app]: token },
-          validation: { enabled: true, check_interval: '200ms', check_timeout: '100ms' },
-          gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key: key, preset: 'local' },
-        },
-        dns: { listen_address: '127.0.0.1:0', zones: ['example.com'] },
-        regions: [{ name: 'eu', servers: [] }],
-        domains: [{ name: app, regions: ['eu'], answers: 'all' }],
-        api: { enabled: true, address: '127.0.0.1:0' },
-      }),
-    });
+    startOverwatch(
+      {
+        path: join(folder, 'config.yaml'),
+        version: '1.2.3',
+        logger,
+        configuration: configurationOf({
+          overwatch: {
+            data_dir: join(folder, 'data'),
+            identity: { node_id: 'overwatch-1' },
+            agent_tokens: { [app]: token },
+            validation: { enabled: true, check_interval: '200ms', check_timeout: '100ms' },
+            gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key: key, preset: 'local' },
+          },
+          dns: { listen_address: '127.0.0.1:0', zones: ['example.com'] },
+          regions: [{ name: 'eu', servers: [] }],
+          domains: [{ name: app, regions: ['eu'], answers: 'all' }],
+          api: { enabled: true, address: '127.0.0.1:0' },
+        }),
+      },
+      machineNodeHost,
+    );
   let overwatch = await start();
   closers.push(() => overwatch.stop('the test is over'));
   const answered = (expected: string) =>
@@ -87,8 +92,8 @@ test('a cordoned host receives no new traffic until it is uncordoned, and is des
       { mode: 0o600 },
     );
   const startNamed = async (name: string) => {
-    const { configuration } = readConfiguration({ path: pathOf(name), mode: 'agent', environment: {} });
-    const agent = await startAgent({ path: pathOf(name), configuration, version: '1.2.3', logger, environment: {} });
+    const { configuration } = readConfiguration(machine, { path: pathOf(name), mode: 'agent', environment: {} });
+    const agent = await startAgent({ path: pathOf(name), configuration, version: '1.2.3', logger, environment: {} }, machineNodeHost);
     closers.push(() => agent.stop(0));
     return agent;
   };

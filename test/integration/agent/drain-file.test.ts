@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { watchDrainFile } from '../../../src/nodes/agent/backends/drains.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 
 /** A watched file in its own folder. `next` returns the next reported change. */
 async function watched(context: TestContext, name = 'drain') {
@@ -13,7 +14,7 @@ async function watched(context: TestContext, name = 'drain') {
   const clock = virtualClock(0);
   const told: (string | null)[] = [];
   let onTold = () => {};
-  const file = watchDrainFile({
+  const file = watchDrainFile(machine, {
     path,
     clock,
     changed: (reason) => {
@@ -54,7 +55,7 @@ test('an existing file is reported before the watcher is ready', async (context)
   const { path } = await watched(context);
   await writeFile(path, 'since before');
   const told: (string | null)[] = [];
-  const again = watchDrainFile({ path, clock: virtualClock(0), changed: (reason) => told.push(reason) });
+  const again = watchDrainFile(machine, { path, clock: virtualClock(0), changed: (reason) => told.push(reason) });
   await again.ready;
   assert.deepEqual(told, ['since before']);
   await again.close();

@@ -17,6 +17,7 @@ import {
   openControlSocket,
 } from '../../../src/nodes/agent/control/control-socket.ts';
 import { openStateFolder } from '../../../src/nodes/agent/state-folder.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { program } from '../../e2e/overwatch-process.ts';
 import { oneDomain, order, settingOverride } from '../../support/given.ts';
 import { runApi } from '../../support/running-api.ts';
@@ -37,12 +38,12 @@ before(async () => {
     `mode: agent\nagent:\n  state_dir: ${folder}/state\n  gossip: { encryption_key: "\${NO_SUCH_KEY}", overwatch_nodes: [] }\n`,
     { mode: 0o600 },
   );
-  drains = openDrains({ folder: openStateFolder(join(folder, 'state')), changed: () => {} });
+  drains = openDrains({ folder: openStateFolder(machine, join(folder, 'state')), changed: () => {} });
   const answer: ControlHandler = (request) =>
     isKeyRequest(request)
       ? executeKeyRequest(request, undefined, status)
       : executeControl(request, { drains, services: new Set([service]), status });
-  socket = await openControlSocket(controlPathIn(configFile, {}), answer);
+  socket = await openControlSocket(machine, controlPathIn(machine, configFile, {}), answer);
 });
 after(async () => {
   await socket.close();
@@ -173,7 +174,7 @@ for (const [name, args, code, words] of [
 test('the socket path is read from the configuration, even if other settings are missing', async () => {
   const write = async (lines: string) => {
     await writeFile(configFile, lines, { mode: 0o600 });
-    return () => controlPathIn(configFile, { SET: '/run/set' });
+    return () => controlPathIn(machine, configFile, { SET: '/run/set' });
   };
   assert.equal((await write('agent: { control_socket: /run/a.sock, state_dir: /var/b }\n'))(), '/run/a.sock');
   // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of the configuration

@@ -7,6 +7,7 @@ import type { configuration as configurationSchema } from '../../../src/events/s
 import { createChecks } from '../../../src/inputs/health/checks/check-kinds.ts';
 import { type WatchedBackend, watchBackends } from '../../../src/nodes/agent/backends/watched-backends.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { configurationOf } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 import { answerWith, closedPort, ok, tcpServer } from '../check-servers.ts';
@@ -20,7 +21,7 @@ function watch(context: TestContext, backends: readonly (Omit<BackendInput, 'add
   const failures: number[] = [];
   let changes = 0;
   let onChange = () => {};
-  const watched = watchBackends({
+  const watched = watchBackends(machine.env, {
     configuration: configurationOf({
       mode: 'agent',
       // An overwatch region has no effect on an agent, although it has the default name of an agent region.
@@ -33,7 +34,7 @@ function watch(context: TestContext, backends: readonly (Omit<BackendInput, 'add
         gossip: { encryption_key: Buffer.alloc(32, 1).toString('base64'), overwatch_nodes: ['127.0.0.1:7946'] },
       },
     }),
-    clock: systemClock(),
+    clock: systemClock(machine.time),
     random: Math.random,
     checks: createChecks(),
     changed: () => {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, beforeEach, test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import { runSteps } from '../../../src/base/steps.ts';
+import { machineIo } from '../../../src/cli/machine-io.ts';
 import { restoreBackup } from '../../../src/engine/backup/restore.ts';
 import { writeBackup } from '../../../src/engine/backup/write-backup.ts';
 import { codec } from '../../../src/engine/log/batch-codec.ts';
@@ -16,13 +17,15 @@ import type { StoredRecord } from '../../../src/engine/log/hash-chain.ts';
 import { importLog } from '../../../src/engine/log/import.ts';
 import { openLevelLog, openLevelStore } from '../../../src/engine/log/level-log.ts';
 import { batchesEnd, batchesIn, type Database, formatKey, keyOfPosition, recordOf } from '../../../src/engine/log/level-records.ts';
-import { openLiveCopy } from '../../../src/engine/log/live-copy.ts';
 import { type Batch, type EventLog, type LogEnd, noHash } from '../../../src/engine/log/log.ts';
+import { openLiveCopy } from '../../../src/engine/log/machine/live-copy.ts';
 import { withStoppedLog } from '../../../src/engine/log/offline-log.ts';
 import { repairLog } from '../../../src/engine/log/repair.ts';
 import { openStoredLog } from '../../../src/engine/log/stored-log.ts';
 import { verifyLog } from '../../../src/engine/log/verify.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { initialState } from '../../../src/projections/state.ts';
 import { a, overridden, restated } from '../../support/given.ts';
 import { jitteredFleet } from '../../support/jittered-results.ts';
@@ -88,7 +91,7 @@ test('gives the batches that were written, from any position, and has format 3',
   const { blocks, format } = await contentOf(at('data/log'));
   assert.ok(blocks.length >= 3, `${blocks.length} blocks`);
   assert.equal(format, '3');
-  await withStoppedLog(at('data'), async (log) => {
+  await withStoppedLog(machineNodeHost, at('data'), async (log) => {
     assert.deepEqual(await all(log), written);
     for (const index of [1, 17, 31, 60])
       assert.deepEqual(heads(await all(log, written[index]?.last)), heads(written.slice(index)), `from batch ${index}`);
@@ -110,24 +113,24 @@ test('deletes the events before a checkpoint', async () => {
   const log = await openLevelLog({ directory: at('data/log') });
   await log.deleteBefore(written[checkpointRound]?.first as number);
   await log.close();
-  assert.deepEqual(heads(await withStoppedLog(at('data'), all)), heads(written.slice(checkpointRound)));
+  assert.deepEqual(heads(await withStoppedLog(machineNodeHost, at('data'), all)), heads(written.slice(checkpointRound)));
 });
 
 test('has the same hashes after an export and import, and after a backup and restore', async () => {
   const lines: string[] = [];
-  await withStoppedLog(at('data'), async (log) => {
-    for await (const some of exportLines(log, {})) lines.push(...some);
+  await withStoppedLog(machineNodeHost, at('data'), async (log) => {
+    for await (const some of exportLines(machine.randomness, log, {})) lines.push(...some);
   });
   await writeFile(at('export'), `${lines.join('\n')}\n`);
-  await importLog(at('export'), at('imported'));
+  await importLog(machineIo, at('export'), at('imported'));
   await mkdir(at('data/secrets'));
   await writeFile(at('data/secrets/key'), 'key');
   const parts: Uint8Array[] = [];
-  await writeBackup({ folder: at('data'), version: '1', now, write: async (bytes) => parts.push(bytes), onProgress() {} });
+  await writeBackup(machineNodeHost, { folder: at('data'), version: '1', now, write: async (bytes) => parts.push(bytes), onProgress() {} });
   await writeFile(at('backup'), Buffer.concat(parts));
-  await restoreBackup(at('backup'), { folder: at('restored'), force: false, now, onProgress() {}, onRestart() {} });
+  await restoreBackup(machineIo, at('backup'), { folder: at('restored'), force: false, now, onProgress() {}, onRestart() {} });
   for (const directory of [at('imported'), at('restored/log')]) {
-    assert.deepEqual(heads(await withStoppedLog(directory, all)), heads(written));
+    assert.deepEqual(heads(await withStoppedLog(machineNodeHost, directory, all)), heads(written));
     const { blocks, format } = await contentOf(directory);
     // The batches before the checkpoint.
     assert.deepEqual([blocks.length, format], [1, '3']);
@@ -155,12 +158,15 @@ for (const [damage, damaged] of [
   test(`finds ${damage} in a block, and a repair keeps everything before it`, async () => {
     const block = (await contentOf(at('data/log'))).blocks[2] as StoredRecord;
     await inDatabase(at('data/log'), (database) => database.put(keyOfPosition(block.first), damaged(block)));
-    const { problem } = await verifyLog(at('data'));
+    const { problem } = await verifyLog(machineIo, at('data'));
     assert.equal(problem?.code, 'log-broken');
     assert.match(problem.error, new RegExp(`position ${block.first}: the block`));
-    const { result, last } = await repairLog(at('data'), { dryRun: false, acceptLoss: true, now });
+    const { result, last } = await repairLog(machineIo, at('data'), { dryRun: false, acceptLoss: true, now });
     assert.deepEqual([result, last], ['repaired', block.first - 1]);
-    assert.deepEqual(heads(await withStoppedLog(at('data'), all)), heads(written.filter(({ first }) => first < block.first)));
+    assert.deepEqual(
+      heads(await withStoppedLog(machineNodeHost, at('data'), all)),
+      heads(written.filter(({ first }) => first < block.first)),
+    );
   });
 }
 
@@ -181,7 +187,7 @@ test('divides a block if batches in it are written again after a disk failure', 
   const { store, records, ends } = await writeToStore('recovered', (record) => record);
   await store.recover(ends[4] as LogEnd, records.slice(5), ends.at(-1) as LogEnd, () => true);
   await store.close();
-  assert.deepEqual(heads(await withStoppedLog(at('recovered'), all)), heads(written));
+  assert.deepEqual(heads(await withStoppedLog(machineNodeHost, at('recovered'), all)), heads(written));
 });
 
 test('keeps batches whose block fails its verification, and reports them', async () => {

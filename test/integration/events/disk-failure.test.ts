@@ -10,6 +10,7 @@ import { createEngine } from '../../../src/engine/engine.ts';
 import { openLevelLog } from '../../../src/engine/log/level-log.ts';
 import type { EventLog } from '../../../src/engine/log/log.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { a, app, applying, b, checked, oneDomain, order, settingOverride } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
@@ -31,7 +32,7 @@ const start = 1_000_000;
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 async function digestFromZero(log: EventLog, at: number): Promise<string> {
-  const engine = createEngine({ clock: virtualClock(at), random: () => 0, log: { ...log, node: log.node } }, [], (error) =>
+  const engine = createEngine(machine.time, { clock: virtualClock(at), random: () => 0, log: { ...log, node: log.node } }, [], (error) =>
     assert.fail(String(error)),
   );
   await engine.fold(log);
@@ -48,7 +49,7 @@ test('DNS follows the health checks while the disk is full and read-only, and th
   const clock = virtualClock(start);
   const troubles: string[] = [];
   let recoveries = 0;
-  const engine = createEngine({ clock, random: () => 0, log }, [], (error) => troubles.push((error as Error).message), {
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, [], (error) => troubles.push((error as Error).message), {
     onRecovery: () => {
       recoveries += 1;
     },

@@ -4,6 +4,7 @@ import { after, before, beforeEach, describe, type TestContext, test } from 'nod
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { runSteps } from '../../../src/base/steps.ts';
+import { machineIo } from '../../../src/cli/machine-io.ts';
 import { takeCheckpoint } from '../../../src/commands/checkpoint.ts';
 import type { EventLog, EventSource } from '../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
@@ -11,6 +12,7 @@ import { ndjsonSource } from '../../../src/engine/log/ndjson-source.ts';
 import { replay } from '../../../src/engine/replay.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { openPostgresSource } from '../../../src/outputs/exporters/postgres-source.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import type { Postgres } from '../../../src/platform/postgres/postgres.ts';
 import { checkpointOf } from '../../../src/projections/checkpoint.ts';
 import { initialState } from '../../../src/projections/state.ts';
@@ -41,7 +43,7 @@ describe('export of events', { skip: postgresMissing, timeout: 240_000 }, () => 
     startExport(context, { url: server.url, log, kind: 'events', retentionMs: 4_000 * 24 * hourMs, ...options });
 
   async function replayed(query: string, skipBad = false) {
-    const { source, close } = await openPostgresSource(`${server.url}?${query}`, { skipBad });
+    const { source, close } = await openPostgresSource(machine.network, `${server.url}?${query}`, { skipBad });
     try {
       return await replay(source);
     } finally {
@@ -62,13 +64,13 @@ describe('export of events', { skip: postgresMissing, timeout: 240_000 }, () => 
   }
 
   test('a replay from the database is equal to that of the log', async (context) => {
-    const log = await copyOf(ndjsonSource(fixture, { skipBad: false }));
+    const log = await copyOf(ndjsonSource(machineIo, fixture, { skipBad: false }));
     await start(context, log).finished();
     assert.deepEqual(await replayed(`sslmode=disable&node=${log.node}`), await replay(log));
   });
 
   test('events that the database already has are counted as duplicates', async (context) => {
-    const log = await copyOf(ndjsonSource(fixture, { skipBad: false }));
+    const log = await copyOf(ndjsonSource(machineIo, fixture, { skipBad: false }));
     const folder = temporaryFolder(context);
     const first = start(context, log, { folder });
     await first.finished();
@@ -87,7 +89,7 @@ describe('export of events', { skip: postgresMissing, timeout: 240_000 }, () => 
     const binary = { bytes: 9, contentType: null, server: null, cache: null, body: '\u0000\ud800 \\u0000' };
     for (const event of [...events, resultOf('1', begin, { response: binary })]) await log.append([event], begin, { sync: true });
     await start(context, log).finished();
-    const { source, close } = await openPostgresSource(server.url, { skipBad: true });
+    const { source, close } = await openPostgresSource(machine.network, server.url, { skipBad: true });
     const read = [];
     for await (const events of source.readEvents()) read.push(...events);
     await close();

@@ -6,8 +6,10 @@ import { describe, test } from 'node:test';
 import { pino } from 'pino';
 import { parse } from 'yaml';
 import { replay } from '../../../src/engine/replay.ts';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { openPostgresSource } from '../../../src/outputs/exporters/postgres-source.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { createDatabase } from '../../support/exported-log.ts';
 import { a, b, configurationOf, oneDomain, order, settingOverride } from '../../support/given.ts';
 import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
@@ -69,7 +71,7 @@ describe('a node with PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, 
     const second = await runMonitor(context, folder, settings);
     await until('it continues', () => second.lines.find(({ msg }) => String(msg).startsWith('Heartbeat inserted')));
     await second.stop('end');
-    const { source, close } = await openPostgresSource(server.url, { skipBad: false });
+    const { source, close } = await openPostgresSource(machine.network, server.url, { skipBad: false });
     let last = 0;
     for await (const events of source.readEvents()) last = events.at(-1)!.position;
     await close();
@@ -93,10 +95,10 @@ describe('a node with PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, 
       },
     );
     const logger = pino({ level: 'silent' });
-    const overwatch = await startOverwatch({ path: join(folder, 'none.yaml'), configuration, version: '1.2.3', logger });
+    const overwatch = await startOverwatch({ path: join(folder, 'none.yaml'), configuration, version: '1.2.3', logger }, machineNodeHost);
     await overwatch.engine.execute(order(settingOverride(b, 'drain')));
     await overwatch.stop('end');
-    const { source, name, close } = await openPostgresSource(url, { skipBad: false });
+    const { source, name, close } = await openPostgresSource(machine.network, url, { skipBad: false });
     const { services, timeline } = await replay(source);
     await close();
     assert.equal(name, 'ow-1 (PostgreSQL)');

@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { openKeyFiles } from '../../../src/dns/dnssec/keys/key-files.ts';
 import { exportLines } from '../../../src/engine/log/export.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { SecretsError } from '../../../src/platform/secrets-folder.ts';
 import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
 import { app, oneDomain, someone } from '../../support/given.ts';
@@ -99,7 +100,7 @@ describe('changed key file stops the start:', () => {
     'too long': [(path) => writeFileSync(path, 'x'.repeat(5_000)), 'secrets-damaged', /^restore it/],
     'another key': [
       (path, folder) => {
-        const files = openKeyFiles(join(folder, 'other'));
+        const files = openKeyFiles(machine, join(folder, 'other'));
         copyFileSync(join(folder, 'other', 'dnssec', `x.example+${files.create(['x.example'], 13)[0]?.keyTag}`), path);
       },
       'secrets-damaged',
@@ -153,7 +154,7 @@ describe('an error of one zone', () => {
 
   it('does not affect zones that are added later', async (test) => {
     const folder = newFolder(test);
-    const files = openKeyFiles(join(folder, 'secrets'));
+    const files = openKeyFiles(machine, join(folder, 'secrets'));
     for (let count = 0; count < 2; count += 1) files.create(['broken.example'], 13);
     const node = await runNode(test, { folder });
     await node.give({ kind: 'applyConfiguration', configuration: two('broken.example'), force: true });
@@ -179,7 +180,7 @@ describe('key without events in the log', () => {
 
   it('is rejected if there are several', async (test) => {
     const { folder } = await withKey(test);
-    openKeyFiles(join(folder, 'secrets')).create([app], 13);
+    openKeyFiles(machine, join(folder, 'secrets')).create([app], 13);
     await assert.rejects(
       runNode(test, { folder, at: start + hour, logName: 'new-log' }),
       /several keys of app\.example\.com are in secrets\/dnssec/,
@@ -188,7 +189,7 @@ describe('key without events in the log', () => {
 
   it('is ignored if another key is in the log', async (test) => {
     const { folder, keyTag } = await withKey(test);
-    const [stray] = openKeyFiles(join(folder, 'secrets')).create([app], 13);
+    const [stray] = openKeyFiles(machine, join(folder, 'secrets')).create([app], 13);
     const node = await runNode(test, { folder, at: start + hour });
     assert.equal(node.keys.signingOf(app)?.dataKey.keyTag, keyTag);
     assert(existsSync(join(placeOf(folder), `${app}+${stray?.keyTag}`)));
@@ -219,7 +220,7 @@ describe('private keys', () => {
     assert.equal(files.length, 2);
     await node.engine.stop();
     const exported: string[] = [];
-    for await (const lines of exportLines(node.log, {})) exported.push(...lines);
+    for await (const lines of exportLines(machine.randomness, node.log, {})) exported.push(...lines);
     const stored = readdirSync(join(folder, 'log')).map((name) => readFileSync(join(folder, 'log', name)).toString('latin1'));
     const places = { exported: exported.join('\n'), logged: node.logged.join('\n'), stored: stored.join('\n') };
     assert.match(places.exported, /key\.generated/);

@@ -14,6 +14,7 @@ import { type OwnIdentity, rotateIdentity } from '../../../src/cluster/identity/
 import { signRotation } from '../../../src/cluster/identity/proofs.ts';
 import { rotationText, tlsIdentity } from '../../../src/cluster/peers/peer-identity.ts';
 import { signingKey } from '../../../src/dns/dnssec/signing-key.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import type { Member } from '../../../src/projections/intent/peers.ts';
 import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
 import { app } from '../../support/given.ts';
@@ -97,7 +98,7 @@ describe('key request', () => {
 
   it('is accepted with a new certificate only if the configured one signed it', async (test) => {
     const { node, port, friend, folder } = await serving(test);
-    const next = rotateIdentity({ role: 'overwatch', id: 'another', ...certOf(folder) }, friend, start);
+    const next = rotateIdentity(machine, { role: 'overwatch', id: 'another', ...certOf(folder) }, friend, start);
     assert.notEqual(next.certificate.fingerprint, friend.certificate.fingerprint);
     assert.equal((await ask(port, { identity: next, rotation: next.rotation })).status, 200);
     assert.equal((await ask(port, { identity: next })).status, 403, 'without the signature of the old certificate');
@@ -296,7 +297,7 @@ describe('peer response', () => {
   it('is accepted with a certificate that the configured one signed', async (test) => {
     const folder = newFolder(test);
     const old = identityIn(folder, 'peer');
-    const next = rotateIdentity({ role: 'overwatch', id: 'peer', ...certOf(folder) }, old, start);
+    const next = rotateIdentity(machine, { role: 'overwatch', id: 'peer', ...certOf(folder) }, old, start);
     const answer: Answer = (request, response, body) => {
       response.setHeader('opengslb-rotation', rotationText(next.rotation as NonNullable<typeof next.rotation>));
       answering(listing(one.listed), sent(pkcs8(one.privateKey).toString('base64')))(request, response, body);

@@ -14,6 +14,7 @@ import type { EventLog } from '../../../src/engine/log/log.ts';
 import type { Event } from '../../../src/events/event.ts';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { type VirtualClock, virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { configurationDigest } from '../../../src/projections/configuration/configuration.ts';
 import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
 import { app, applying, oneDomain, order } from '../../support/given.ts';
@@ -77,7 +78,7 @@ export async function runNode(
   const clock = virtualClock(at);
   const log = await openLevelLog({ directory: join(folder, logName), node: 'ow-1' });
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log }, listeners, (error) => assert.fail(String(error)));
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, listeners, (error) => assert.fail(String(error)));
   const logged: string[] = [];
   const changed: string[] = [];
   let stopped = false;
@@ -98,7 +99,7 @@ export async function runNode(
   };
   // An earlier version may have accepted what is invalid now.
   await give({ ...applying(configuration, { force: true }), checkedDigest: configurationDigest(configuration) });
-  const keys = await openKeys({
+  const keys = await openKeys(machine, {
     engine,
     clock,
     secrets: join(folder, 'secrets'),

@@ -16,6 +16,7 @@ import {
   parentCheckOf,
 } from '../../../src/dns/dnssec/keys/parent-check.ts';
 import { decodeQueryResult } from '../../../src/dns/resolution/query-server.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { startParentServer } from './parent-server.ts';
 
 const zone = 'app.example.com';
@@ -60,40 +61,40 @@ describe('nameserver of a parent', () => {
       const server = await startParentServer(test);
       server.records = [old, wanted];
       server.manner = manner;
-      assert.deepEqual(await queryDs(at(server.port), zone), expected);
+      assert.deepEqual(await queryDs(machine, at(server.port), zone), expected);
       assert.deepEqual(server.asked, { udp: 1, tcp: manner === 'truncated' ? 1 : 0 });
     });
   }
 
   it('can return no DS', async (test) => {
     const server = await startParentServer(test);
-    assert.deepEqual(await queryDs(at(server.port), zone), { records: [], ttlSeconds: 0, isParentSigned: false });
+    assert.deepEqual(await queryDs(machine, at(server.port), zone), { records: [], ttlSeconds: 0, isParentSigned: false });
   });
 
   for (const manner of ['silent', 'foreign'] as const) {
     it(`is queried twice within the time limit if it is ${manner}`, async (test) => {
       const server = await startParentServer(test);
       server.manner = manner;
-      const answer = await queryDs(at(server.port), zone, { answerMs: 50 });
+      const answer = await queryDs(machine, at(server.port), zone, { answerMs: 50 });
       assert.deepEqual(answer, { failure: `127.0.0.1:${server.port}: no response in time` });
       assert.equal(server.asked.udp, 2);
     });
   }
 
   it('fails immediately if it does not exist, and a cancelled query ends', async (test) => {
-    const gone = await queryDs(at(9), zone);
+    const gone = await queryDs(machine, at(9), zone);
     assert('failure' in gone && /ECONNREFUSED/.test(gone.failure), JSON.stringify(gone));
     const silent = await startParentServer(test);
     silent.manner = 'silent';
     const stopping = new AbortController();
-    const asked = queryDs(at(silent.port), zone, { signal: stopping.signal, answerMs: 60_000 });
+    const asked = queryDs(machine, at(silent.port), zone, { signal: stopping.signal, answerMs: 60_000 });
     stopping.abort();
     assert('failure' in (await asked));
   });
 
   it('fails without an exception if this machine cannot send to its address', async () => {
     // The kernel rejects the broadcast address before it sends anything, as it does an address without a route.
-    const answer = await queryDs({ address: '127.255.255.255', port: 53 }, zone);
+    const answer = await queryDs(machine, { address: '127.255.255.255', port: 53 }, zone);
     assert('failure' in answer && /connect EACCES/.test(answer.failure), JSON.stringify(answer));
   });
 
@@ -187,7 +188,7 @@ describe('findParent', () => {
   it('fails if the resolver fails, and does not skip a parent', async (test) => {
     const resolver = await resolverWith(test, records, ['example.com NS']);
     await assert.rejects(findParent(zone, undefined, resolver), /resolver failed/);
-    const look = await checkParent({ zone, expected: [wanted], parents: undefined, resolver });
+    const look = await checkParent(machine, { zone, expected: [wanted], parents: undefined, resolver });
     assert.equal(look.result, 'failed');
   });
 

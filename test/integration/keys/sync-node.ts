@@ -6,6 +6,7 @@ import { type OwnIdentity, openIdentity } from '../../../src/cluster/identity/ow
 import { openChannel } from '../../../src/cluster/peers/channel.ts';
 import { createKeyConflicts, type KeyConflicts } from '../../../src/dns/dnssec/key-sync/key-conflicts.ts';
 import { type KeySync, openKeySync } from '../../../src/dns/dnssec/key-sync/key-sync.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import type { Member } from '../../../src/projections/intent/peers.ts';
 import { applying } from '../../support/given.ts';
 import { type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';
@@ -48,8 +49,8 @@ export async function runSyncNode(
   const { engine, clock, keys } = node;
   const logged = node.logged as string[];
   const logger = pino({ level: 'debug' }, { write: (line) => logged.push(line) });
-  const channel = openChannel({ state: engine.state, clock, secrets: `${folder}/secrets`, node: name, logger });
-  const conflicts = createKeyConflicts(engine.state, () => isConfirmed);
+  const channel = openChannel(machine, { state: engine.state, clock, secrets: `${folder}/secrets`, node: name, logger });
+  const conflicts = createKeyConflicts(machine, engine.state, () => isConfirmed);
   const sync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: name, logger, yieldsTo: conflicts.yieldsTo });
   await channel.listen();
   node.closing(() => sync.stop());
@@ -66,5 +67,9 @@ export async function runSyncNode(
 /** A peer's certificate, created in the given folder. */
 export function identityIn(folder: string, name = 'another'): OwnIdentity {
   const secrets = `${folder}/secrets`;
-  return openIdentity({ role: 'overwatch', id: name, certPath: `${secrets}/overwatch.crt`, keyPath: `${secrets}/overwatch.key` }, start);
+  return openIdentity(
+    machine,
+    { role: 'overwatch', id: name, certPath: `${secrets}/overwatch.crt`, keyPath: `${secrets}/overwatch.key` },
+    start,
+  );
 }

@@ -12,12 +12,13 @@ import { z } from 'zod';
 import { makeAuthority } from '../../../src/cluster/identity/certificate.ts';
 import { keyPem, pemOf } from '../../../src/cluster/identity/own-certificate.ts';
 import { apiServerOrigin, createKubernetesClient, kubernetesLimits } from '../../../src/inputs/discovery/kubernetes/api-client.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 
 const hasIpv6 = Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ address }) => address === '::1'));
 const path = '/api/v1/services';
 
 async function serve(context: TestContext, listener: RequestListener, host = '127.0.0.1') {
-  const certificate = makeAuthority('kubernetes', [host]);
+  const certificate = makeAuthority(machine.randomness, 'kubernetes', [host]);
   const server = createServer({ cert: pemOf(certificate), key: keyPem(certificate.privateKey) }, listener).listen(0, host);
   await once(server, 'listening');
   const serviceAccountDir = mkdtempSync(join(tmpdir(), 'opengslb-account-'));
@@ -51,7 +52,7 @@ test('reads the token for each request and watch', async (context) => {
 test('sends nothing to a server of another authority, and follows a new ca.crt', async (context) => {
   let requests = 0;
   const { client, write, ca } = await serve(context, (_request, response) => response.end(String(++requests)));
-  write('ca.crt', pemOf(makeAuthority('other', ['127.0.0.1'])));
+  write('ca.crt', pemOf(makeAuthority(machine.randomness, 'other', ['127.0.0.1'])));
   await assert.rejects(client.request({ path }, z.int()), { code: 'kubernetes-untrusted' });
   write('ca.crt', ca);
   assert.equal(await client.request({ path }, z.int()), 1);

@@ -14,6 +14,7 @@ import { createAgentProblems } from '../../../src/nodes/agent/kubernetes/agent-p
 import { fileText, type IdentitySecret, openIdentitySecret } from '../../../src/nodes/agent/kubernetes/identity-secret.ts';
 import { startReporter } from '../../../src/nodes/agent/kubernetes/reporter.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import {
   balancerAddress,
@@ -131,7 +132,7 @@ describe('the identity of a cluster', { skip: kubernetesMissing }, () => {
     const real = openIdentitySecret(client, 'identity');
     const read = await real.read();
     let [aheadMs, isWritable, failures] = [0, false, 0];
-    const clock = { ...systemClock(), systemNow: () => Date.now() + aheadMs };
+    const clock = { ...systemClock(machine.time), systemNow: () => Date.now() + aheadMs };
     const secret: IdentitySecret = {
       ...real,
       async write(before, files) {
@@ -157,7 +158,7 @@ describe('the identity of a cluster', { skip: kubernetesMissing }, () => {
       await until('it enrolls', () => enrollments > 0);
       aheadMs = identityLimits.certificateLifeMs - identityLimits.rotateBeforeMs / 2;
       // Each write of the Secret also checks the date of the certificate.
-      await reporter.keys.install(generateGossipKey());
+      await reporter.keys.install(generateGossipKey(machine.randomness));
       await until('the renewal cannot be stored', () => failures > 0);
       const before = enrollments;
       await ns1.stop();
@@ -167,7 +168,7 @@ describe('the identity of a cluster', { skip: kubernetesMissing }, () => {
       isWritable = true;
       await until('the stored renewal is pinned', async () => !(await isPinned(read.data)) && isPinned(await stored()));
       await fleet.plane.patch(secretIn('opengslb'), { data: null });
-      await reporter.keys.install(generateGossipKey());
+      await reporter.keys.install(generateGossipKey(machine.randomness));
       await until('the emptied Secret is restored', async () => (await stored())?.['admission.json'] === read.data['admission.json']);
     } finally {
       await reporter.stop(true);

@@ -8,6 +8,7 @@ import {
 } from '../../../src/inputs/discovery/kubernetes/api-client.ts';
 import { startKubernetesSource } from '../../../src/inputs/discovery/kubernetes/kubernetes-source.ts';
 import { type Clock, systemClock, virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import { type ControlPlane, kubernetesMissing, type Rule, startControlPlane } from '../../support/kubernetes/control-plane.ts';
 import {
@@ -61,7 +62,7 @@ describe('Kubernetes source', { skip: kubernetesMissing }, () => {
     return object;
   }
 
-  function start(context: TestContext, replaced: Partial<KubernetesClient> = {}, clock: Clock = systemClock()) {
+  function start(context: TestContext, replaced: Partial<KubernetesClient> = {}, clock: Clock = systemClock(machine.time)) {
     /** Each state that a name had at a call of `changed`. */
     const history = new Map<string, string[]>();
     const source = startKubernetesSource({
@@ -236,7 +237,7 @@ describe('Kubernetes source', { skip: kubernetesMissing }, () => {
 
   test('continues from the last version without a list, and repairs a watch from a future version by the periodic list', async (context) => {
     const object = await application('future');
-    const system = systemClock();
+    const system = systemClock(machine.time);
     let aheadMs = 0;
     const clock = {
       ...system,

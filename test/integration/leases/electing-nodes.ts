@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { pino } from 'pino';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { app, configurationOf } from '../../support/given.ts';
 
@@ -136,7 +137,7 @@ export async function runNode(test: TestContext, settings: Input): Promise<Elect
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: 'info' }, { write: (line) => lines.push(JSON.parse(line)) });
   const configuration = configurationOf(settings);
-  const node = await startOverwatch({ path: '', configuration, version: '1.2.3', logger });
+  const node = await startOverwatch({ path: '', configuration, version: '1.2.3', logger }, machineNodeHost);
   let stopping: Promise<void> | undefined;
   const stop = (reason: string) => (stopping ??= node.stop(reason));
   test.after(() => stop('the test ended'));

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { openEtcdLeases } from '../../../src/cluster/leases/etcd-leases.ts';
 import { openLeaseStore } from '../../../src/cluster/leases/open-lease-store.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { type EtcdServer, etcdMissing, startEtcd } from '../../support/etcd-server.ts';
 import { newFolder } from '../../unit/inputs/configuration/folder.ts';
@@ -22,7 +23,7 @@ describe('leases in etcd', { skip: etcdMissing, timeout: 120_000 }, () => {
   after(() => server.remove());
 
   const open = (options: { endpoints?: readonly string[]; username?: string; password?: string } = {}) =>
-    openEtcdLeases({ endpoints: [server.url], timeoutMs, clock: systemClock(), ...options });
+    openEtcdLeases(machine, { endpoints: [server.url], timeoutMs, clock: systemClock(machine.time), ...options });
 
   test('use the next member if one is down or hangs', async () => {
     const hanging = await startEtcd();
@@ -45,8 +46,8 @@ describe('leases in etcd', { skip: etcdMissing, timeout: 120_000 }, () => {
   });
 
   test('put the beginning of a term into the second of the server, if the clock of the node is wrong', async () => {
-    const clock = systemClock({ wall: () => Date.now() + 3_600_000 });
-    const store = openEtcdLeases({ endpoints: [server.url], timeoutMs, clock });
+    const clock = systemClock(machine.time, { wall: () => Date.now() + 3_600_000 });
+    const store = openEtcdLeases(machine, { endpoints: [server.url], timeoutMs, clock });
     const { term } = await store.acquire({ ...request, lease: 'wrong clock' });
     assert(Math.abs(term.beganAt - Date.now()) < 60_000);
   });
@@ -66,7 +67,7 @@ describe('leases in etcd', { skip: etcdMissing, timeout: 120_000 }, () => {
     context.after(() => secure.remove());
     const folder = newFolder(context);
     const openWith = (files: object) =>
-      openLeaseStore({ ttl: '15s', etcd: { endpoints: [url], ...files } }, { clock: systemClock(), folder });
+      openLeaseStore(machine, { ttl: '15s', etcd: { endpoints: [url], ...files } }, { clock: systemClock(machine.time), folder });
     await assert.rejects(openWith({}).acquire(request), { message: /SELF_SIGNED/, remedy: /etcd\.ca_path/ });
     await assert.rejects(openWith({ ca_path: ca }).acquire(request), { code: 'etcd-unreachable' });
 

@@ -7,6 +7,7 @@ import { pino } from 'pino';
 import { holdOverwatchLeases } from '../../../src/cluster/leases/overwatch-leases.ts';
 import { configuration } from '../../../src/events/settings/configuration.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration/configuration.ts';
 import { initialState } from '../../../src/projections/state.ts';
 
@@ -14,10 +15,10 @@ const [settings = '', file = ''] = process.argv.slice(2);
 const parsed = configuration.parse(JSON.parse(settings));
 const name = parsed.overwatch.identity.node_id!;
 const state = { ...initialState(), configuration: { configuration: parsed } as ActiveConfiguration };
-const leases = holdOverwatchLeases({
+const leases = holdOverwatchLeases(machine, {
   redactionKey: Buffer.from(name),
   engine: { state, observe() {} },
-  world: { clock: systemClock(), random: Math.random, log: { node: name } },
+  world: { clock: systemClock(machine.time), random: Math.random, log: { node: name } },
   configuration: parsed,
   folder: parsed.overwatch.data_dir,
   logger: pino({ level: 'error' }),

@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openPostgresLeases } from '../../../src/cluster/leases/postgres-leases.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { postgresMissing, spawnAsPostgres, startPostgres } from '../../support/postgres-server.ts';
 import { missing } from '../../support/programs.ts';
@@ -31,7 +32,7 @@ pool_mode = transaction
   pooler.stderr!.on('data', (text) => {
     output += text;
   });
-  const store = openPostgresLeases({ url: `postgres://postgres@127.0.0.1:${port}/postgres`, timeoutMs: 5_000 });
+  const store = openPostgresLeases(machine, { url: `postgres://postgres@127.0.0.1:${port}/postgres`, timeoutMs: 5_000 });
   try {
     await until('PgBouncer runs', () => output.includes('process up'));
     const request = { lease: 'va', holder: 'a', ttlMs: 60_000 };

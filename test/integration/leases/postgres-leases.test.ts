@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import type { LeaseStore, Term } from '../../../src/cluster/leases/lease-store.ts';
 import { openPostgresLeases } from '../../../src/cluster/leases/postgres-leases.ts';
 import { recordTerms, wasCurrentToken } from '../../../src/cluster/leases/term-history.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { openPostgres, type Postgres } from '../../../src/platform/postgres/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { until } from '../../support/until.ts';
@@ -17,7 +18,7 @@ describe('leases in PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, ()
   before(async () => {
     server = await startPostgres();
     postgres = server.postgres;
-    store = openPostgresLeases({ url: server.url, timeoutMs });
+    store = openPostgresLeases(machine, { url: server.url, timeoutMs });
   });
   after(async () => {
     await store.close();
@@ -32,7 +33,7 @@ describe('leases in PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, ()
 
   test('create their tables with the first request of several nodes, and touch no other', async () => {
     await postgres.query('create table leases (lease text)');
-    const stores = Array.from({ length: 6 }, () => openPostgresLeases({ url: server.url, timeoutMs }));
+    const stores = Array.from({ length: 6 }, () => openPostgresLeases(machine, { url: server.url, timeoutMs }));
     const answers = await Promise.all(stores.map((each, index) => each.acquire(request(`node ${index}`, 'first'))));
     assert.equal(answers.filter(({ isHolder }) => isHolder).length, 1);
     await Promise.all(stores.map((each) => each.close()));
@@ -42,7 +43,7 @@ describe('leases in PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, ()
   test('need no permission to create tables if they exist', async () => {
     await postgres.query('create role monitor login');
     await postgres.query('grant select, insert, update, delete on opengslb_leases, opengslb_lease_terms to monitor');
-    const limited = openPostgresLeases({ url: server.url.replace('postgres@', 'monitor@'), timeoutMs });
+    const limited = openPostgresLeases(machine, { url: server.url.replace('postgres@', 'monitor@'), timeoutMs });
     assert.equal((await limited.acquire(request('a', 'limited'))).isHolder, true);
     await limited.close();
   });
@@ -50,12 +51,12 @@ describe('leases in PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, ()
   test('grant rising tokens on a server that does not reveal its timeline, as Amazon Aurora', async () => {
     await postgres.query('create database aurora');
     const url = server.url.replace(/postgres$/, 'aurora');
-    const database = openPostgres({ url, timeoutMs, connectionsMax: 1 });
+    const database = openPostgres(machine.network, { url, timeoutMs, connectionsMax: 1 });
     await database.query('alter function pg_current_wal_lsn() rename to hidden');
     await database.query(`create function pg_catalog.pg_current_wal_lsn() returns pg_lsn language plpgsql as
       $$ begin raise exception 'wal_level must be set to logical' using errcode = '55000'; end $$`);
     await database.close();
-    const aurora = openPostgresLeases({ url, timeoutMs });
+    const aurora = openPostgresLeases(machine, { url, timeoutMs });
     try {
       const { term } = await aurora.acquire(request('a'));
       assert.deepEqual((await aurora.acquire(request('a'))).term, term);
@@ -70,7 +71,7 @@ describe('leases in PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, ()
   test('grant higher tokens on a promoted replica that lacks the newest terms, also to the same holder', async () => {
     const { term: first } = await store.acquire(request('a', 'failover'));
     const replica = await server.startReplica();
-    const promoted = openPostgresLeases({ url: replica.url, timeoutMs });
+    const promoted = openPostgresLeases(machine, { url: replica.url, timeoutMs });
     try {
       // From now on, it receives nothing.
       const replicated = replica.postgres;
@@ -147,7 +148,7 @@ describe('leases in PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, ()
   });
 
   test('are not extended by a request that a hanging server executes after its node has given up', async () => {
-    const impatient = openPostgresLeases({ url: `${server.url}?application_name=impatient`, timeoutMs: 2_000 });
+    const impatient = openPostgresLeases(machine, { url: `${server.url}?application_name=impatient`, timeoutMs: 2_000 });
     const renew = () => impatient.acquire(request('a', 'hanging', 1_000));
     await renew();
     server.freeze();

@@ -10,6 +10,7 @@ import { clientName, sendEmail } from '../../../src/outputs/notifications/send-e
 import { sendMessage } from '../../../src/outputs/notifications/send-message.ts';
 import { createWebhook, type WebhookSettings } from '../../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { until } from '../../support/until.ts';
 import { startReceiver } from '../../support/webhook-receiver.ts';
 
@@ -51,6 +52,7 @@ async function mailServer(context: TestContext, options: object = {}) {
 function mailWebhook(url: string, settings: Partial<WebhookSettings> = {}, monitor = 'shop') {
   const clock = virtualClock(0);
   const webhook = createWebhook(
+    machine,
     { name: 'mail', template: 'email', url, from: 'gslb@example.com', to: ['ops@example.com'], ...settings },
     { clock, random: () => 1, logger: { info() {}, warn() {} }, version: '1', signal: new AbortController().signal },
   );
@@ -176,11 +178,11 @@ describe('a slow server', { concurrency: true }, () => {
     const email = { url, from: 'a@example.com', to: ['b@example.com'], subject: 'a', text: 'a', connection: {} };
     const deadlines = { greeting: 1, envelope: 1, confirmation: 1 };
     const options = { timeoutMs: 1_000, signal: new AbortController().signal, mayStillSend: () => true, clock: virtualClock(0), deadlines };
-    const outcome = sendEmail(email, options);
+    const outcome = sendEmail(machine, email, options);
     const proceed = await reached();
     // A later request with the same timeout shows that it has passed.
     const silent = Object.assign(await startReceiver(context), { answer() {} });
-    await sendMessage({ url: silent.url, headers: {}, body: '{}' }, options);
+    await sendMessage(machine, { url: silent.url, headers: {}, body: '{}' }, options);
     proceed();
     assert.deepEqual(await outcome, { kind: 'accepted' });
   });

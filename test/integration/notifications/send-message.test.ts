@@ -6,6 +6,7 @@ import { describe, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
 import { type SendOptions, sendMessage } from '../../../src/outputs/notifications/send-message.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { startReceiver } from '../../support/webhook-receiver.ts';
 import { tlsServer } from '../check-servers.ts';
 
@@ -37,20 +38,20 @@ describe('a request to a webhook', () => {
       const receiver = await startReceiver(context);
       receiver.answer = answer;
       const url = receiver.url.replace('127.0.0.1', 'localhost');
-      const outcome = await sendMessage({ url, headers: {}, body: '{}' }, { ...options, ...words });
+      const outcome = await sendMessage(machine, { url, headers: {}, body: '{}' }, { ...options, ...words });
       assert.deepEqual([outcome, receiver.received.length], [expected, 1]);
     });
   }
 
   test('is not sent on an open connection if the lease was lost meanwhile', async (context) => {
     const receiver = await startReceiver(context);
-    const outcome = await sendMessage({ url: receiver.url, headers: {}, body: '{}' }, { ...options, mayStillSend: () => false });
+    const outcome = await sendMessage(machine, { url: receiver.url, headers: {}, body: '{}' }, { ...options, mayStillSend: () => false });
     assert.deepEqual([outcome, receiver.received], [{ kind: 'withheld' }, []]);
   });
 
   test('is rejected without a server, and the reason does not contain the URL', async () => {
     for (const url of ['http://127.0.0.1:1/T0SECRETPATH', 'https://webhook.invalid/T0SECRETPATH']) {
-      const outcome = await sendMessage({ url, headers: {}, body: '{}' }, options);
+      const outcome = await sendMessage(machine, { url, headers: {}, body: '{}' }, options);
       assert.equal(outcome.kind, 'rejected');
       assert.doesNotMatch(JSON.stringify(outcome), /127|invalid|SECRET/);
     }
@@ -71,8 +72,9 @@ describe('a request to a webhook', () => {
       };
       const { port } = await tlsServer(context, { onSocket });
       const program = `import { sendMessage } from './src/outputs/notifications/send-message.ts';
+        import { machine } from './src/platform/host/machine.ts';
         const options = { timeoutMs: 5000, signal: new AbortController().signal, mayStillSend: () => true };
-        console.log(JSON.stringify(await sendMessage({ url: 'https://127.0.0.1:${port}/', headers: {}, body: '{}' }, options)));`;
+        console.log(JSON.stringify(await sendMessage(machine, { url: 'https://127.0.0.1:${port}/', headers: {}, body: '{}' }, options)));`;
       const args = ['--import', 'tsx', '--input-type=module', '--eval', program];
       const { stdout } = await promisify(execFile)(process.execPath, args, { env: { ...process.env, ...environment } });
       assert.deepEqual([JSON.parse(stdout), requests], [expected, expected.kind === 'accepted' ? 1 : 0]);

@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { createWebhook } from '../../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { configurationOf } from '../../support/given.ts';
 import { startReceiver } from '../../support/webhook-receiver.ts';
 
@@ -15,7 +16,7 @@ test('a failing webhook is tried again after 5 s, then less often, up to every 5
   const [settings] = webhooks;
   const logger = { info() {}, warn() {} };
   const { signal } = new AbortController();
-  const webhook = createWebhook(settings!, { clock: virtualClock(0), random: () => 1, logger, version: '1.2.3', signal });
+  const webhook = createWebhook(machine, settings!, { clock: virtualClock(0), random: () => 1, logger, version: '1.2.3', signal });
   const failure = async () => {
     await webhook.send({ datacenter: 'va', sentAt: 0, changes: [] }, () => true);
     return webhook.status().retryAt / 1_000;
@@ -51,7 +52,7 @@ test('Retry-After is read in the unit of the receiver, and delays a message by a
     ...templates.map((each) => [each, '/', '86400', 300] as const),
   ] as const) {
     header = retryAfter;
-    const webhook = createWebhook({ name: 'chat', template, url: `http://127.0.0.1:${server.address().port}${path}` }, world);
+    const webhook = createWebhook(machine, { name: 'chat', template, url: `http://127.0.0.1:${server.address().port}${path}` }, world);
     const cause = { id: '1', key: 'a', kind: 'a', event: 'a', subject: 'a', text: 'a', level: 1, outage: 0, before: undefined } as const;
     await webhook.send({ overwatch: 'a', sentAt: 0, causes: [cause] }, () => true);
     assert.equal(webhook.status().retryAt, seconds * 1_000, `${template} ${path} ${retryAfter}`);

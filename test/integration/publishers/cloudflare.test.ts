@@ -14,6 +14,7 @@ import { cloudflareTargets } from '../../../src/outputs/publishers/cloudflare/cl
 import type { DesiredRecords } from '../../../src/outputs/publishers/records/desired-records.ts';
 import { type Reconciler, startReconciler } from '../../../src/outputs/publishers/records/reconciler.ts';
 import type { Clock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { type CloudflareApi, type CloudflareApiOptions, editToken, readToken, startCloudflareApi } from '../../support/cloudflare-api.ts';
 import { a, app, b, c, configurationOf } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
@@ -62,7 +63,7 @@ interface NodeOptions {
 /** One node for each zone; they share the limit of the token. */
 function startNodes(context: TestContext, api: Pick<CloudflareApi, 'url'>, options: NodeOptions = {}): readonly Node[] {
   const { clock = fastClock } = options;
-  const targetOf = cloudflareTargets(clock);
+  const targetOf = cloudflareTargets(machine, clock);
   return (options.zones ?? [zone]).map((name) => {
     const publishers = { cloudflare: [{ zone: name, policy: 'sync' as const, token: options.token ?? editToken, api_url: api.url }] };
     const [settings] = configurationOf({ publishers }).publishers.cloudflare;
@@ -309,7 +310,7 @@ test('uses the active zone if several accounts have the name, and follows a move
     now: () => fastClock.now() + skippedMs,
     schedule: (at, callback) => fastClock.schedule(at - skippedMs, callback),
   };
-  const target = cloudflareTargets(clock)(configurationOf({ publishers }).publishers.cloudflare[0]!);
+  const target = cloudflareTargets(machine, clock)(configurationOf({ publishers }).publishers.cloudflare[0]!);
   const zoneWith = async (next: typeof statuses) => {
     statuses = next;
     skippedMs += 600_000;

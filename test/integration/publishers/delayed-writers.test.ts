@@ -5,6 +5,7 @@ import { createDnsUpdateTarget } from '../../../src/outputs/publishers/dns-updat
 import { ownershipName, ownershipText } from '../../../src/outputs/publishers/records/ownership.ts';
 import type { FoundRecordSet, RecordChange, RecordTarget } from '../../../src/outputs/publishers/records/record-target.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { startUpdateServer, tsig, type UpdateServer, updatePrograms, zone } from '../../support/update-servers.ts';
 import { type Relay, startRelay } from './nameserver-relay.ts';
 
@@ -20,7 +21,7 @@ for (const [program, skip] of updatePrograms) {
     let delayed: RecordTarget;
     let current: RecordTarget;
     const open = (port: number) =>
-      createDnsUpdateTarget({ zone, owner: 'opengslb', server: '127.0.0.1', port, tsig }, { clock: systemClock() });
+      createDnsUpdateTarget(machine, { zone, owner: 'opengslb', server: '127.0.0.1', port, tsig }, { clock: systemClock(machine.time) });
     before(async () => {
       server = await startUpdateServer(program);
       relay = await startRelay(server.port);

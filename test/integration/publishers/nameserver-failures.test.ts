@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { createDnsUpdateTarget } from '../../../src/outputs/publishers/dns-update/dns-update-target.ts';
 import type { UpdateLimits } from '../../../src/outputs/publishers/dns-update/limits.ts';
 import type { RecordChange } from '../../../src/outputs/publishers/records/record-target.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { startUpdateServer, tsig, type UpdateServer, updatePrograms, zone } from '../../support/update-servers.ts';
 import { isUpdate, type Relay, startRelay } from './nameserver-relay.ts';
 
@@ -18,7 +19,7 @@ interface Difference {
 
 function open(port: number, { key, clockMs = 0, limits = {} }: Difference = {}) {
   const settings = { zone, owner: 'opengslb', server: '127.0.0.1', port, tsig: { ...tsig, ...key } };
-  return createDnsUpdateTarget(settings, { clock: { systemNow: () => Date.now() + clockMs }, limits });
+  return createDnsUpdateTarget(machine, settings, { clock: { systemNow: () => Date.now() + clockMs }, limits });
 }
 
 function creation(name: string): RecordChange {

@@ -10,7 +10,9 @@ import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { program } from '../../e2e/overwatch-process.ts';
 import { editToken, startCloudflareApi } from '../../support/cloudflare-api.ts';
 import { app } from '../../support/given.ts';
@@ -46,8 +48,8 @@ async function start(context: TestContext, token = editToken) {
     publishers: { cloudflare: [{ zone: 'example.com', policy: 'sync', token, api_url: cloudflare.url }] },
   };
   await writeFile(path, stringify(settings), { mode: 0o600 });
-  const { configuration } = readConfiguration({ path, environment: {} });
-  const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger: pino({ level: 'silent' }) });
+  const { configuration } = readConfiguration(machine, { path, environment: {} });
+  const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger: pino({ level: 'silent' }) }, machineNodeHost);
   context.after(async () => {
     await overwatch.stop('the test is over');
     await rm(folder, { recursive: true });

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import { decode, encode } from 'dns-packet';
 import { createDnsUpdateTarget } from '../../../src/outputs/publishers/dns-update/dns-update-target.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { startUpdateServer, tsig, updatePrograms, zone } from '../../support/update-servers.ts';
 import { askUdp } from '../nsd-server.ts';
 
@@ -16,8 +17,9 @@ for (const [program, skip] of updatePrograms) {
       const server = await startUpdateServer(program);
       context.after(() => server.close());
       const target = createDnsUpdateTarget(
+        machine,
         { zone, owner: 'opengslb', server: '127.0.0.1', port: server.port, tsig },
-        { clock: systemClock() },
+        { clock: systemClock(machine.time) },
       );
       const name = 'app.example.com';
       const plans = [

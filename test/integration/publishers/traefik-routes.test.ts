@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { watchRoutes } from '../../../src/outputs/publishers/traefik/route-watch.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { at, configurationOf, configured, stateOf } from '../../support/given.ts';
 import { startTraefik, traefikMissing } from '../../support/traefik-server.ts';
@@ -67,7 +68,7 @@ test('finds the names that Traefik does not route, or serves with its default ce
     },
   };
   const delivered = () => ({ document: documentOf({ ...routers, 'rejected.example.com': {} }), at: requestedAt });
-  const watch = watchRoutes({ state: stateOf(at(0, ...configured(configuration))), host: 'Host1', clock, delivered });
+  const watch = watchRoutes(machine, { state: stateOf(at(0, ...configured(configuration))), host: 'Host1', clock, delivered });
   async function round(isRequested = true): Promise<readonly string[]> {
     const check = due;
     [due, now] = [undefined, now + 5_000];

@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 import { pino } from 'pino';
 import { parse } from 'yaml';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { app, configurationOf, order, settingOverride } from '../../support/given.ts';
@@ -79,12 +80,15 @@ function configuration(
 }
 
 async function start(of: Configuration = configuration()): Promise<Overwatch> {
-  overwatch = await startOverwatch({
-    path: join(folder, 'config.yaml'),
-    configuration: of,
-    version: '1.2.3',
-    logger: pino({ level: 'silent' }),
-  });
+  overwatch = await startOverwatch(
+    {
+      path: join(folder, 'config.yaml'),
+      configuration: of,
+      version: '1.2.3',
+      logger: pino({ level: 'silent' }),
+    },
+    machineNodeHost,
+  );
   return overwatch;
 }
 

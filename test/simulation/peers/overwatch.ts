@@ -16,6 +16,7 @@ import type { IntentChange } from '../../../src/events/intent/intent.ts';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { configureNode } from '../../../src/nodes/configure-node.ts';
 import type { Clock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { silentLogger as logger } from '../../../src/platform/logger.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { isRestored } from '../../../src/projections/intent/change-kinds.ts';
@@ -80,7 +81,7 @@ export function createOverwatch(index: number, aheadMs: number, { clock: trueClo
     const options = stateOfSnapshot();
     const inLog = log.oldest.position > 1 ? 'a checkpoint' : 'the whole log';
     if (log.end.position > 0) count(`start from ${options ? 'a snapshot' : inLog}`);
-    const engine = createEngine({ clock, random: draws.fraction, log }, listeners, assert.ifError, options);
+    const engine = createEngine(machine.time, { clock, random: draws.fraction, log }, listeners, assert.ifError, options);
     const { state } = engine;
     await engine.fold(log);
     listeners.push(follow);

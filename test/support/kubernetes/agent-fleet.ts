@@ -6,11 +6,13 @@ import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createClient, type NodeClient } from '../../../src/cli/client/client.ts';
+import { machineIo } from '../../../src/cli/machine-io.ts';
 import type { AgentStatus } from '../../../src/nodes/agent/control/control-messages.ts';
 import { requestAgentStatus } from '../../../src/nodes/agent/control/control-socket.ts';
 import { type NewNode, writeFiles } from '../../../src/nodes/install/new-node.ts';
 import { firstOverwatch, type OverwatchFiles, overwatchFiles } from '../../../src/nodes/install/overwatch-files.ts';
 import { parseJoinToken, redeemToken } from '../../../src/nodes/install/redeem-token.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import {
   collectOutput,
   type Finished,
@@ -122,7 +124,7 @@ export async function startFleet(interval = '1s') {
   }
 
   async function startOverwatch(node: NewNode, files: OverwatchFiles): Promise<Overwatch> {
-    writeFiles(node, files);
+    writeFiles(machine.files, node, files);
     let running = await startOverwatchProcess(node.config);
     ends.push(() => running.end('SIGKILL'));
     const { endpoints, token_file: tokenFile, ca_file: caFile } = files.context;
@@ -143,7 +145,12 @@ export async function startFleet(interval = '1s') {
       pid: () => running.pid,
       resolve: (app) => resolve(node.ports.dns, hostOf(app)),
       run,
-      client: createClient({ endpoint: endpoints[0]!, token: env.OPENGSLB_TOKEN, ca: readFileSync(caFile, 'utf8'), timeoutMs: 30_000 }),
+      client: createClient(machineIo, {
+        endpoint: endpoints[0]!,
+        token: env.OPENGSLB_TOKEN,
+        ca: readFileSync(caFile, 'utf8'),
+        timeoutMs: 30_000,
+      }),
       invite: async (name, ...flags) =>
         (await run('invite', 'cluster', '--region', 'eu', '--names', wildcard, '--names', hostOf('blog'), '--name', name, ...flags)).trim(),
       stop: () => running.end('SIGTERM'),
@@ -182,7 +189,7 @@ export async function startFleet(interval = '1s') {
       return finished;
     };
     ends.push(() => end('SIGKILL'));
-    const status = () => requestAgentStatus(socket, { command: 'status' });
+    const status = () => requestAgentStatus(machine, socket, { command: 'status' });
     const untilStatus: Pod['until'] = (what, matches) =>
       until(`${name}: ${what}`, () => status().then((now) => matches(now) && now), { instead: () => output });
     await until(`${name} starts`, () => output.includes('"agent started"'), { instead: () => output });
@@ -207,8 +214,8 @@ export async function startFleet(interval = '1s') {
     startPod,
     /** Without a fallback, so that the answer shows each removal. */
     async startFirstOverwatch(overwatch: object = {}): Promise<Overwatch> {
-      const [node, setup] = [await newNode('ns1'), firstOverwatch('example.com', ['127.0.0.0/8'])];
-      const files = overwatchFiles(node, {
+      const [node, setup] = [await newNode('ns1'), firstOverwatch(machine.randomness, 'example.com', ['127.0.0.0/8'])];
+      const files = overwatchFiles(machine.randomness, node, {
         ...setup,
         settings: {
           ...setup.settings,
@@ -231,9 +238,9 @@ export async function startFleet(interval = '1s') {
     },
     async joinOverwatch(inviter: Overwatch, name: string): Promise<Overwatch> {
       const [node, token] = [await newNode(name), parseJoinToken((await inviter.run('invite', 'overwatch')).trim())!];
-      const { admission, certificate } = await redeemToken({ ...token, role: 'overwatch' }, node, {});
+      const { admission, certificate } = await redeemToken(machine, { ...token, role: 'overwatch' }, node, {});
       assert(admission.role === 'overwatch');
-      return startOverwatch(node, overwatchFiles(node, admission, certificate));
+      return startOverwatch(node, overwatchFiles(machine.randomness, node, admission, certificate));
     },
     /** Creates what the chart creates, and returns the folder of the service account. */
     async install(namespace: string): Promise<string> {

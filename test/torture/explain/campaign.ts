@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { openLevelLog } from '../../../src/engine/log/level-log.ts';
 import { withStoppedLog } from '../../../src/engine/log/offline-log.ts';
+import { machineNodeHost } from '../../../src/nodes/machine-node-host.ts';
 import { workerUrl } from '../../../src/platform/worker-url.ts';
 import { freePort, startOverwatchProcess, startWebServer, type WebServer } from '../../e2e/overwatch-process.ts';
 import { createChanges } from './changes.ts';
@@ -70,7 +71,7 @@ export async function explainAnswers({ queries, secondsMin = 0, seed, onStep = (
     }
     const seconds = (performance.now() - startedAt) / 1_000;
     onStep(`${recorded.sentAt.length} answers recorded in ${seconds.toFixed(0)} s; explaining them`);
-    const comparison = await withStoppedLog(dataFolder, (log) => compareAnswers(log, questions, recorded));
+    const comparison = await withStoppedLog(machineNodeHost, dataFolder, (log) => compareAnswers(log, questions, recorded));
     const unexplained = comparison.examples.map((example) => JSON.stringify(example, undefined, 2)).join('\n');
     assert.equal(
       comparison.unexplained,

@@ -3,6 +3,7 @@ import { addressBits } from '../../../src/base/network-bits.ts';
 import { readCountryDatabase } from '../../../src/dns/geography/country-database.ts';
 import type { Databases } from '../../../src/dns/geography/databases.ts';
 import type { NewEventOf } from '../../../src/events/event.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { clientNetworkOf } from '../../../src/projections/clients/latencies.ts';
 import { mmdbFile } from '../../support/mmdb-file.ts';
 import type { Draws } from '../chance.ts';
@@ -54,7 +55,7 @@ export function draftDatabases({ pick, happens }: Draws): Databases {
     const networks = locatedNetworks.filter((network) => network === '2001:db8::/32' || happens(0.7));
     return mmdbFile(Object.fromEntries(networks.map((network) => [network, pick(records)])));
   };
-  return Object.fromEntries(settings.map((setting) => [setting, readCountryDatabase(setting, setting, file())]));
+  return Object.fromEntries(settings.map((setting) => [setting, readCountryDatabase(machine, setting, setting, file())]));
 }
 
 const clientNetworks = clientAddresses.map((address) => clientNetworkOf(addressBits(address)));

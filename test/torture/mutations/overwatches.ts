@@ -5,11 +5,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
+import { machineIo } from '../../../src/cli/machine-io.ts';
 import { program } from '../../../src/cli/program.ts';
 import { exitCodes, reportFailure } from '../../../src/cli/terminal/failure.ts';
 import { ConfigurationError } from '../../../src/inputs/configuration/problem.ts';
 import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
 import { readAppliedFile } from '../../../src/inputs/configuration/read-applied-file.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { overwatchHosts } from '../../e2e/overwatch-hosts.ts';
 import { until } from '../../support/until.ts';
 import { checkTimes, type Example } from './examples.ts';
@@ -50,8 +52,11 @@ async function runHere(home: string, args: readonly string[]): Promise<{ code: n
   let output = '';
   for (const stream of streams) stream.write = (text) => Boolean((output += text));
   try {
-    const tree = await program(args);
-    const code = await tree.parseAsync(args, { from: 'user' }).then(() => exitCodes.done, reportFailure);
+    const tree = await program(machineIo, args);
+    const code = await tree.parseAsync(args, { from: 'user' }).then(
+      () => exitCodes.done,
+      (error) => reportFailure(machineIo, error),
+    );
     return { code, output };
   } finally {
     for (const stream of streams) delete stream.write;
@@ -123,7 +128,7 @@ export async function startOverwatches(isGuarded: boolean) {
   const reload: Way = {
     canRead(copies) {
       configure('ns1', copies);
-      return succeeds(() => readConfiguration({ path: hosts.at('ns1', 'node.yaml'), mode: 'overwatch', environment }));
+      return succeeds(() => readConfiguration(machine, { path: hosts.at('ns1', 'node.yaml'), mode: 'overwatch', environment }));
     },
     install: replaceFiles,
     send(copies) {
@@ -146,7 +151,7 @@ export async function startOverwatches(isGuarded: boolean) {
   };
   let installed: readonly Example[] = [];
   const apply: Way = {
-    canRead: (copies) => succeeds(() => readAppliedFile(applying(copies)[1], environment)),
+    canRead: (copies) => succeeds(() => readAppliedFile(machine, applying(copies)[1], environment)),
     async install(copies) {
       // Records go before their zones.
       if (installed.length > 0) await run('ns1', ...applying([...installed.map(withoutRecords), ...copies.slice(-1)]), '--wait', ...force);

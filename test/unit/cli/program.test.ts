@@ -3,12 +3,13 @@ import { dirname, join } from 'node:path/posix';
 import { test } from 'node:test';
 import type { Command } from 'commander';
 import ts from 'typescript';
+import { machineIo } from '../../../src/cli/machine-io.ts';
 import { program, withAllBelow } from '../../../src/cli/program.ts';
 import { parse, read } from '../../house/source.ts';
 import { exampleLines, helpOf } from './commands/example-lines.ts';
 
 const nameOf = (command: Command): string => (command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`);
-const commands = withAllBelow(await program());
+const commands = withAllBelow(await program(machineIo));
 
 test('describes every command in one short line, with an example', () => {
   assert(commands.length > 20);
@@ -75,7 +76,7 @@ test('names the other commands of a group that is easily confused', () => {
 
 test('rejects unknown commands and options at any depth', async () => {
   for (const args of [['nothing-of-that-name'], ['overrides', 'sett'], ['events', 'tail', '--folow']]) {
-    const root = await program(args);
+    const root = await program(machineIo, args);
     for (const command of withAllBelow(root)) command.configureOutput({ writeErr: () => {} });
     await assert.rejects(root.parseAsync(['node', 'opengslb', ...args]), { name: /CommanderError|Error/, exitCode: 1 });
   }
@@ -89,7 +90,7 @@ for (const [words, expected] of [
   [['zzzzzzzz'], "unknown command 'zzzzzzzz'\n"],
 ] as const) {
   test(`suggests the nearest command for "opengslb ${words.join(' ')}"`, async () => {
-    const root = await program(words);
+    const root = await program(machineIo, words);
     let output = '';
     for (const command of withAllBelow(root)) {
       command.configureOutput({
@@ -104,7 +105,7 @@ for (const [words, expected] of [
 }
 
 test('loads only the file of the requested command', async () => {
-  const loaded = async (...words: readonly string[]) => (await program(words)).commands.map((command) => command.name());
+  const loaded = async (...words: readonly string[]) => (await program(machineIo, words)).commands.map((command) => command.name());
   const all = await loaded();
   assert(all.length > 10);
   for (const name of all) assert.deepEqual(await loaded(name, '--json'), name === 'completion' ? all : [name]);

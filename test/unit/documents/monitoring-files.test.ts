@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 import { alerts, runbookOf } from '../../../scripts/monitoring/alerts.ts';
 import { readMetricDefinitions } from '../../../scripts/monitoring/metric-definitions.ts';
 import { monitoringFiles } from '../../../scripts/monitoring-files.ts';
+import { machineIo } from '../../../src/cli/machine-io.ts';
 import { program } from '../../../src/cli/program.ts';
 import { read } from '../../house/source.ts';
 
@@ -58,7 +59,7 @@ function problemOf(root: Command, line: string): string | undefined {
 }
 
 test('runbooks contain commands that exist', async () => {
-  const root = await program();
+  const root = await program(machineIo);
   assert.equal(problemOf(root, 'opengslb status --everything'), 'status has no option --everything');
   assert.equal(problemOf(root, 'opengslb explain'), 'explain needs other arguments');
   const problems = alerts.flatMap((alert) => {

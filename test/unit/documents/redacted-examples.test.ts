@@ -10,7 +10,8 @@ import { createRedactor } from '../../../src/engine/log/redact.ts';
 import type { Envelope } from '../../../src/events/event.ts';
 import { eventToLine, upcast } from '../../../src/events/ndjson.ts';
 import { type Configuration, configuration } from '../../../src/events/settings/configuration.ts';
-import { numberSecrets } from '../../../src/inputs/configuration/secrets.ts';
+import { redactSecrets } from '../../../src/inputs/configuration/secrets.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { initialState } from '../../../src/projections/state.ts';
 import { read } from '../../house/source.ts';
@@ -71,9 +72,9 @@ function exampleIn(text: string): object | undefined {
 
 /** Throws unless the redacted events can be read and replayed. */
 function redacted(original: Configuration): Configuration {
-  const redact = createRedactor();
+  const redact = createRedactor(machine.randomness);
   const state = initialState();
-  for (const event of events(at(0, ...configured(numberSecrets(original).configuration)))) {
+  for (const event of events(at(0, ...configured(redactSecrets(original, new Uint8Array(32)).configuration)))) {
     const found = codec.readLine(eventToLine(redact(event as Envelope)));
     assert.ok('event' in found, JSON.stringify(found));
     evolve(state, upcast(found.event));

@@ -1,14 +1,9 @@
 /** The documents about guarantees and simulations agree with the code. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { guarantees } from '../../../src/cli/simulation/guarantees.ts';
-import { readScenario, shippedScenarios } from '../../../src/cli/simulation/read-scenario.ts';
+import { shippedScenarios } from '../../../src/cli/simulation/read-scenario.ts';
 import { actionNames } from '../../../src/cli/simulation/scenario.ts';
-import { simulate } from '../../../src/cli/simulation/simulation.ts';
-import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
 import { read } from '../../house/source.ts';
 
 const rowsOf = (path: string) => [...read(path).matchAll(/^\| (.*) \|$/gm)].map(([, row = '']) => row.split(' | '));
@@ -28,22 +23,7 @@ test('guarantees.md lists every guarantee with its sentence, and cites each in a
   assert.deepEqual(scenarios.toSorted(), shippedScenarios());
 });
 
-test('simulation.md lists every action, and its example keeps the guarantees', async () => {
-  const text = read('docs/simulation.md');
+test('simulation.md lists every action', () => {
   const listed = rowsOf('docs/simulation.md').flatMap(([action = '']) => /^`([a-z_]+):/.exec(action)?.[1] ?? []);
   assert.deepEqual(listed, actionNames);
-  const folder = mkdtempSync(join(tmpdir(), 'opengslb-scenario-'));
-  try {
-    const file = join(folder, 'scenario.yaml');
-    const examples = [...text.matchAll(/^```yaml\n(.*?)^```/gms)].map(([, example = '']) => example);
-    assert.equal(examples.length, 2);
-    writeFileSync(file, examples.join(''));
-    const { scenario, validate } = readScenario(file);
-    const { configuration } = readConfiguration({ path: 'config/minimal.yaml', environment: {} });
-    validate(configuration);
-    const { violations } = await simulate({ scenario, configuration, seed: 1 });
-    assert.deepEqual(violations, []);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
 });

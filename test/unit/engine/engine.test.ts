@@ -13,6 +13,7 @@ import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { Event, NewEvent } from '../../../src/events/event.ts';
 import type { Domain } from '../../../src/events/settings/domains.ts';
 import { type Clock, virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { answersDigest } from '../../../src/projections/answers/answer-text.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import {
@@ -121,7 +122,13 @@ function given(listeners: readonly Listener[] = [], log = watchedLog(), options:
   const changes: Change[] = [];
   const troubles: unknown[] = [];
   const noteChange: Listener = (change) => void changes.push(change);
-  const engine = createEngine({ clock, random: () => 0, log }, [noteChange, ...listeners], (error) => troubles.push(error), options);
+  const engine = createEngine(
+    machine.time,
+    { clock, random: () => 0, log },
+    [noteChange, ...listeners],
+    (error) => troubles.push(error),
+    options,
+  );
   return { clock, log, engine, changes, troubles };
 }
 
@@ -513,7 +520,9 @@ describe('a command', () => {
 
   it('is rejected when it is repeated after its events were deleted', async () => {
     const log = openMemoryLog({ node: 'test' });
-    const engine = createEngine({ clock: virtualClock(1_000), random: () => 0, log }, [], (error) => assert.fail(String(error)));
+    const engine = createEngine(machine.time, { clock: virtualClock(1_000), random: () => 0, log }, [], (error) =>
+      assert.fail(String(error)),
+    );
     engine.start();
     await engine.execute(order(applying(oneDomain([a, b]), { force: true })));
     await engine.execute(order(settingOverride(a, 'down'), 'key'));
@@ -528,7 +537,9 @@ describe('a command', () => {
     assert.equal(engine.logError, undefined);
     assert.ok(!isRejection(await engine.execute(order(clearingOverride(a), 'other'))));
 
-    const again = createEngine({ clock: virtualClock(1_000), random: () => 0, log }, [], (error) => assert.fail(String(error)));
+    const again = createEngine(machine.time, { clock: virtualClock(1_000), random: () => 0, log }, [], (error) =>
+      assert.fail(String(error)),
+    );
     await again.fold(log);
     assert.equal(digest(again.state), digest(engine.state), 'the state is restored from the oldest event');
   });
@@ -668,7 +679,9 @@ describe('deadlines', () => {
         };
       },
     };
-    const engine = createEngine({ clock: counting, random: () => 0, log: watchedLog() }, [], (error) => assert.fail(String(error)));
+    const engine = createEngine(machine.time, { clock: counting, random: () => 0, log: watchedLog() }, [], (error) =>
+      assert.fail(String(error)),
+    );
     engine.start();
     await executed(engine, applying(oneDomain([a])));
     await executed(engine, settingOverride(a, 'down', { expiresInMs: 86_400_000, force: true }));

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createGuardedClock } from '../../../src/engine/guarded-clock.ts';
 import { likelyNow, virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import { setDeadline } from '../../../src/projections/deadlines.ts';
 import { initialState } from '../../../src/projections/state.ts';
@@ -18,7 +19,7 @@ function started(context, systemTime, { state = initialState(), ...options } = {
   context.after(() => rmSync(folder, { recursive: true, force: true }));
   const elapsed = virtualClock(0);
   const node = { systemTime, state, folder, observed: [], pass: (ms) => elapsed.moveTo(elapsed.now() + ms) };
-  const { clock, start } = createGuardedClock({
+  const { clock, start } = createGuardedClock(machine, {
     lastEventAt: last,
     downtimeMsMax: 180 * day,
     logger: silentLogger,

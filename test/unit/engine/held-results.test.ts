@@ -8,6 +8,7 @@ import { heldResultsMax } from '../../../src/engine/held-results.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { healthOf } from '../../../src/projections/health/health.ts';
 import { a, app, applying, b, checked, oneDomain, order, overridden, settingOverride, times } from '../../support/given.ts';
 
@@ -18,7 +19,7 @@ const [ok, failed] = [checked(a, 'ok'), checked(a, 'failed')];
 async function running(domain: Parameters<typeof oneDomain>[1] = {}, options: EngineOptions = {}, threshold = 1) {
   const clock = virtualClock(start);
   const log = openMemoryLog({ node: 'test' });
-  const engine = createEngine({ clock, random: () => 0, log }, [], assert.ifError, options);
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, [], assert.ifError, options);
   engine.start();
   const servers = [a, b].map((address) => ({ address, health_check: { failure_threshold: threshold } }));
   await engine.execute(order(applying(oneDomain(servers, domain), { force: true })));

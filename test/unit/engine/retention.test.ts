@@ -6,6 +6,7 @@ import { LogError } from '../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { createRetention, type DeletionReport, type RetentionLimits } from '../../../src/engine/retention.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { a, applying, b, checked, oneDomain, order, times } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 
@@ -50,7 +51,7 @@ async function running(
     onDeleted: (report) => reports.push(report),
     warn: (_details, message) => warnings.push(message),
   });
-  const engine = createEngine({ clock, random: () => 0, log }, [keeper.listener], () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, [keeper.listener], () => {});
   engine.start();
   keeper.start();
   await engine.execute(order(applying(oneDomain([a, b], {}, { log: log_ ?? {} }), { force: true })));
@@ -208,7 +209,7 @@ describe('retention', () => {
     const removed: number[] = [];
     const watched = Object.create(log, { deleteBefore: { value: async (position: number) => void removed.push(position) } });
     const clock = virtualClock(start + 2 * dayMs);
-    const engine = createEngine({ clock, random: () => 0, log }, [], () => {});
+    const engine = createEngine(machine.time, { clock, random: () => 0, log }, [], () => {});
     await engine.fold(log);
     engine.start();
     const again = createRetention({

@@ -5,6 +5,7 @@ import { it } from 'node:test';
 import { createEngine } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { checkSettingsOf } from '../../../src/projections/health/check-settings.ts';
 import { allServers } from '../../../src/projections/servers/registry.ts';
 import { freeze } from '../../support/freezes.ts';
@@ -51,7 +52,7 @@ async function node(test, configuration, errorOf = onlyHealth) {
   let decisions = 0;
   const recentQueries = () => ++decisions && { seconds: 0, queries: 0, names: new Map() };
   const world = { recentQueries, clock: virtualClock(0), random: () => 0, log: openMemoryLog({ node: 'test' }) };
-  const engine = createEngine(world, [], assert.fail, { tryChecks });
+  const engine = createEngine(machine.time, world, [], assert.fail, { tryChecks });
   engine.start();
   test.after(engine.stop);
   const execute = (command) => engine.execute(order(command));

@@ -5,6 +5,7 @@ import { noHash } from '../../../src/engine/log/log.ts';
 import { createRedactor } from '../../../src/engine/log/redact.ts';
 import type { Envelope } from '../../../src/events/event.ts';
 import { eventToLine, readLine, readStoredLine } from '../../../src/events/ndjson.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { a, a6, app, b, checked, heartbeat, oneDomain, registered } from '../../support/given.ts';
 
 const configuration = oneDomain([a], {}, { guards: { min_healthy_servers: 2 } });
@@ -62,7 +63,7 @@ for (const [stored, current] of [
     const exported = readStoredLine(eventToLine(codec.decodeStored(bytes, 1, 'test').events[0] as Envelope));
     assert('event' in exported);
     assert.deepEqual(encoded([exported.event]), bytes);
-    assert('event' in readLine(eventToLine(createRedactor()(stored))));
+    assert('event' in readLine(eventToLine(createRedactor(machine.randomness)(stored))));
   });
 }
 

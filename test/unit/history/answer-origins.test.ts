@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { resolverResultOf } from '../../../src/dns/delegation/resolver-answer.ts';
 import { currentAnswersOf, originsOf } from '../../../src/history/answer-origins.ts';
 import { timelineBetween } from '../../../src/history/past-timeline.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { a, app, at, b, c, configured, events, oneDomain, overridden, stateOf, unchecked } from '../../support/given.ts';
 
 const start = Date.UTC(2026, 10, 21, 3);
@@ -21,7 +22,7 @@ async function originOf(answer: string, seconds: number, { name = app, position 
       yield events(...moments).slice(from - 1);
     },
   };
-  const current = { ...currentAnswersOf(state, 'test', 'example.com', name), ofPeers };
+  const current = { ...currentAnswersOf(machine.network, state, 'test', 'example.com', name), ofPeers };
   const reach = { oldest: { position, at: start }, now: drainedAt + seconds * 1_000 };
   const [{ origin, text }] = await originsOf([answer], current, reach, (...period) => timelineBetween(source, ...period));
   return `${origin} | ${text}`;

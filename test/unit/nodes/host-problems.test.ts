@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { openIdentity } from '../../../src/cluster/identity/own-certificate.ts';
 import { hostProblems } from '../../../src/nodes/host-problems.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { folderWith, problemsOf, readIn, valid } from '../inputs/configuration/folder.ts';
 
 const gossipKey = Buffer.alloc(32, 1).toString('base64');
@@ -66,7 +67,11 @@ const rows: readonly Row[] = [
     text: agent,
     prepare: (data) => {
       make(data, 0o700);
-      openIdentity({ role: 'agent', id: 'web-2', certPath: join(data, 'agent.crt'), keyPath: join(data, 'agent.key') }, Date.now());
+      openIdentity(
+        machine,
+        { role: 'agent', id: 'web-2', certPath: join(data, 'agent.crt'), keyPath: join(data, 'agent.key') },
+        Date.now(),
+      );
     },
     problem: /^agent\.identity\.key_path: .* is the certificate of .*web-2, not of web-1/,
   },
@@ -94,9 +99,11 @@ function read(t: TestContext, { text, prepare }: Row): readonly string[] {
   const before = readdirSync(folder, { recursive: true }).length;
   let problems: readonly string[] = [];
   try {
-    readIn(folder, { hostProblems });
+    readIn(folder, { hostProblems: (configuration) => hostProblems(machine, configuration) });
   } catch {
-    problems = problemsOf(() => readIn(folder, { hostProblems })).map(({ path, message }) => `${path}: ${message}`);
+    problems = problemsOf(() => readIn(folder, { hostProblems: (configuration) => hostProblems(machine, configuration) })).map(
+      ({ path, message }) => `${path}: ${message}`,
+    );
   }
   assert.equal(readdirSync(folder, { recursive: true }).length, before, 'it created or removed files');
   return problems;

@@ -4,6 +4,7 @@ import { createEngine } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { followDroppedResults } from '../../../src/nodes/late-checks.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 
 for (const [name, dropped, isReported] of [
   ['reports lost results for a minute', { type: 'validation.recorded', repetitions: 0, lost: 1 }, true],
@@ -13,7 +14,7 @@ for (const [name, dropped, isReported] of [
   test(name, async () => {
     const clock = virtualClock(5_000);
     const { listener, delays } = followDroppedResults(clock);
-    const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'a' }) }, [listener], () => {});
+    const engine = createEngine(machine.time, { clock, random: () => 0, log: openMemoryLog({ node: 'a' }) }, [listener], () => {});
     engine.start();
     engine.observe({ type: 'log.gap', data: { since: 2_000, until: 5_000, dropped: [dropped] } });
     await engine.stop();

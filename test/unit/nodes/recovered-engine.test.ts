@@ -9,6 +9,7 @@ import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { recoverEngine } from '../../../src/nodes/recovered-engine.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { type Closer, closeAll } from '../../../src/platform/close-all.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { openSupervisor } from '../../../src/platform/supervisor.ts';
 import { a, checked, configured, oneDomain, order, settingOverride } from '../../support/given.ts';
 
@@ -19,14 +20,21 @@ async function recovered(test: TestContext, aheadMs: number) {
   const log = openMemoryLog({ node: 'test' });
   const endedAt = Date.now() + aheadMs;
   await log.append([...configured(oneDomain([a])), checked(a, 'ok')], endedAt, { sync: true });
-  const supervisor = await openSupervisor({ environment: {}, clock: systemClock(), logger });
+  const supervisor = await openSupervisor(machine.system, { environment: {}, clock: systemClock(machine.time), logger });
   const engineClosers: Closer[] = [() => supervisor.close()];
   test.after(async () => {
     await closeAll(engineClosers, logger);
     rmSync(folder, { recursive: true, force: true });
   });
   return {
-    ...(await recoverEngine(log, { folder, redactionKey: Buffer.alloc(32, 1), version: '0.1.0', logger, supervisor, engineClosers })),
+    ...(await recoverEngine(machine, log, {
+      folder,
+      redactionKey: Buffer.alloc(32, 1),
+      version: '0.1.0',
+      logger,
+      supervisor,
+      engineClosers,
+    })),
     endedAt,
     lines,
   };

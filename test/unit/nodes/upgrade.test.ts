@@ -8,6 +8,7 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import { configureNode } from '../../../src/nodes/configure-node.ts';
 import { inspectUpgrade } from '../../../src/nodes/upgrade.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { answersDigest } from '../../../src/projections/answers/answer-text.ts';
 import {
   a,
@@ -85,7 +86,7 @@ test('names the servers of agents and of the API that server_networks does not a
   const log = openMemoryLog({ node: 'test' });
   const before = [...configured(oneDomain([a], {}, believing)), ...joined('web-1', b, '10.0.0.1'), registered(c, { source: 'api' })];
   await log.append(before, 1, { sync: true });
-  const engine = createEngine({ clock: virtualClock(1), random: () => 0, log }, [], assert.ifError);
+  const engine = createEngine(machine.time, { clock: virtualClock(1), random: () => 0, log }, [], assert.ifError);
   await engine.fold(log);
   engine.start();
   const { server_networks: _default, ...overwatch } = believing.overwatch;

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
 import { type ClockStep, clockOffsetSeconds, detectStalls, systemClock, virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 
 describe('system clock timers', () => {
   it('fire at their time or soon after, and not in the same turn', async () => {
-    const clock = systemClock();
+    const clock = systemClock(machine.time);
     let fired = false;
     const at = clock.now() + 5;
     const waking = new Promise<void>((resolve) => {
@@ -21,7 +22,7 @@ describe('system clock timers', () => {
   });
 
   it('fire in the next turn for a time in the past', async () => {
-    const clock = systemClock();
+    const clock = systemClock(machine.time);
     let fired = false;
     const waking = new Promise<void>((resolve) => {
       clock.schedule(clock.now() - 1_000, () => {
@@ -34,7 +35,7 @@ describe('system clock timers', () => {
   });
 
   it('do not fire after they were cancelled', async () => {
-    const clock = systemClock();
+    const clock = systemClock(machine.time);
     const fired: string[] = [];
     const cancel = clock.schedule(clock.now(), () => fired.push('cancelled'));
     const waking = new Promise<void>((resolve) => {
@@ -46,7 +47,7 @@ describe('system clock timers', () => {
   });
 
   it('may be longer than the maximum timeout, and can be cancelled', async () => {
-    const clock = systemClock();
+    const clock = systemClock(machine.time);
     let fired = false;
     const cancel = clock.schedule(clock.now() + 2 ** 31 + 1_000, () => {
       fired = true;
@@ -61,7 +62,7 @@ describe('system clock timers', () => {
   it('never exceed the maximum timeout, after which Node fires immediately', () => {
     const timers = mock.method(globalThis, 'setTimeout');
     try {
-      const clock = systemClock();
+      const clock = systemClock(machine.time);
       clock.schedule(clock.now() + 2 ** 32, () => {})();
       assert.equal(timers.mock.calls[0]?.arguments[1], 2 ** 31 - 1);
     } finally {
@@ -73,7 +74,7 @@ describe('system clock timers', () => {
     mock.timers.enable({ apis: ['setTimeout', 'Date'], now: 1_000 });
     try {
       const fired: number[] = [];
-      const clock = systemClock({ monotonic: () => Date.now() });
+      const clock = systemClock(machine.time, { monotonic: () => Date.now() });
       clock.schedule(1_000 + 2 ** 31 + 5_000, () => fired.push(clock.now()));
       mock.timers.tick(2 ** 31 - 1);
       mock.timers.tick(5_000);
@@ -89,7 +90,7 @@ describe('system clock timers', () => {
   function byHand(notBefore?: number) {
     const source = { wall: 1_000_000, monotonic: 77.5 };
     const steps: ClockStep[] = [];
-    const clock = systemClock({
+    const clock = systemClock(machine.time, {
       wall: () => source.wall,
       monotonic: () => source.monotonic,
       onStep: (step) => steps.push(step),
@@ -156,17 +157,13 @@ describe('system clock timers', () => {
 
 describe('stall detector', () => {
   it('reports the duration of a stall, and reads the clock regularly', () => {
-    mock.timers.enable({ apis: ['setInterval'] });
+    mock.timers.enable({ apis: ['setInterval', 'setTimeout'] });
     try {
       let monotonic = 0;
       let looks = 0;
       const stalls: number[] = [];
       const clock = { ...virtualClock(0), now: () => ++looks };
-      const watch = detectStalls(
-        clock,
-        (forMs) => stalls.push(forMs),
-        () => monotonic,
-      );
+      const watch = detectStalls({ ...machine.time, monotonic: () => monotonic }, clock, (forMs) => stalls.push(forMs));
       for (const passed of [500, 1_400, 500, 2_600]) {
         monotonic += passed;
         mock.timers.tick(500);

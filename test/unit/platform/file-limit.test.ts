@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concurrentChecksWithinFileLimit } from '../../../src/platform/file-limit.ts';
+import { openFilesLimitIn } from '../../../src/platform/host/system.ts';
 
 const limits = (soft: string) =>
   `Max processes             96000    96000    processes\nMax open files            ${soft}    524288    files\n`;
@@ -16,10 +17,7 @@ for (const [name, text, configured, used] of [
   test(`allows checks ${name}`, () => {
     const warned: unknown[] = [];
     const warn = (fields: unknown) => void warned.push((fields as { used: number }).used);
-    assert.equal(
-      concurrentChecksWithinFileLimit(configured, { warn }, () => text),
-      used,
-    );
+    assert.equal(concurrentChecksWithinFileLimit(configured, openFilesLimitIn(text), { warn }), used);
     assert.deepEqual(warned, used === configured || configured === 0 ? [] : [used]);
   });
 }

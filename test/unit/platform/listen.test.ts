@@ -1,6 +1,7 @@
 /** Listen addresses: their format, the addresses behind a wildcard, and the error for each server and cause. */
 import assert from 'node:assert/strict';
 import { describe, it, test } from 'node:test';
+import { machine } from '../../../src/platform/host/machine.ts';
 import {
   listenAddressesOf,
   listenAddressInvalid,
@@ -44,17 +45,17 @@ describe('listen addresses', () => {
     '::1': ['::1'],
   };
   for (const [host, addresses] of Object.entries(cases)) {
-    test(`of "${host}"`, () => assert.deepEqual(listenAddressesOf(host, interfaces), addresses));
+    test(`of "${host}"`, () => assert.deepEqual(listenAddressesOf(machine.network, host, interfaces), addresses));
   }
 
   test('include the addresses of this machine', () => {
-    assert.ok(listenAddressesOf('0.0.0.0').includes('127.0.0.1'));
+    assert.ok(listenAddressesOf(machine.network, '0.0.0.0').includes('127.0.0.1'));
   });
 
   const reachable: readonly (readonly [
     what: string,
     setting: string | string[],
-    found: Parameters<typeof listenAddressesOf>[1],
+    found: Parameters<typeof listenAddressesOf>[2],
     addresses: readonly string[],
   ])[] = [
     [
@@ -78,7 +79,7 @@ describe('listen addresses', () => {
     ['are loopback if there is nothing else', '0.0.0.0:53', { lo: interfaces.lo }, ['127.0.0.1:53']],
   ];
   for (const [what, setting, found, addresses] of reachable) {
-    test(`that others reach ${what}`, () => assert.deepEqual(reachableListenAddresses(setting, found), addresses));
+    test(`that others reach ${what}`, () => assert.deepEqual(reachableListenAddresses(machine.network, setting, found), addresses));
   }
 });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { releaseUnusedMemory } from '../../../src/platform/release-memory.ts';
+import { releaseUnusedMemory } from '../../../src/platform/host/release-memory.ts';
 
 test('returns the memory of the start to the system', async () => {
   let taken: unknown[] | undefined = Array.from({ length: 500_000 }, (_, index) => ({ index, text: `text ${index}` }));

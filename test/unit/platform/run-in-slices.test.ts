@@ -1,6 +1,7 @@
 /** Work in slices: other work of the event loop runs between them, and errors and results arrive. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { runInSlices, startInSlices } from '../../../src/platform/run-in-slices.ts';
 
 describe('work in slices', () => {
@@ -11,7 +12,7 @@ describe('work in slices', () => {
       for (; !isOver; count += 1) yield;
     }
     const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
-    const cancel = startInSlices(steps(), () => {});
+    const cancel = startInSlices(machine.time, steps(), () => {});
     const first = count;
     await nextTurn();
     const second = count;
@@ -30,8 +31,8 @@ describe('work in slices', () => {
       return count;
     }
     for (const count of [0, 100_000]) {
-      assert.equal(await runInSlices(steps(count, false)), count);
-      await assert.rejects(runInSlices(steps(count, true)), { message: `failed after ${count}` });
+      assert.equal(await runInSlices(machine.time, steps(count, false)), count);
+      await assert.rejects(runInSlices(machine.time, steps(count, true)), { message: `failed after ${count}` });
     }
   });
 });

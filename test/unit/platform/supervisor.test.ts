@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { machine } from '../../../src/platform/host/machine.ts';
 import { openSupervisor, type Supervisor, type SupervisorOptions } from '../../../src/platform/supervisor.ts';
 import { openSupervisorSocket, type SupervisorSocket } from '../../support/supervisor-socket.ts';
 
@@ -30,7 +31,7 @@ describe('service supervisor', { skip: process.platform !== 'linux' && 'requires
 
   async function open(environment: SupervisorOptions['environment'] = {}): Promise<Supervisor> {
     const logger = { warn: ({ reason }: { reason: string }, message: string) => warnings.push(`${message}: ${reason}`) } as never;
-    supervisor = await openSupervisor({
+    supervisor = await openSupervisor(machine.system, {
       environment: { NOTIFY_SOCKET: address, ...environment },
       clock,
       logger,

@@ -2,8 +2,10 @@
  * For older nodes only: releases up to 0.2.0 have no list of problems, so the command line judges them, as it did then. These rules are
  * frozen. A new problem belongs in `projections/problems`.
  */
+
 import { durationText } from '../../../base/values/duration.ts';
 import type { overviewSchema } from '../../../history/shapes/overview.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import type { Severity } from '../../../projections/problems/severities.ts';
 import { onlyRepeatDrains } from '../../../projections/problems/severities.ts';
 import { counted, firstOf } from '../../../projections/problems/words.ts';
@@ -34,14 +36,14 @@ export interface OlderNode {
   readonly webhooks?: readonly { readonly name: string; readonly error: string | null }[];
 }
 
-export async function problemsOfOlderOverwatch(client: NodeClient, status: NodeStatus): Promise<NodeProblems> {
-  const [overview, drift, webhooks] = await Promise.all([olderOverviewOf(client), fetchDrift(client), fetchWebhooks(client)]);
+export async function problemsOfOlderOverwatch(time: Time, client: NodeClient, status: NodeStatus): Promise<NodeProblems> {
+  const [overview, drift, webhooks] = await Promise.all([olderOverviewOf(time, client), fetchDrift(client), fetchWebhooks(client)]);
   return judgeOlderNode({ status, overview, drift, webhooks });
 }
 
-async function olderOverviewOf(client: NodeClient): Promise<Overview> {
+async function olderOverviewOf(time: Time, client: NodeClient): Promise<Overview> {
   // Loaded here, because the status of a current node does not need it.
-  const { getState } = await import('../../../api/operations/history/state.ts');
+  const { getState } = await time.waitFor(import('../../../api/operations/history/state.ts'));
   const state = await unlessUnknown(client.call(getState, { query: { limit: listedMax } }));
   return (state as Overview | undefined) ?? { services: [] };
 }

@@ -1,8 +1,9 @@
 /** `opengslb agents rekey`: begins a rekey on one overwatch, or continues it, and moves on to each stage as soon as the agents allow. */
-import { setTimeout } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { continueRekey, startRekey } from '../../../api/operations/agents/rekey.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import type { Answer, NodeClient } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { canonicalTime } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -22,7 +23,7 @@ type Progress = Answer<typeof startRekey>;
 const confirmMsMax = 60_000;
 const pollMs = 250;
 
-export function rekeyCommand(): Command {
+export function rekeyCommand(io: Io): Command {
   const example = 'opengslb agents rekey --enrolled-before 2d --reason "ns3 stolen"';
   const command = commandWith('rekey', 'Send agents new tokens and gossip keys', example)
     .option('--enrolled-before <time>', 'time before the theft; agents that enrolled later get nothing')
@@ -33,30 +34,30 @@ export function rekeyCommand(): Command {
     const { enrolledBefore, reason } = flags;
     if ((enrolledBefore === undefined) === (flags.continue === undefined))
       throw new CommandFailure('either --enrolled-before or --continue is required', exitCodes.usage, `for example: ${example}`);
-    const body = enrolledBefore === undefined ? undefined : { reason, enrolled_before: canonicalTime(enrolledBefore) };
-    const progress = await requestOne(flags, async (client) => {
+    const body = enrolledBefore === undefined ? undefined : { reason, enrolled_before: canonicalTime(io.time, enrolledBefore) };
+    const progress = await requestOne(io, flags, async (client) => {
       const first = body ? await client.call(startRekey, { body }) : await client.call(continueRekey, { body: { reason } });
-      return passStages(client, first, flags);
+      return passStages(io.time, client, first, flags);
     });
-    if (flags.json) printJson(progress);
-    else process.stdout.write(`${linesOf(progress).map(plain).join('\n')}\n`);
+    if (flags.json) printJson(io, progress);
+    else io.stdout.write(`${linesOf(progress).map(plain).join('\n')}\n`);
     if (progress.stage === 'alone') return;
     const remedy = 'then run "opengslb agents rekey --continue --reason TEXT"; with --force it locks these agents out';
     throw new CommandFailure('the old gossip key is still valid, because some agents cannot follow', exitCodes.unreachable, remedy);
   });
 }
 
-async function passStages(client: NodeClient, first: Progress, { reason, force: mayForce }: RekeyFlags): Promise<Progress> {
+async function passStages(time: Time, client: NodeClient, first: Progress, { reason, force: mayForce }: RekeyFlags): Promise<Progress> {
   let progress = first;
-  let until = Date.now() + confirmMsMax;
+  let until = time.wall() + confirmMsMax;
   for (;;) {
     const { stage, waiting } = progress;
-    const isPending = waiting.some((each) => each.reason === 'pending') && Date.now() < until;
+    const isPending = waiting.some((each) => each.reason === 'pending') && time.wall() < until;
     const isBlocked = !isPending && waiting.length > 0;
     if ((stage === 'alone' && !isPending) || (isBlocked && !mayForce)) return progress;
-    if (isPending) await setTimeout(pollMs);
+    if (isPending) await time.sleep(pollMs);
     progress = await client.call(continueRekey, { body: { reason, force: isBlocked } });
-    if (progress.stage !== stage) until = Date.now() + confirmMsMax;
+    if (progress.stage !== stage) until = time.wall() + confirmMsMax;
   }
 }
 

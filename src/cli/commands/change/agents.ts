@@ -9,6 +9,7 @@ import { type CommandOptions, type NodeClient, yes } from '../../client/client.t
 import { requestEach } from '../../client/many-nodes.ts';
 import type { DryRun } from '../../client/node-api.ts';
 import { withPeers } from '../../client/peers.ts';
+import type { Io } from '../../io.ts';
 import {
   applyToNodes,
   type ChangeFlags,
@@ -19,13 +20,14 @@ import {
   withDryRunFlags,
   withWaitFlag,
 } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainOf, returnOf } from '../../terminal/follow-move.ts';
 import { withIdleFlags } from '../../terminal/idle-wait.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
-import { ago, columns, momentOf, plain, seconds, style, styledStatus } from '../../terminal/table.ts';
+import { ago, columns, momentOf, plain, seconds, styledStatus } from '../../terminal/table.ts';
 import { rekeyCommand } from './agents-rekey.ts';
 
 interface AgentChange {
@@ -46,24 +48,24 @@ interface AgentChangeFlags extends ChangeFlags {
   readonly reason: string;
 }
 
-export function agentsCommand(): Command {
+export function agentsCommand(io: Io): Command {
   return commandWith('agents', 'Manage agents', 'opengslb agents list')
-    .addCommand(listCommand())
-    .addCommand(showCommand())
-    .addCommand(withIdleFlags(withWaitFlag(changeCommand('cordon', 'cordoned', 'Drain all backends of an agent', 'new disk'))))
-    .addCommand(withWaitFlag(changeCommand('uncordon', 'uncordoned', 'End the cordon of an agent', 'disk replaced'), untilReturned))
-    .addCommand(changeCommand('revoke', 'revoked', 'Revoke an agent', 'host compromised'))
-    .addCommand(changeCommand('forget', 'forgotten', 'Remove a retired agent and its servers', 'host retired'))
-    .addCommand(replaceTokenCommand())
-    .addCommand(rekeyCommand());
+    .addCommand(listCommand(io))
+    .addCommand(showCommand(io))
+    .addCommand(withIdleFlags(withWaitFlag(changeCommand(io, 'cordon', 'cordoned', 'Drain all backends of an agent', 'new disk'))))
+    .addCommand(withWaitFlag(changeCommand(io, 'uncordon', 'uncordoned', 'End the cordon of an agent', 'disk replaced'), untilReturned))
+    .addCommand(changeCommand(io, 'revoke', 'revoked', 'Revoke an agent', 'host compromised'))
+    .addCommand(changeCommand(io, 'forget', 'forgotten', 'Remove a retired agent and its servers', 'host retired'))
+    .addCommand(replaceTokenCommand(io))
+    .addCommand(rekeyCommand(io));
 }
 
-function listCommand(): Command {
+function listCommand(io: Io): Command {
   const command = commandWith('list', 'List agents', 'opengslb agents list');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
-    const { agents, rejected } = await requestOne(flags, fetchAgents);
-    if (flags.json) return printJson({ agents, rejected });
-    process.stdout.write(`${[agents.length === 0 ? 'no agents' : agentRows(agents), ...rejected.map(rejectedAgentText)].join('\n')}\n`);
+    const { agents, rejected } = await requestOne(io, flags, fetchAgents);
+    if (flags.json) return printJson(io, { agents, rejected });
+    io.stdout.write(`${[agents.length === 0 ? 'no agents' : agentRows(agents), ...rejected.map(rejectedAgentText)].join('\n')}\n`);
   });
 }
 
@@ -109,14 +111,14 @@ function certificateText({ unauthenticated, not_after: end }: ShownAgent): strin
   return end === null ? '-' : `until ${momentOf(end).slice(0, 10)}`;
 }
 
-function showCommand(): Command {
+function showCommand(io: Io): Command {
   const command = commandWith('show', 'Show an agent and its claims', 'opengslb agents show web-1');
   return withNodeFlags(command)
     .argument('<agent>', 'agent name')
     .action(async (name: string, flags: NodeFlags) => {
-      const agent = await requestOne(flags, (client) => fetchAgent(client, name));
-      if (flags.json) printJson(agent);
-      else process.stdout.write(`${agentDetails(agent)}\n`);
+      const agent = await requestOne(io, flags, (client) => fetchAgent(client, name));
+      if (flags.json) printJson(io, agent);
+      else io.stdout.write(`${agentDetails(agent)}\n`);
     });
 }
 
@@ -200,7 +202,7 @@ function rejectionLines(backends: readonly Backend[]): readonly string[] {
   return [...remedies].map(([reason, remedy]) => `\n${style.bad(`rejected: ${plain(reason)}`)}\n  ${plain(remedy)}`);
 }
 
-function changeCommand(verb: AgentChange['verb'], done: string, description: string, exampleReason: string): Command {
+function changeCommand(io: Io, verb: AgentChange['verb'], done: string, description: string, exampleReason: string): Command {
   return withChangeFlags(commandWith(verb, description, `opengslb agents ${verb} web-1 --reason "${exampleReason}"`))
     .argument('<agent>', 'agent name')
     .requiredOption('--reason <text>', 'reason, stored in the log')
@@ -208,11 +210,11 @@ function changeCommand(verb: AgentChange['verb'], done: string, description: str
       const { reason, force = false } = flags;
       const change = { verb, agent, reason };
       const drain = async (overwatches: readonly NodeClient[]) => {
-        await requireCordoned(overwatches, agent, { isComplete: true });
+        await requireCordoned(io, overwatches, agent, { isComplete: true });
         return drainOf({ agent }, `opengslb agents uncordon ${agent} --reason TEXT`, { toleratesRecords: true });
       };
-      const clients = await nodesOf(flags);
-      await applyToNodes(flags, {
+      const clients = await nodesOf(io, flags);
+      await applyToNodes(io, flags, {
         clients,
         apply: async (client, key) => {
           await changeAgent(client, change, { key, force });
@@ -222,7 +224,8 @@ function changeCommand(verb: AgentChange['verb'], done: string, description: str
         ...(verb === 'cordon' && { follow: drain }),
         ...(verb === 'uncordon' && followedReturn(async () => returnOf({ agent }))),
       });
-      if (verb === 'cordon' && !flags.wait && !flags.dryRun) await requireCordoned(await withPeers(clients), agent, { isComplete: false });
+      if (verb === 'cordon' && !flags.wait && !flags.dryRun)
+        await requireCordoned(io, await withPeers(io, clients), agent, { isComplete: false });
     });
 }
 
@@ -231,6 +234,7 @@ function changeCommand(verb: AgentChange['verb'], done: string, description: str
  * if the server is in DNS there for another reason. `isComplete`: every node must respond.
  */
 async function requireCordoned(
+  io: Io,
   clients: readonly NodeClient[],
   agent: string,
   { isComplete }: { readonly isComplete: boolean },
@@ -242,26 +246,26 @@ async function requireCordoned(
     for (const { service, address, port, rejected, effective_status: status } of outcome.ok ? outcome.value.backends : []) {
       if (rejected == null || status === 'draining') continue;
       const text = `${service} at ${endpointText(address, port)} on ${outcome.endpoint} (${rejected})`;
-      if (status === null) warn(`the cordon has no effect on ${text}: the claim is rejected, and the server is not in DNS`);
+      if (status === null) warn(io, `the cordon has no effect on ${text}: the claim is rejected, and the server is not in DNS`);
       else notDrained.push(text);
     }
   }
   if (notDrained.length === 0) return;
   throw new CommandFailure(
     `agent ${agent} is cordoned, but its claims are rejected, so these servers do not drain: ${notDrained.join(', ')}`,
-    !isComplete && restores('cordon-succeeds') ? exitCodes.done : exitCodes.failed,
+    !isComplete && restores(io, 'cordon-succeeds') ? exitCodes.done : exitCodes.failed,
     `drain them with "opengslb drain ADDRESS"; "opengslb agents show ${agent}" explains the rejection`,
   );
 }
 
-function replaceTokenCommand(): Command {
+function replaceTokenCommand(io: Io): Command {
   const example = 'opengslb agents replace-token app.example.com --reason "peer removed"';
   return withDryRunFlags(commandWith('replace-token', 'Replace the agent token of a service', example))
     .argument('<service>', 'service name', serviceName)
     .requiredOption('--reason <text>', 'reason, stored in the log')
     .action((service: string, flags: AgentChangeFlags) => {
       const enrolled = new Set<string>();
-      return applyToNodes(flags, {
+      return applyToNodes(io, flags, {
         async apply(client, key) {
           for (const agent of (await client.call(replaceAgentToken, { params: { service }, body: { reason: flags.reason }, key })).agents)
             enrolled.add(agent);

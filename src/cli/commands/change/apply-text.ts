@@ -5,8 +5,10 @@ import { recordsText } from '../../../history/record-text.ts';
 import { subjectKey } from '../../../projections/intent/intent.ts';
 import { answerLine } from '../../client/answer-text.ts';
 import type { Answer } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
 import { movedQueriesText, readinessLines, trialLines } from '../../terminal/change.ts';
-import { plain, style } from '../../terminal/table.ts';
+import { style } from '../../terminal/colours.ts';
+import { plain } from '../../terminal/table.ts';
 
 export type Plan = Answer<typeof applyConfiguration>;
 type Difference = Plan['differences'][number];
@@ -36,7 +38,7 @@ function differenceLines({ differences, reverts = [], protected: showsAuthors }:
   ];
 }
 
-export function planText(plan: Plan): string {
+export function planText(io: Io, plan: Plan): string {
   const { differences, notes, changes, shift, readiness, trial } = plan;
   const count = (wanted: string) => differences.filter(({ action }) => action === wanted).length;
   const counts = ['added', 'changed', 'removed'].filter(count).map((action) => `${count(action)} ${action}`);
@@ -51,7 +53,7 @@ export function planText(plan: Plan): string {
     ...(answers.length === 0 ? [] : ['changed addresses in answers:', ...answers]),
     ...(shift === undefined || shift.moved === 0 ? [] : [movedQueriesText(shift)]),
     ...trialLines({ trial }),
-    ...readinessLines({ ...(readiness && { readiness }) }),
+    ...readinessLines(io, { ...(readiness && { readiness }) }),
     [...counts, ...shared].join(', ') || 'nothing to change',
     ...(count('left') === 0
       ? []

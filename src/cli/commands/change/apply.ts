@@ -1,18 +1,19 @@
 /** `opengslb apply`: makes the regions, servers, domains and static records of a file those of all overwatches, as one change. */
 
-import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { applyConfiguration } from '../../../api/operations/configuration/apply.ts';
 import { isDrift } from '../../../commands/configuration/applied-file.ts';
+import type { System } from '../../../platform/host/system.ts';
 import { subjectKey } from '../../../projections/intent/intent.ts';
 import { type NodeClient, yes } from '../../client/client.ts';
 import { NodeError } from '../../client/node-error.ts';
 import type { ApplyRequest } from '../../client/plan-file.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { style } from '../../terminal/table.ts';
 import { warnOfZones, zoneWarningsIn } from '../../terminal/zone-warnings.ts';
 import { type Plan, planText, replacedText } from './apply-text.ts';
 
@@ -44,7 +45,7 @@ const guardReasons: ReadonlySet<string | undefined> = new Set([
   'shift-too-large',
 ]);
 
-export function applyCommand(): Command {
+export function applyCommand(io: Io): Command {
   const examples = ['opengslb apply config/apply/domains.yaml --dry-run'];
   const names = (text: string, earlier: readonly string[] = []) => [...earlier, ...text.split(',').map(serviceName)];
   return withChangeFlags(commandWith('apply', 'Apply the names and servers of a file', ...examples))
@@ -58,27 +59,28 @@ export function applyCommand(): Command {
     .addOption(
       new Option('--plan <file>', 'saved plan; fails if any of its subjects has changed').conflicts(['prune', 'pruneNames', 'webhooks']),
     )
-    .action(apply);
+    .action((path: string | undefined, given: ApplyFlags) => apply(io, path, given));
 }
 
-function requireUsage(path: string | undefined, flags: ApplyFlags): void {
+function requireUsage(system: System, path: string | undefined, flags: ApplyFlags): void {
   const wrong = (message: string, remedy: string) => new CommandFailure(message, exitCodes.usage, remedy);
   requireReason(flags.force ?? false, flags.reason);
   if (path === undefined && flags.plan === undefined) throw wrong("missing required argument 'file'", 'name a file, or a plan with --plan');
   if (flags.pruneNames !== undefined && !flags.prune) throw wrong('--prune-names requires --prune', 'add --prune');
   if (flags.savePlan !== undefined && !flags.dryRun && !flags.check) throw wrong('--save-plan requires --dry-run', 'add --dry-run');
-  if (flags.savePlan !== undefined && resolve(flags.savePlan) === resolve(path ?? ''))
+  if (flags.savePlan !== undefined && system.resolve(flags.savePlan) === system.resolve(path ?? ''))
     throw wrong(`--save-plan would overwrite ${path}`, 'name another file for the plan');
 }
 
-async function readSource(path: string | undefined, flags: ApplyFlags): Promise<Source> {
-  const { readAppliedFile } = await import('../../../inputs/configuration/read-applied-file.ts');
+async function readSource(io: Io, path: string | undefined, flags: ApplyFlags): Promise<Source> {
+  const { readAppliedFile } = await io.time.waitFor(import('../../../inputs/configuration/read-applied-file.ts'));
   let ofFile: Pick<Source, 'notApplied' | 'locate'> = { notApplied: [], locate: () => undefined };
   function readBody(name: string, withWebhooks: boolean): ApplyRequest['body'] {
-    const { file, webhooks, notApplied, warnings, locate } = readAppliedFile(name, process.env, withWebhooks);
-    warnings.forEach(warn);
+    const { file, webhooks, notApplied, warnings, locate } = readAppliedFile(io, name, io.env, withWebhooks);
+    for (const text of warnings) warn(io, text);
     const hint = notApplied.includes('webhooks') ? '. --webhooks shares those of this file' : '';
-    if (notApplied.length > 0) warn(`not applied, because each overwatch reads them from its own file: ${notApplied.join(', ')}${hint}`);
+    if (notApplied.length > 0)
+      warn(io, `not applied, because each overwatch reads them from its own file: ${notApplied.join(', ')}${hint}`);
     ofFile = { notApplied, locate };
     const { regions, domains, zones } = file;
     return { regions, domains, webhooks, dns: zones && { zones: [...zones] } };
@@ -86,7 +88,7 @@ async function readSource(path: string | undefined, flags: ApplyFlags): Promise<
   const request =
     flags.plan === undefined
       ? { body: readBody(path as string, flags.webhooks ?? false), prune: flags.prune ?? false, pruneNames: flags.pruneNames }
-      : (await import('../../client/plan-file.ts')).readPlan(flags.plan, path, readBody);
+      : (await io.time.waitFor(import('../../client/plan-file.ts'))).readPlan(io.files, flags.plan, path, readBody);
   return { ...request, ...ofFile };
 }
 
@@ -120,17 +122,17 @@ async function sendWithTrial(client: NodeClient, source: Source, flags: ApplyFla
   }
 }
 
-async function apply(path: string | undefined, given: ApplyFlags): Promise<void> {
-  requireUsage(path, given);
-  const source = await readSource(path, given);
+async function apply(io: Io, path: string | undefined, given: ApplyFlags): Promise<void> {
+  requireUsage(io.system, path, given);
+  const source = await readSource(io, path, given);
   const { regions = [], domains = [] } = source.body;
   const count = regions.reduce((sum, { servers }) => sum + servers.length, domains.length);
-  if (count >= manySubjects) warn(`sending ${count} domains and servers`);
+  if (count >= manySubjects) warn(io, `sending ${count} domains and servers`);
   const flags = count >= manySubjects ? { timeout: '2m', ...given } : given;
-  if (flags.check || (flags.dryRun && !flags.wait)) return dryRun(path, source, flags);
+  if (flags.check || (flags.dryRun && !flags.wait)) return dryRun(io, path, source, flags);
   // Nodes that have received the change from a peer report no differences.
   let plan: Plan = { differences: [], notes: [], changes: [], repeated: true };
-  await applyToNodes(flags, {
+  await applyToNodes(io, flags, {
     apply: async (client, key) => {
       const own = await sendWithTrial(client, source, flags, key);
       if (plan.repeated || own.differences.length > plan.differences.length) plan = own;
@@ -140,16 +142,16 @@ async function apply(path: string | undefined, given: ApplyFlags): Promise<void>
     preview: async (client) => ({ events: [], ...(await sendWithTrial(client, source, flags)) }),
     summary: {
       get text() {
-        return planText(plan);
+        return planText(io, plan);
       },
       get fields() {
         return fieldsOf(plan, source);
       },
     },
-  }).finally(() => warnOf(plan, 'this file replaces earlier files that were applied there'));
+  }).finally(() => warnOf(io, plan, 'this file replaces earlier files that were applied there'));
 }
 
-async function dryRun(path: string | undefined, source: Source, flags: ApplyFlags): Promise<void> {
+async function dryRun(io: Io, path: string | undefined, source: Source, flags: ApplyFlags): Promise<void> {
   /** A guard rejects without a plan. A forced dry run shows what it objects to. */
   async function preview(client: NodeClient): Promise<{ readonly plan: Plan; readonly rejection?: NodeError }> {
     try {
@@ -159,22 +161,22 @@ async function dryRun(path: string | undefined, source: Source, flags: ApplyFlag
       return { plan: await send(client, source, { ...flags, reason: 'dry run', force: true }), rejection: error };
     }
   }
-  const { plan, rejection } = await requestOne(flags, preview);
+  const { plan, rejection } = await requestOne(io, flags, preview);
   if (flags.savePlan !== undefined) {
-    const { savePlan } = await import('../../client/plan-file.ts');
-    savePlan(flags.savePlan, source, { source: path as string, plan: plan.plan, differences: plan.differences });
+    const { savePlan } = await io.time.waitFor(import('../../client/plan-file.ts'));
+    savePlan(io, flags.savePlan, source, { source: path as string, plan: plan.plan, differences: plan.differences });
   }
   const rejected = rejection && { reason: rejection.reason, message: rejection.message, remedy: rejection.remedy };
   const saved = flags.savePlan === undefined ? '' : `; the plan is in ${flags.savePlan}`;
-  if (flags.json) printJson({ dry_run: true, ...fieldsOf(plan, source), ...zoneWarningsIn(plan), rejected });
-  else process.stdout.write(`${planText(plan)}\n${style.dim(`dry run: nothing was applied${saved}`)}\n`);
-  warnOfZones([plan]);
-  warnOf(plan, 'its changes are not in this comparison');
+  if (flags.json) printJson(io, { dry_run: true, ...fieldsOf(plan, source), ...zoneWarningsIn(plan), rejected });
+  else io.stdout.write(`${planText(io, plan)}\n${style.dim(`dry run: nothing was applied${saved}`)}\n`);
+  warnOfZones(io, [plan]);
+  warnOf(io, plan, 'its changes are not in this comparison');
   if (flags.check && plan.differences.some(isDrift)) {
-    if (rejection !== undefined) warn(`apply would be rejected: ${rejection.message}`);
-    process.exitCode = exitCodes.difference;
+    if (rejection !== undefined) warn(io, `apply would be rejected: ${rejection.message}`);
+    io.setExitCode(exitCodes.difference);
   } else if (rejection !== undefined) throw rejection;
-  else if (flags.check && plan.unconfirmed?.length) process.exitCode = exitCodes.unknown;
+  else if (flags.check && plan.unconfirmed?.length) io.setExitCode(exitCodes.unknown);
 }
 
 function fieldsOf({ differences, notes, changes, shift, readiness, trial, reverts, unconfirmed }: Plan, { notApplied }: Source): object {
@@ -192,7 +194,7 @@ function fieldsOf({ differences, notes, changes, shift, readiness, trial, revert
   };
 }
 
-function warnOf({ unconfirmed = [], reverts = [], protected: isInDifferences }: Plan, ofUnconfirmed: string): void {
-  for (const each of isInDifferences ? [] : reverts) warn(`${subjectKey(each)}: the file reverts ${replacedText(each.change)}`);
-  for (const peer of unconfirmed) warn(`${peer} is unconfirmed: ${ofUnconfirmed}`);
+function warnOf(io: Io, { unconfirmed = [], reverts = [], protected: isInDifferences }: Plan, ofUnconfirmed: string): void {
+  for (const each of isInDifferences ? [] : reverts) warn(io, `${subjectKey(each)}: the file reverts ${replacedText(each.change)}`);
+  for (const peer of unconfirmed) warn(io, `${peer} is unconfirmed: ${ofUnconfirmed}`);
 }

@@ -2,17 +2,18 @@
  * `opengslb dnssec`: shows DS records, zone keys and rotations, and controls rotations. A rotation starts on one
  * node, because there is one successor key. Parent confirmations and cancellations go to every node of the context.
  */
-import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
 import { getDnssecStatus, listDsRecords, listZoneKeys } from '../../../api/operations/dnssec.ts';
 import { abortRotation, confirmDs, removeZoneKeys, rotateZoneKey, syncZoneKeys } from '../../../api/operations/dnssec-changes.ts';
 import { durationMs, durationText } from '../../../base/values/duration.ts';
 import { type Answer, yes } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, idempotencyKey, serviceName } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { ago, columns, minuteOf, plain, style } from '../../terminal/table.ts';
+import { ago, columns, minuteOf, plain } from '../../terminal/table.ts';
 
 type ShownKey = Answer<typeof listZoneKeys>['keys'][number];
 
@@ -35,61 +36,61 @@ interface ReasonFlags extends CommandFlags {
   readonly force?: true;
 }
 
-export function dnssecCommand(): Command {
+export function dnssecCommand(io: Io): Command {
   return commandWith('dnssec', 'Manage DNSSEC keys', 'opengslb dnssec status')
-    .addCommand(dsCommand())
-    .addCommand(keysCommand())
-    .addCommand(statusCommand())
-    .addCommand(rotateCommand())
-    .addCommand(dsSeenCommand())
-    .addCommand(abortCommand())
-    .addCommand(removeCommand())
-    .addCommand(syncCommand())
-    .addCommand(identityCommand());
+    .addCommand(dsCommand(io))
+    .addCommand(keysCommand(io))
+    .addCommand(statusCommand(io))
+    .addCommand(rotateCommand(io))
+    .addCommand(dsSeenCommand(io))
+    .addCommand(abortCommand(io))
+    .addCommand(removeCommand(io))
+    .addCommand(syncCommand(io))
+    .addCommand(identityCommand(io));
 }
 
-function dsCommand(): Command {
+function dsCommand(io: Io): Command {
   const description = 'Print DS records';
   return withZone(commandWith('ds', description, 'opengslb dnssec ds --zone example.com')).action(async (flags: ZoneFlags) => {
-    const answer = await requestOne(flags, (client) => client.call(listDsRecords, { query: { zone: flags.zone } }));
-    if (flags.json) return printJson(answer);
-    printNote(answer);
-    for (const { ds_record: record } of answer.ds_records) process.stdout.write(`${plain(record)}\n`);
+    const answer = await requestOne(io, flags, (client) => client.call(listDsRecords, { query: { zone: flags.zone } }));
+    if (flags.json) return printJson(io, answer);
+    printNote(io, answer);
+    for (const { ds_record: record } of answer.ds_records) io.stdout.write(`${plain(record)}\n`);
   });
 }
 
-function keysCommand(): Command {
+function keysCommand(io: Io): Command {
   return withZone(commandWith('keys', 'List zone keys', 'opengslb dnssec keys')).action(async (flags: ZoneFlags) => {
-    const answer = await requestOne(flags, (client) => client.call(listZoneKeys, { query: { zone: flags.zone } }));
-    if (flags.json) return printJson(answer);
-    printNote(answer);
-    process.stdout.write(answer.keys.length === 0 ? 'no keys\n' : `${keyRows(answer.keys)}\n`);
+    const answer = await requestOne(io, flags, (client) => client.call(listZoneKeys, { query: { zone: flags.zone } }));
+    if (flags.json) return printJson(io, answer);
+    printNote(io, answer);
+    io.stdout.write(answer.keys.length === 0 ? 'no keys\n' : `${keyRows(answer.keys)}\n`);
   });
 }
 
-function statusCommand(): Command {
+function statusCommand(io: Io): Command {
   const description = 'Show key rotation status';
   return withNodeFlags(commandWith('status', description, 'opengslb dnssec status')).action(async (flags: NodeFlags) => {
-    const answer = await requestOne(flags, (client) => client.call(getDnssecStatus));
-    if (flags.json) return printJson(answer);
-    printNote(answer);
-    process.stdout.write(answer.zones.length === 0 ? 'no signed zones\n' : `${zoneRows(answer.zones)}\n`);
+    const answer = await requestOne(io, flags, (client) => client.call(getDnssecStatus));
+    if (flags.json) return printJson(io, answer);
+    printNote(io, answer);
+    io.stdout.write(answer.zones.length === 0 ? 'no signed zones\n' : `${zoneRows(answer.zones)}\n`);
   });
 }
 
-function rotateCommand(): Command {
+function rotateCommand(io: Io): Command {
   const description = 'Start a key rotation';
   return withKey(commandWith('rotate', description, 'opengslb dnssec rotate example.com'))
     .argument('<zone>', 'zone name', serviceName)
     .action(async (zone: string, flags: CommandFlags) => {
-      const key = flags.key ?? randomUUID();
-      const changed = await requestOne(flags, (client) => client.call(rotateZoneKey, { body: { zone }, key }));
-      if (flags.json) printJson(changed);
-      else process.stdout.write(`${keyRows(changed.keys)}\n${plain(nextStepText(changed))}\n${style.dim(`idempotency key ${key}`)}\n`);
+      const key = flags.key ?? io.randomness.uuid();
+      const changed = await requestOne(io, flags, (client) => client.call(rotateZoneKey, { body: { zone }, key }));
+      if (flags.json) printJson(io, changed);
+      else io.stdout.write(`${keyRows(changed.keys)}\n${plain(nextStepText(changed))}\n${style.dim(`idempotency key ${key}`)}\n`);
     });
 }
 
-function dsSeenCommand(): Command {
+function dsSeenCommand(io: Io): Command {
   const description = 'Confirm the DS at the parent';
   return withKey(commandWith('ds-seen', description, 'opengslb dnssec ds-seen example.com --ds-ttl 1d'))
     .argument('<zone>', 'zone name', serviceName)
@@ -102,28 +103,28 @@ function dsSeenCommand(): Command {
         ...(tag !== undefined && { key_tag: tag }),
         ...(dsTtl !== undefined && { ds_ttl_seconds: Math.ceil(durationMs(dsTtl) / 1_000) }),
       };
-      return applyToNodes(flags, { apply: async (client, key) => nextStepText(await client.call(confirmDs, { body, key })) });
+      return applyToNodes(io, flags, { apply: async (client, key) => nextStepText(await client.call(confirmDs, { body, key })) });
     });
 }
 
-function abortCommand(): Command {
+function abortCommand(io: Io): Command {
   const description = 'Abort a key rotation';
   return withReason(commandWith('abort', description, 'opengslb dnssec abort example.com --reason "wrong zone"'))
     .option('--force', 'abort after the announcement (check the parent first)')
     .action((zone: string, flags: ReasonFlags) => {
       const { reason, force = false } = flags;
-      return applyToNodes(flags, {
+      return applyToNodes(io, flags, {
         apply: async (client, key) =>
           nextStepText(await client.call(abortRotation, { body: { zone, reason }, query: { force: yes(force) }, key })),
       });
     });
 }
 
-function removeCommand(): Command {
+function removeCommand(io: Io): Command {
   const description = 'Delete the keys of a zone on each node';
   return withReason(commandWith('remove', description, 'opengslb dnssec remove old.example --reason "sold"')).action(
     (zone: string, flags: ReasonFlags) =>
-      applyToNodes(flags, {
+      applyToNodes(io, flags, {
         apply: async (client, key) => {
           await client.call(removeZoneKeys, { body: { zone, reason: flags.reason }, key });
           return 'keys deleted';
@@ -132,28 +133,28 @@ function removeCommand(): Command {
   );
 }
 
-function syncCommand(): Command {
+function syncCommand(io: Io): Command {
   const description = 'Fetch keys from peers now';
   return withNodeFlags(commandWith('sync', description, 'opengslb dnssec sync')).action(async (flags: NodeFlags) => {
-    const answer = await requestOne(flags, (client) => client.call(syncZoneKeys));
-    if (flags.json) printJson(answer);
-    else process.stdout.write(`${plain(answer.message)}\n`);
+    const answer = await requestOne(io, flags, (client) => client.call(syncZoneKeys));
+    if (flags.json) printJson(io, answer);
+    else io.stdout.write(`${plain(answer.message)}\n`);
   });
 }
 
-function identityCommand(): Command {
+function identityCommand(io: Io): Command {
   const description = 'Print the certificate fingerprint';
   return withNodeFlags(commandWith('identity', description, 'opengslb dnssec identity --config /etc/opengslb/config.yaml'))
     .option('--config <file>', "configuration file (run as the node's user)")
     .action(async (flags: NodeFlags & { readonly config?: string }) => {
-      const fingerprint = flags.config === undefined ? await fingerprintFrom(flags) : await fingerprintIn(flags.config);
-      if (flags.json) printJson({ fingerprint });
-      else process.stdout.write(`${plain(fingerprint)}\n`);
+      const fingerprint = flags.config === undefined ? await fingerprintFrom(io, flags) : await fingerprintIn(io, flags.config);
+      if (flags.json) printJson(io, { fingerprint });
+      else io.stdout.write(`${plain(fingerprint)}\n`);
     });
 }
 
-async function fingerprintFrom(flags: NodeFlags): Promise<string> {
-  const { sync } = await requestOne(flags, (client) => client.call(getDnssecStatus));
+async function fingerprintFrom(io: Io, flags: NodeFlags): Promise<string> {
+  const { sync } = await requestOne(io, flags, (client) => client.call(getDnssecStatus));
   if (typeof sync?.fingerprint === 'string') return sync.fingerprint;
   throw new CommandFailure(
     'the node has no key sync certificate',
@@ -162,10 +163,10 @@ async function fingerprintFrom(flags: NodeFlags): Promise<string> {
   );
 }
 
-async function fingerprintIn(path: string): Promise<string> {
+async function fingerprintIn(io: Io, path: string): Promise<string> {
   // Queries to a running node need neither the configuration schema nor the certificate code.
-  const { identityOfConfiguration } = await import('../../../inputs/configuration/overwatch-fingerprint.ts');
-  return identityOfConfiguration(path, process.env);
+  const { identityOfConfiguration } = await io.time.waitFor(import('../../../inputs/configuration/overwatch-fingerprint.ts'));
+  return identityOfConfiguration(io, path, io.env);
 }
 
 function withZone(command: Command): Command {
@@ -186,8 +187,8 @@ function keyTag(text: string): number {
   throw new InvalidArgumentError('Expected a key tag: a number up to 65535.');
 }
 
-function printNote({ message }: { readonly message?: string | undefined }): void {
-  if (message !== undefined) warn(message);
+function printNote(io: Io, { message }: { readonly message?: string | undefined }): void {
+  if (message !== undefined) warn(io, message);
 }
 
 function keyRows(keys: readonly ShownKey[]): string {

@@ -1,21 +1,23 @@
 /** `opengslb domains decay`: how long clients took to leave in past drains, beside the TTL. */
 import type { Command } from 'commander';
 import { fetchDecays, figureTexts, type ShownDecay, secondsBeyondTtl } from '../../client/drain-decay.ts';
+import type { Io } from '../../io.ts';
 import { serviceName } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { columns, minuteOf, plain, style } from '../../terminal/table.ts';
+import { columns, minuteOf, plain } from '../../terminal/table.ts';
 
-export function domainDecayCommand(): Command {
+export function domainDecayCommand(io: Io): Command {
   return withNodeFlags(commandWith('decay', 'Show how fast clients left past drains', 'opengslb domains decay'))
     .argument('[name]', 'domain name; default: all with a measured drain', serviceName)
     .action(async (service: string | undefined, flags: NodeFlags) => {
-      const services = await requestOne(flags, (client) => fetchDecays(client, { service }));
-      if (flags.json) return printJson({ services });
+      const services = await requestOne(io, flags, (client) => fetchDecays(client, { service }));
+      if (flags.json) return printJson(io, { services });
       const none =
         'no measurement of a drain is complete. One may still be running: it ends up to 5 minutes after the last connection, also after --idle.\n' +
         'It needs an agent, at least 20 recent connections, and a drain that lasts until clients have left.';
-      process.stdout.write(`${services.length === 0 ? none : decayRows(services)}\n`);
+      io.stdout.write(`${services.length === 0 ? none : decayRows(services)}\n`);
     });
 }
 

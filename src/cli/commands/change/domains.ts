@@ -10,6 +10,7 @@ import type { NodeClient } from '../../client/client.ts';
 import { changeItem, fetchItem, fetchItems, type ItemChange, type ShownItem, type Subject, tryChangeItem } from '../../client/domains.ts';
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { fetchDrains, type ShownDrain } from '../../client/moves.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -43,16 +44,18 @@ const regions: SubjectWords = {
   columns: ['countries', 'continents', 'subdivisions', 'asns', 'allowed_regions', 'nearest', 'weight', 'capacity'],
 };
 
-export const domainsCommand = () => subjectCommand(domains).addCommand(domainDecayCommand());
-export const regionsCommand = () => subjectCommand(regions).addCommand(regionDrainCommand()).addCommand(regionUndrainCommand());
+export const domainsCommand = (io: Io) => subjectCommand(io, domains).addCommand(domainDecayCommand(io));
+export const regionsCommand = (io: Io) =>
+  subjectCommand(io, regions).addCommand(regionDrainCommand(io)).addCommand(regionUndrainCommand(io));
 
-function subjectCommand(words: SubjectWords): Command {
+function subjectCommand(io: Io, words: SubjectWords): Command {
   const { subject, examples } = words;
   const command = `opengslb ${subject}s`;
-  const change = (action: ItemChange['action'], description: string, example: string) => changeCommand(words, action, description, example);
+  const change = (action: ItemChange['action'], description: string, example: string) =>
+    changeCommand(io, words, action, description, example);
   return commandWith(`${subject}s`, `Manage ${subject}s at run time`, `${command} list`, `${command} add ${examples[0]}`)
-    .addCommand(listCommand(words))
-    .addCommand(showCommand(words))
+    .addCommand(listCommand(io, words))
+    .addCommand(showCommand(io, words))
     .addCommand(change('add', `Add a ${subject}`, examples[0]))
     .addCommand(change('set', `Change settings of a ${subject}`, examples[1]))
     .addCommand(change('remove', `Remove a ${subject}`, nameIn(examples[0])))
@@ -65,31 +68,31 @@ const nameIn = (example: string) => example.slice(0, example.indexOf(' '));
 const drainsFor = async (client: NodeClient, subject: Subject): Promise<readonly ShownDrain[] | undefined> =>
   subject === 'region' ? fetchDrains(client) : undefined;
 
-function listCommand({ subject, columns }: SubjectWords): Command {
+function listCommand(io: Io, { subject, columns }: SubjectWords): Command {
   return withNodeFlags(commandWith('list', `List ${subject}s with their source`, `opengslb ${subject}s list`)).action(
     async (flags: NodeFlags) => {
-      const [{ items, removed, suspended }, drains] = await requestOne(flags, (client) =>
+      const [{ items, removed, suspended }, drains] = await requestOne(io, flags, (client) =>
         Promise.all([fetchItems(client, subject), drainsFor(client, subject)]),
       );
       if (flags.json) {
-        printJson({ [`${subject}s`]: items, removed, suspended, drains });
+        printJson(io, { [`${subject}s`]: items, removed, suspended, drains });
         return;
       }
       const rows = items.map((item) => [plain(item.name), plain(item.source), ...columns.map((setting) => plain(textOf(item[setting])))]);
       const table = rows.length === 0 ? `no ${subject}s` : filledColumns([subject, 'source', ...columns], rows);
       const note = removed.length === 0 ? '' : `removed at run time, but in the configuration file: ${plain(removed.join(', '))}\n`;
       const suspensions = suspended.map((change) => `change of ${plain(change.name)} suspended: ${plain(change.reason)}\n`);
-      process.stdout.write(`${[table, ...drainLines(drains ?? [])].join('\n')}\n${note}${suspensions.join('')}`);
+      io.stdout.write(`${[table, ...drainLines(drains ?? [])].join('\n')}\n${note}${suspensions.join('')}`);
     },
   );
 }
 
-function showCommand({ subject, name, examples }: SubjectWords): Command {
+function showCommand(io: Io, { subject, name, examples }: SubjectWords): Command {
   const example = `opengslb ${subject}s show ${nameIn(examples[1])}`;
   return withNodeFlags(commandWith('show', `Show the settings of a ${subject}`, example))
     .argument('<name>', `${subject} name`, name)
     .action(async (wanted: string, flags: NodeFlags) => {
-      const [item, all, [decay]] = await requestOne(flags, (client) =>
+      const [item, all, [decay]] = await requestOne(io, flags, (client) =>
         Promise.all([
           fetchItem(client, subject, wanted),
           drainsFor(client, subject),
@@ -98,8 +101,8 @@ function showCommand({ subject, name, examples }: SubjectWords): Command {
       );
       const drains = all?.filter(({ region }) => region === item.name);
       const notes = decay === undefined ? drainLines(drains ?? []) : [decayText(decay)];
-      if (flags.json) printJson({ [subject]: item, drains, decay });
-      else process.stdout.write(`${[filledColumns(['setting', 'value'], settingRows(item)), ...laterLines(notes)].join('\n')}\n`);
+      if (flags.json) printJson(io, { [subject]: item, drains, decay });
+      else io.stdout.write(`${[filledColumns(['setting', 'value'], settingRows(item)), ...laterLines(io, notes)].join('\n')}\n`);
     });
 }
 
@@ -119,7 +122,13 @@ interface ItemFlags extends ChangeFlags {
 
 const done: Readonly<Record<ItemChange['action'], string>> = { add: 'added', set: 'changed', remove: 'removed', reset: 'reset' };
 
-function changeCommand({ subject, name }: SubjectWords, action: ItemChange['action'], description: string, example: string): Command {
+function changeCommand(
+  io: Io,
+  { subject, name }: SubjectWords,
+  action: ItemChange['action'],
+  description: string,
+  example: string,
+): Command {
   const command = withChangeFlags(commandWith(action, description, `opengslb ${subject}s ${action} ${example}`))
     .argument('<name>', `${subject} name`, name)
     .option('--reason <text>', 'reason, required with --force');
@@ -129,7 +138,7 @@ function changeCommand({ subject, name }: SubjectWords, action: ItemChange['acti
     const options = { force, ...(reason !== undefined && { reason }) };
     const change = { action, name: wanted, settings };
     const warnings = new Set<string>();
-    return applyToNodes(flags, {
+    return applyToNodes(io, flags, {
       apply: async (client, key) => {
         const changed = await changeItem(client, subject, change, { ...options, key });
         for (const warning of changed?.warnings ?? []) warnings.add(plain(warning));

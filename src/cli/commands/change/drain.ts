@@ -10,6 +10,7 @@ import type { NodeClient } from '../../client/client.ts';
 import { fetchOverrides } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { clearingRequest } from '../../client/overrides.ts';
+import type { Io } from '../../io.ts';
 import {
   applyToNodes,
   followedReturn,
@@ -48,7 +49,7 @@ function withScopeFlags(command: Command): Command {
     .option('--over <duration>', 'for a region: duration of a move in steps, such as 10m', durationFlag);
 }
 
-export function drainCommand(): Command {
+export function drainCommand(io: Io): Command {
   const examples = [
     'opengslb drain 192.0.2.7 --reason "kernel update" --wait',
     'opengslb drain web-1 --reason "new disk" --idle',
@@ -64,8 +65,8 @@ export function drainCommand(): Command {
       .addHelpText('after', otherForms)
       // An option after "on" or "off" belongs to that subcommand: both forms have a --reason.
       .enablePositionalOptions()
-      .addCommand(drainOnCommand())
-      .addCommand(drainOffCommand())
+      .addCommand(drainOnCommand(io))
+      .addCommand(drainOffCommand(io))
       .argument('<target>', targetHelp)
       .argument('[server]', 'if the first argument is a name: its ADDRESS or ADDRESS:PORT', serverTarget)
       .addOption(new Option('--end', 'end of the drain').hideHelp())
@@ -73,27 +74,27 @@ export function drainCommand(): Command {
       .action((target: string, server: string | undefined, flags: DrainFlags) => {
         if (flags.end && flags.expiresIn !== undefined)
           throw new CommandFailure('--end and --expires-in exclude each other', exitCodes.usage, 'use one of them');
-        if (server !== undefined) return drainOfOneName(target, server, flags);
+        if (server !== undefined) return drainOfOneName(io, target, server, flags);
         if (flags.onlyThisNode)
           throw new CommandFailure(
             'a drain applies to all overwatches',
             exitCodes.usage,
             'for one, use "opengslb overrides set --only-this-node"',
           );
-        return moveTarget(flags.end ? 'undrain' : 'drain', target, flags);
+        return moveTarget(io, flags.end ? 'undrain' : 'drain', target, flags);
       })
   );
 }
 
-export function undrainCommand(): Command {
+export function undrainCommand(io: Io): Command {
   const examples = ['opengslb undrain 192.0.2.7 --wait', 'opengslb undrain web-1', 'opengslb undrain us --over 10m'];
   const command = withScopeFlags(commandWith('undrain', 'End the drains of a target', ...examples));
   return withWaitFlag(withChangeFlags(command.option('--reason <text>', 'reason, required with --force')), untilReturned)
     .argument('<target>', targetHelp)
-    .action((target: string, flags: MoveFlags) => moveTarget('undrain', target, flags));
+    .action((target: string, flags: MoveFlags) => moveTarget(io, 'undrain', target, flags));
 }
 
-function drainOfOneName(name: string, target: string, flags: DrainFlags): Promise<void> {
+function drainOfOneName(io: Io, name: string, target: string, flags: DrainFlags): Promise<void> {
   const { reason, end, force } = flags;
   const service = serviceNameSchema.safeParse(name).data;
   const remedy = 'use "opengslb drain TARGET", and --service NAME to limit it';
@@ -101,14 +102,16 @@ function drainOfOneName(name: string, target: string, flags: DrainFlags): Promis
   if (flags.service !== undefined || flags.over !== undefined)
     throw new CommandFailure('--service and --over require one target, not two arguments', exitCodes.usage, remedy);
   if (reason === undefined && (!end || force)) throw new CommandFailure('missing reason', exitCodes.usage, 'add --reason "..."');
-  return end ? endDrain({ service, target }, flags) : setOnEach({ service, target }, 'drain', { ...flags, reason: reason as string });
+  return end
+    ? endDrain(io, { service, target }, flags)
+    : setOnEach(io, { service, target }, 'drain', { ...flags, reason: reason as string });
 }
 
 type Target = { readonly service: string; readonly target: string };
 
-function endDrain(target: Target, flags: DrainFlags): Promise<void> {
+function endDrain(io: Io, target: Target, flags: DrainFlags): Promise<void> {
   const { reason } = flags;
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     apply: async (client, key) => {
       await assertDrain(client, target);
       await client.call(clearOverride, { ...clearingRequest(target, reason, flags), key });

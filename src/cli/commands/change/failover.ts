@@ -2,10 +2,12 @@
 import type { Command } from 'commander';
 import { choosePrimary } from '../../../api/operations/configuration/primaries.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { fetchExplanation } from '../../client/answers.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { fetchShifts } from '../../client/moves.ts';
 import { primaryText, type SwitchedNames, switchedText } from '../../drains/primary-text.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { completionWords, type FollowedMove, type MoveView, notComplete } from '../../terminal/follow-move.ts';
@@ -16,7 +18,7 @@ interface FailoverFlags extends ChangeFlags {
   readonly reason?: string;
 }
 
-export function failoverCommand(): Command {
+export function failoverCommand(io: Io): Command {
   const examples = [
     'opengslb failover db.example.com --to us --dry-run',
     'opengslb failover db.example.com --to us --reason "replica promoted" --wait',
@@ -27,16 +29,16 @@ export function failoverCommand(): Command {
     .argument('<name>', 'name with failback: manual or delay', serviceName)
     .option('--to <target>', 'region, or address of a healthy server')
     .option('--reason <text>', 'reason, required with --force')
-    .action(run);
+    .action((name: string, flags: FailoverFlags) => run(io, name, flags));
 }
 
-function run(name: string, flags: FailoverFlags): Promise<void> {
+function run(io: Io, name: string, flags: FailoverFlags): Promise<void> {
   const { to, reason, force = false } = flags;
   if (to === undefined) throw new CommandFailure('missing target', exitCodes.usage, 'add --to REGION or --to ADDRESS');
   requireReason(force, reason);
   const request = { params: { name }, query: {}, body: { to, reason, force } };
   const ofNodes: SwitchedNames[] = [];
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     apply: async (client, key) => {
       const { primary, derived_names: derived } = await client.call(choosePrimary, { ...request, key });
       if (derived !== undefined) {
@@ -51,17 +53,17 @@ function run(name: string, flags: FailoverFlags): Promise<void> {
     afterUpgrade: 'repeat the command then',
     failedText: notComplete,
     follow: async () => {
-      if (ofNodes.length > 0) return followedWildcard(name, to, ofNodes);
+      if (ofNodes.length > 0) return followedWildcard(io.time, name, to, ofNodes);
       return {
         words: completionWords('failover', `the primary of ${name} is ${to} on all overwatches`),
-        viewOf: (client) => viewOf(client, name, to),
+        viewOf: (client) => viewOf(io.time, client, name, to),
       };
     },
   });
 }
 
 /** The names switch in one change and have the same TTL, so one of them is followed. */
-function followedWildcard(wildcard: string, to: string, ofNodes: readonly SwitchedNames[]): FollowedMove {
+function followedWildcard(time: Time, wildcard: string, to: string, ofNodes: readonly SwitchedNames[]): FollowedMove {
   const partial = ofNodes.find(({ left }) => left.length > 0);
   if (partial !== undefined) {
     const remedy = `show the reason with "opengslb explain ${partial.left[0]} --all"`;
@@ -69,7 +71,7 @@ function followedWildcard(wildcard: string, to: string, ofNodes: readonly Switch
   }
   return {
     words: completionWords('failover', `all overwatches have the choice of ${to} for the names of ${wildcard}`),
-    viewOf: (client) => viewOf(client, ofNodes[0]?.switched[0] ?? wildcard, to),
+    viewOf: (client) => viewOf(time, client, ofNodes[0]?.switched[0] ?? wildcard, to),
   };
 }
 
@@ -79,8 +81,8 @@ async function shiftNotes(client: NodeClient, name: string): Promise<readonly st
   return [`a shift still sends ${shift.percent} % of the clients to ${shift.to.name}. End it with "opengslb shift ${name} --end"`];
 }
 
-async function viewOf(client: NodeClient, name: string, to: string): Promise<MoveView> {
-  const { ttl: ttlSeconds, primary, candidates } = await fetchExplanation(client, name);
+async function viewOf(time: Time, client: NodeClient, name: string, to: string): Promise<MoveView> {
+  const { ttl: ttlSeconds, primary, candidates } = await fetchExplanation(time, client, name);
   if (primary?.awaited !== undefined) return { ttlSeconds, isPublishing: true };
   const targets = candidates.filter(
     ({ address, servers }) => address === canonicalAddress(to) || servers.some(({ region }) => region === to),

@@ -5,6 +5,7 @@ import { endFreeze, startFreeze } from '../../../api/operations/freezes/freeze-c
 import { listFreezes } from '../../../api/operations/freezes/freezes.ts';
 import { yes } from '../../client/client.ts';
 import { isFrozenBy, type ShownFreeze } from '../../client/moves.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceNames, withChangeFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { freezeLines, heldBackLines, secondOf } from '../../terminal/move-rows.ts';
@@ -18,7 +19,7 @@ interface FreezeFlags extends ChangeFlags {
   readonly end?: true;
 }
 
-export function freezeCommand(): Command {
+export function freezeCommand(io: Io): Command {
   const examples = [
     'opengslb freeze --for 30m --reason "new firewall rules"',
     'opengslb freeze --service api.example.com --for 10m',
@@ -28,32 +29,32 @@ export function freezeCommand(): Command {
   return withChangeFlags(commandWith('freeze', 'Keep health checks from changing answers', ...examples))
     .usage('[options]\n       opengslb freeze list [options]')
     .enablePositionalOptions()
-    .addCommand(listCommand())
+    .addCommand(listCommand(io))
     .option('--service <name>', 'only this name (repeatable, or with commas); default: all', serviceNames)
     .option('--for <duration>', 'duration, such as 30m; at most 24h', durationFlag)
     .option('--reason <text>', 'reason, required with --force')
     .addOption(new Option('--end', 'end of the freezes; without --service, of all').conflicts('for'))
-    .action((flags: FreezeFlags) => (flags.end ? end(flags) : start(flags)));
+    .action((flags: FreezeFlags) => (flags.end ? end(io, flags) : start(io, flags)));
 }
 
-function listCommand(): Command {
+function listCommand(io: Io): Command {
   const command = commandWith('list', 'List freezes and what they hold back', 'opengslb freeze list --json');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
-    const { endpoint, freezes } = await requestOne(flags, async (client) => ({
+    const { endpoint, freezes } = await requestOne(io, flags, async (client) => ({
       endpoint: client.endpoint,
       ...(await client.call(listFreezes)),
     }));
-    if (flags.json) return printJson({ endpoint, freezes });
+    if (flags.json) return printJson(io, { endpoint, freezes });
     const lines = [...freezeLines(freezes, freezes.length), ...heldBackLines(freezes, endpoint)].slice(1);
-    process.stdout.write(`${lines.join('\n') || 'no freezes'}\n`);
+    io.stdout.write(`${lines.join('\n') || 'no freezes'}\n`);
   });
 }
 
-function start(flags: FreezeFlags): Promise<void> {
+function start(io: Io, flags: FreezeFlags): Promise<void> {
   const { service: services, for: duration, reason } = flags;
   if (duration === undefined) throw new CommandFailure('missing duration', exitCodes.usage, 'add --for 30m, or --end');
   const body = { services, expires_in: duration, reason };
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     apply: async (client, key) => {
       const { freezes, repeated } = await client.call(startFreeze, { query: {}, body, key });
       const freeze = freezes.find(({ service }) => service === (services?.[0] ?? null));
@@ -63,12 +64,12 @@ function start(flags: FreezeFlags): Promise<void> {
   });
 }
 
-function end(flags: FreezeFlags): Promise<void> {
+function end(io: Io, flags: FreezeFlags): Promise<void> {
   const { service: services, force = false, reason } = flags;
   requireReason(force, reason);
   const query = { services: services?.join(), force: yes(force), reason };
   const remains = (freeze: ShownFreeze) => services === undefined || services.some((service) => isFrozenBy(freeze, service));
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     apply: async (client, key) => {
       const freeze = (await client.call(endFreeze, { query, key })).freezes.find(remains);
       if (freeze === undefined) return 'no freeze any more';

@@ -7,10 +7,12 @@ import { listGeoMappings, removeGeoMapping, setGeoMapping, testClientLocation } 
 import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { latencyText } from '../../../projections/explain/client-latency.ts';
 import type { Answer } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, withDryRunFlags } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { columns, momentOf, plain, style } from '../../terminal/table.ts';
+import { columns, momentOf, plain } from '../../terminal/table.ts';
 
 interface MappingFlags extends ChangeFlags {
   readonly reason?: string;
@@ -21,22 +23,22 @@ type ShownMapping = Answer<typeof listGeoMappings>['mappings'][number];
 type ShownLatency = Answer<typeof listLatencies>['entries'][number];
 type ShownLocation = Answer<typeof testClientLocation>;
 
-export function geoCommand(): Command {
+export function geoCommand(io: Io): Command {
   const example = 'opengslb geo set 10.1.0.0/16 eu --comment "offices in Lyon"';
   return commandWith('geo', 'Manage client regions', 'opengslb geo list', example)
-    .addCommand(listCommand())
-    .addCommand(setCommand())
-    .addCommand(removeCommand())
-    .addCommand(testCommand())
-    .addCommand(latenciesCommand());
+    .addCommand(listCommand(io))
+    .addCommand(setCommand(io))
+    .addCommand(removeCommand(io))
+    .addCommand(testCommand(io))
+    .addCommand(latenciesCommand(io));
 }
 
-function listCommand(): Command {
+function listCommand(io: Io): Command {
   const description = 'List networks and their regions';
   return withNodeFlags(commandWith('list', description, 'opengslb geo list --json')).action(async (flags: NodeFlags) => {
-    const mappings = await requestOne(flags, (client) => client.call(listGeoMappings).then(({ mappings }) => mappings));
-    if (flags.json) printJson({ mappings });
-    else process.stdout.write(mappings.length === 0 ? 'no networks\n' : `${mappingRows(mappings)}\n`);
+    const mappings = await requestOne(io, flags, (client) => client.call(listGeoMappings).then(({ mappings }) => mappings));
+    if (flags.json) printJson(io, { mappings });
+    else io.stdout.write(mappings.length === 0 ? 'no networks\n' : `${mappingRows(mappings)}\n`);
   });
 }
 
@@ -45,7 +47,7 @@ function mappingRows(mappings: readonly ShownMapping[]): string {
   return columns(['network', 'region', 'source', 'comment'], rows);
 }
 
-function setCommand(): Command {
+function setCommand(io: Io): Command {
   const example = 'opengslb geo set 10.1.0.0/16 eu --comment "offices in Lyon"';
   const description = 'Map a network to a region';
   return withDryRunFlags(commandWith('set', description, example))
@@ -55,7 +57,7 @@ function setCommand(): Command {
     .option('--reason <text>', 'reason, listed with the change')
     .action((cidr: string, region: string, flags: MappingFlags) => {
       const mapping = { cidr, region, ...(flags.comment !== undefined && { comment: flags.comment }) };
-      return applyToNodes(flags, {
+      return applyToNodes(io, flags, {
         apply: async (client, key) =>
           (await client.call(setGeoMapping, { body: mapping, query: { reason: flags.reason }, key })).repeated ? 'already set' : 'set',
         preview: (client) => client.preview(setGeoMapping, { body: mapping }),
@@ -63,13 +65,13 @@ function setCommand(): Command {
     });
 }
 
-function removeCommand(): Command {
+function removeCommand(io: Io): Command {
   const description = 'Remove a network mapping';
   return withDryRunFlags(commandWith('remove', description, 'opengslb geo remove 10.1.0.0/16'))
     .argument('<network>', 'network', networkOf)
     .option('--reason <text>', 'reason, listed with the change')
     .action((cidr: string, flags: MappingFlags) =>
-      applyToNodes(flags, {
+      applyToNodes(io, flags, {
         apply: async (client, key) => {
           await client.call(removeGeoMapping, { params: { cidr }, query: { reason: flags.reason }, key });
           return 'removed';
@@ -79,22 +81,22 @@ function removeCommand(): Command {
     );
 }
 
-function testCommand(): Command {
+function testCommand(io: Io): Command {
   return withNodeFlags(commandWith('test', 'Show the region of a client', 'opengslb geo test 10.1.2.3'))
     .argument('<address>', 'client address or network', addressOf)
     .action(async (address: string, flags: NodeFlags) => {
-      const located = await requestOne(flags, (client) => client.call(testClientLocation, { query: { ip: address } }));
-      if (flags.json) printJson(located);
-      else process.stdout.write(`${regionText(located)}${detailsText(located)}${measuredText(located)}\n`);
+      const located = await requestOne(io, flags, (client) => client.call(testClientLocation, { query: { ip: address } }));
+      if (flags.json) printJson(io, located);
+      else io.stdout.write(`${regionText(located)}${detailsText(located)}${measuredText(located)}\n`);
     });
 }
 
-function latenciesCommand(): Command {
+function latenciesCommand(io: Io): Command {
   const command = commandWith('latencies', 'List measured latencies of clients', 'opengslb geo latencies');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
-    const { entries, subnet_count: networks } = await requestOne(flags, (client) => client.call(listLatencies));
-    if (flags.json) printJson({ entries, subnet_count: networks });
-    else process.stdout.write(entries.length === 0 ? 'no measured latencies\n' : `${latencyRows(entries, networks)}\n`);
+    const { entries, subnet_count: networks } = await requestOne(io, flags, (client) => client.call(listLatencies));
+    if (flags.json) printJson(io, { entries, subnet_count: networks });
+    else io.stdout.write(entries.length === 0 ? 'no measured latencies\n' : `${latencyRows(entries, networks)}\n`);
   });
 }
 

@@ -5,6 +5,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import type { WaitScope } from '../../../projections/waits/drain-status.ts';
 import type { ClientFlags } from '../../contexts/settings.ts';
+import type { Io } from '../../io.ts';
 import { type AgentFlags, sendAndShow, withAgentFlags } from '../../terminal/agent-socket.ts';
 import { serviceName, untilReturned, withWaitFlag } from '../../terminal/change.ts';
 import { drainOf, followMove, returnOf } from '../../terminal/follow-move.ts';
@@ -19,29 +20,29 @@ interface DrainOnFlags extends AgentFlags, ClientFlags, IdleFlags {
 
 const ofService = 'service name; default: all services of this host';
 
-export function drainOnCommand(): Command {
+export function drainOnCommand(io: Io): Command {
   const examples = ['opengslb drain on --reason "kernel update"', 'opengslb drain on --wait --context production'];
   return withIdleFlags(withWaitFlag(withClientFlags(withAgentFlags(commandWith('on', 'Drain this host', ...examples)))))
     .argument('[service]', ofService, serviceName)
     .option('--reason <text>', 'reason, sent to every overwatch', reasonFlag, 'drained on the host')
     .action(async (service: string | undefined, flags: DrainOnFlags) => {
       const done = `draining ${service ?? 'all services of this host'}`;
-      const clients = flags.wait ? await nodesOf(flags) : [];
-      const status = await sendAndShow(flags, { command: 'drain-on', service: service ?? null, reason: flags.reason }, done);
+      const clients = flags.wait ? await nodesOf(io, flags) : [];
+      const status = await sendAndShow(io, flags, { command: 'drain-on', service: service ?? null, reason: flags.reason }, done);
       const drain = drainOf(hostScope(status, service), 'opengslb drain off', { toleratesRecords: true });
-      if (flags.wait) await followMove(clients, drain, flags.json === true, flags);
+      if (flags.wait) await followMove(io, clients, drain, flags.json === true, flags);
     });
 }
 
-export function drainOffCommand(): Command {
+export function drainOffCommand(io: Io): Command {
   const examples = ['opengslb drain off', 'opengslb drain off app.example.com'];
   return withWaitFlag(withClientFlags(withAgentFlags(commandWith('off', 'End the drain of this host', ...examples))), untilReturned)
     .argument('[service]', ofService, serviceName)
     .action(async (service: string | undefined, flags: AgentFlags & ClientFlags & { readonly wait?: true }) => {
       const done = `drain ended: ${service ?? 'all services of this host'}`;
-      const clients = flags.wait ? await nodesOf(flags) : [];
-      const status = await sendAndShow(flags, { command: 'drain-off', service: service ?? null }, done);
-      if (flags.wait) await followMove(clients, returnOf(hostScope(status, service)), flags.json === true, flags);
+      const clients = flags.wait ? await nodesOf(io, flags) : [];
+      const status = await sendAndShow(io, flags, { command: 'drain-off', service: service ?? null }, done);
+      if (flags.wait) await followMove(io, clients, returnOf(hostScope(status, service)), flags.json === true, flags);
     });
 }
 

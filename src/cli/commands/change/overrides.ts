@@ -3,6 +3,7 @@ import { Argument, type Command } from 'commander';
 import { clearOverride, setOverride } from '../../../api/operations/override-changes.ts';
 import { fetchOverrides } from '../../client/node-api.ts';
 import { clearingRequest, type OverrideRequest, settingRequest } from '../../client/overrides.ts';
+import type { Io } from '../../io.ts';
 import {
   applyToNodes,
   type ChangeFlags,
@@ -31,23 +32,23 @@ interface ClearFlags extends ChangeFlags {
 
 const untilApplied = 'wait for all overwatches; with drain, until the server is safe to stop';
 
-export function overridesCommand(): Command {
+export function overridesCommand(io: Io): Command {
   const example = 'opengslb overrides set app.example.com 192.0.2.7 down --reason "disk failure"';
   return commandWith('overrides', 'Manage overrides', 'opengslb overrides list', example)
-    .addCommand(listCommand())
-    .addCommand(setCommand())
-    .addCommand(clearCommand());
+    .addCommand(listCommand(io))
+    .addCommand(setCommand(io))
+    .addCommand(clearCommand(io));
 }
 
-function listCommand(): Command {
+function listCommand(io: Io): Command {
   return withNodeFlags(commandWith('list', 'List active overrides', 'opengslb overrides list --json')).action(async (flags: NodeFlags) => {
-    const overrides = await requestOne(flags, fetchOverrides);
-    if (flags.json) printJson({ overrides });
-    else process.stdout.write(overrides.length === 0 ? 'no overrides\n' : `${overrideRows(overrides)}\n`);
+    const overrides = await requestOne(io, flags, fetchOverrides);
+    if (flags.json) printJson(io, { overrides });
+    else io.stdout.write(overrides.length === 0 ? 'no overrides\n' : `${overrideRows(overrides)}\n`);
   });
 }
 
-function setCommand(): Command {
+function setCommand(io: Io): Command {
   const example = 'opengslb overrides set app.example.com 192.0.2.7 down --reason "disk failure" --expires-in 2h';
   return withLocalFlag(withWaitFlag(withChangeFlags(commandWith('set', 'Set an override', example)), untilApplied))
     .argument('<service>', 'service name', serviceName)
@@ -56,12 +57,13 @@ function setCommand(): Command {
     .requiredOption('--reason <text>', 'reason, stored in the log')
     .option('--expires-in <duration>', 'lifetime, such as 2h; default: until cleared', durationFlag)
     .action((service: string, target: string, action: OverrideRequest['action'], flags: SetFlags) =>
-      setOnEach({ service, target }, action, flags),
+      setOnEach(io, { service, target }, action, flags),
     );
 }
 
 /** `drain` is this command with a fixed action. */
 export function setOnEach(
+  io: Io,
   target: { readonly service: string; readonly target: string },
   action: OverrideRequest['action'],
   flags: SetFlags,
@@ -70,7 +72,7 @@ export function setOnEach(
   const request = { action, reason, ...(expiresIn !== undefined && { expiresIn }) };
   const { service, target: server } = target;
   const endWith = `opengslb drain ${service} ${server} --end${flags.onlyThisNode ? ' --only-this-node' : ''}`;
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     apply: async (client, key) => {
       const { repeated, action: set } = await client.call(setOverride, { ...settingRequest(target, request, flags), key });
       return repeated ? `already set: ${set}` : `set: ${set}`;
@@ -81,7 +83,7 @@ export function setOnEach(
   });
 }
 
-function clearCommand(): Command {
+function clearCommand(io: Io): Command {
   const example = 'opengslb overrides clear app.example.com 192.0.2.7 --reason "disk replaced"';
   return withLocalFlag(withChangeFlags(commandWith('clear', 'Clear overrides', example)))
     .argument('<service>', 'service name', serviceName)
@@ -90,7 +92,7 @@ function clearCommand(): Command {
     .action((service: string, target: string, flags: ClearFlags) => {
       const { reason, force = false } = flags;
       requireReason(force, reason);
-      return applyToNodes(flags, {
+      return applyToNodes(io, flags, {
         apply: async (client, key) => {
           await client.call(clearOverride, { ...clearingRequest({ service, target }, reason, flags), key });
           return 'cleared';

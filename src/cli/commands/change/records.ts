@@ -5,6 +5,7 @@ import type { RequestOf } from '../../../api/operations/operation.ts';
 import { recordType } from '../../../events/configuration/runtime-changes.ts';
 import { recordText } from '../../../history/record-text.ts';
 import { yes } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -13,25 +14,29 @@ import { filledColumns, plain } from '../../terminal/table.ts';
 
 const setExample = 'opengslb records set example.com MX "10 mail.example.com" "20 backup.example.com" --ttl 3600';
 
-export function recordsCommand(): Command {
+export function recordsCommand(io: Io): Command {
   const set = changeCommand('set', 'Replace the records of a name and type', setExample)
     .argument('<values...>', 'one for each record, as in a zone file; the text of a TXT record without quotes')
     .option('--ttl <seconds>', 'TTL (default: dns.default_ttl)', ttlSeconds)
     .action((name: string, type: string, values: readonly string[], flags: RecordFlags) => {
-      return change(name, type, { records: values.map((value) => ({ ...recordFields(type, value), ttl: flags.ttl })) }, flags);
+      return change(io, name, type, { records: values.map((value) => ({ ...recordFields(type, value), ttl: flags.ttl })) }, flags);
     });
   const remove = changeCommand('remove', 'Remove the records of a name and type', 'opengslb records remove example.com MX').action(
-    (name: string, type: string, flags: RecordFlags) => change(name, type, undefined, flags),
+    (name: string, type: string, flags: RecordFlags) => change(io, name, type, undefined, flags),
   );
   return commandWith('records', 'Manage static records at run time', 'opengslb records list', setExample)
-    .addCommand(withNodeFlags(commandWith('list', 'List static records with their source', 'opengslb records list')).action(list))
+    .addCommand(
+      withNodeFlags(commandWith('list', 'List static records with their source', 'opengslb records list')).action((flags: NodeFlags) =>
+        list(io, flags),
+      ),
+    )
     .addCommand(set)
     .addCommand(remove);
 }
 
-async function list(flags: NodeFlags): Promise<void> {
-  const { record_sets, removed, suspended } = await requestOne(flags, (client) => client.call(listRecords));
-  if (flags.json) return printJson({ record_sets, removed, suspended });
+async function list(io: Io, flags: NodeFlags): Promise<void> {
+  const { record_sets, removed, suspended } = await requestOne(io, flags, (client) => client.call(listRecords));
+  if (flags.json) return printJson(io, { record_sets, removed, suspended });
   const rows = record_sets.flatMap(({ name, type, source, records }) =>
     records.map((record) => [name, type, String(record.ttl ?? ''), source, recordText(type, record)].map(plain)),
   );
@@ -40,7 +45,7 @@ async function list(flags: NodeFlags): Promise<void> {
     ...suspended.map(({ name, type, reason }) => `change of ${name} ${type} suspended: ${reason}`),
   ];
   const table = rows.length === 0 ? 'no static records' : filledColumns(['name', 'type', 'ttl', 'source', 'value'], rows);
-  process.stdout.write(`${[table, ...notes.map(plain)].join('\n')}\n`);
+  io.stdout.write(`${[table, ...notes.map(plain)].join('\n')}\n`);
 }
 
 interface RecordFlags extends ChangeFlags {
@@ -56,11 +61,17 @@ function changeCommand(name: string, description: string, example: string): Comm
 }
 
 /** Without a body, the records are removed. */
-function change(name: string, type: string, body: RequestOf<typeof setRecordSet>['body'] | undefined, flags: RecordFlags): Promise<void> {
+function change(
+  io: Io,
+  name: string,
+  type: string,
+  body: RequestOf<typeof setRecordSet>['body'] | undefined,
+  flags: RecordFlags,
+): Promise<void> {
   const { force = false, reason } = flags;
   requireReason(force, reason);
   const request = { params: { name, type }, query: { reason, force: yes(force) } };
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     apply: async (client, key) => {
       const { repeated } = await (body === undefined
         ? client.call(removeRecordSet, { ...request, key })

@@ -6,12 +6,14 @@ import { answerLine } from '../../client/answer-text.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { type DrainEffect, type DrainPreview, moveRegion, type RegionMove, tryMoveRegion } from '../../client/move-changes.ts';
 import { NodeError } from '../../client/node-error.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceNames, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainOf, type FollowedMove, notComplete, notSafe, returnOf } from '../../terminal/follow-move.ts';
 import { withIdleFlags } from '../../terminal/idle-wait.ts';
 import { commandWith, durationFlag } from '../../terminal/node-flags.ts';
-import { columns, plain, style } from '../../terminal/table.ts';
+import { columns, plain } from '../../terminal/table.ts';
 
 export interface MoveFlags extends ChangeFlags {
   readonly service?: readonly string[];
@@ -23,30 +25,30 @@ export interface MoveFlags extends ChangeFlags {
 /** Of each list; `--json` has more. */
 const namesShownMax = 5;
 
-export function regionDrainCommand(): Command {
+export function regionDrainCommand(io: Io): Command {
   const examples = [
     'opengslb regions drain us --reason "power work" --dry-run',
     'opengslb regions drain us --reason "power work" --over 10m',
     'opengslb regions drain us --reason "migration" --service api.example.com --wait',
   ];
-  const command = moveCommand('drain', 'The same as "opengslb drain REGION"', examples);
+  const command = moveCommand(io, 'drain', 'The same as "opengslb drain REGION"', examples);
   return withIdleFlags(withWaitFlag(command, 'follow it until the region is safe to stop'))
     .option('--reason <text>', 'reason, required unless --dry-run is given')
     .option('--expires-in <duration>', 'lifetime, such as 4h; default: until undrained', durationFlag);
 }
 
-export function regionUndrainCommand(): Command {
+export function regionUndrainCommand(io: Io): Command {
   const examples = ['opengslb regions undrain us --over 10m', 'opengslb regions undrain us'];
-  const command = moveCommand('undrain', 'The same as "opengslb undrain REGION"', examples);
+  const command = moveCommand(io, 'undrain', 'The same as "opengslb undrain REGION"', examples);
   return withWaitFlag(command, 'follow it until all clients have returned').option('--reason <text>', 'reason, required with --force');
 }
 
-function moveCommand(action: RegionMove['action'], description: string, examples: readonly string[]): Command {
+function moveCommand(io: Io, action: RegionMove['action'], description: string, examples: readonly string[]): Command {
   return withChangeFlags(commandWith(action, description, ...examples))
     .argument('<region>', 'region name')
     .option('--service <name>', 'only this name (repeatable, or with commas); default: all', serviceNames)
     .option('--over <duration>', 'duration of a move in steps, such as 10m; default: at once', durationFlag)
-    .action((region: string, flags: MoveFlags) => moveRegionOnNodes(action, region, flags));
+    .action((region: string, flags: MoveFlags) => moveRegionOnNodes(io, action, region, flags));
 }
 
 /** Throws if one is required, and missing. */
@@ -59,6 +61,7 @@ export function moveReason(action: RegionMove['action'], { reason: given, dryRun
 
 /** `given`: by `drain` and `undrain`, which have selected the nodes, and whose wait is stricter. */
 export async function moveRegionOnNodes(
+  io: Io,
   action: RegionMove['action'],
   region: string,
   flags: MoveFlags,
@@ -68,7 +71,7 @@ export async function moveRegionOnNodes(
   const move: RegionMove = { action, region, services, over, reason: moveReason(action, flags), expiresIn, force };
   let rejection: NodeError | undefined;
   let effect: DrainEffect | undefined;
-  await applyToNodes(flags, {
+  await applyToNodes(io, flags, {
     ...(given && { clients: given.clients }),
     apply: async (client, key) => {
       const moved = await moveRegion(client, move, key);

@@ -15,11 +15,13 @@ import {
   type ShownServer,
   tryChangeServer,
 } from '../../client/servers.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { filledColumns, plain, style } from '../../terminal/table.ts';
+import { filledColumns, plain } from '../../terminal/table.ts';
 
 interface ListFlags extends NodeFlags {
   readonly service?: string;
@@ -33,16 +35,16 @@ interface ServerFlags extends ChangeFlags, ServerAttributes {
 
 type Endpoint = Target & { readonly port: number };
 
-export function serversCommand(): Command {
+export function serversCommand(io: Io): Command {
   const example = 'opengslb servers set app.example.com 192.0.2.7:80 --weight 20';
   return commandWith('servers', 'Manage servers', 'opengslb servers list', example)
-    .addCommand(listCommand())
-    .addCommand(addCommand())
-    .addCommand(setCommand())
-    .addCommand(removeCommand());
+    .addCommand(listCommand(io))
+    .addCommand(addCommand(io))
+    .addCommand(setCommand(io))
+    .addCommand(removeCommand(io));
 }
 
-function listCommand(): Command {
+function listCommand(io: Io): Command {
   const examples = ['opengslb servers list', 'opengslb servers list --service app.example.com --status unhealthy'];
   return withNodeFlags(commandWith('list', 'List servers and their status', ...examples))
     .option('--service <name>', 'only servers of this service', serviceName)
@@ -51,11 +53,11 @@ function listCommand(): Command {
     .action(async (flags: ListFlags) => {
       const { service } = flags;
       const read = (client: NodeClient) => (service === undefined ? fetchAllServers(client) : fetchServers(client, service));
-      const servers = (await requestOne(flags, read)).filter(
+      const servers = (await requestOne(io, flags, read)).filter(
         ({ region, health }) => (flags.region ?? region) === region && (flags.status ?? health.status) === health.status,
       );
-      if (flags.json) printJson({ servers });
-      else process.stdout.write(servers.length === 0 ? 'no servers\n' : `${serverRows(servers)}\n`);
+      if (flags.json) printJson(io, { servers });
+      else io.stdout.write(servers.length === 0 ? 'no servers\n' : `${serverRows(servers)}\n`);
     });
 }
 
@@ -87,7 +89,7 @@ function statusCell(status: string): string {
   return (statuses[status] ?? style.odd)(plain(status));
 }
 
-function addCommand(): Command {
+function addCommand(io: Io): Command {
   const example = 'opengslb servers add app.example.com 10.0.0.9:80 --region eu --weight 50';
   return withServerFlags(commandWith('add', 'Add a server', example))
     .requiredOption('--region <name>', 'region of the service')
@@ -95,13 +97,14 @@ function addCommand(): Command {
     .option('--host <name>', 'Host header and TLS server name for health checks')
     .action((service: string, server: Endpoint, flags: ServerFlags) => {
       return applyServerChange(
+        io,
         { kind: 'add', service, body: { address: server.address, port: server.port, ...changedFields(flags) } },
         flags,
       );
     });
 }
 
-function setCommand(): Command {
+function setCommand(io: Io): Command {
   const example = 'opengslb servers set app.example.com 192.0.2.7:80 --weight 20';
   return withServerFlags(commandWith('set', 'Change a server', example))
     .option('--region <name>', 'region name')
@@ -112,15 +115,15 @@ function setCommand(): Command {
       if (Object.keys(body).length === 0) {
         throw new CommandFailure('no change given', exitCodes.usage, 'use --weight, --region or --host');
       }
-      return applyServerChange({ kind: 'set', target: { service, target: endpointText(server.address, server.port) }, body }, flags);
+      return applyServerChange(io, { kind: 'set', target: { service, target: endpointText(server.address, server.port) }, body }, flags);
     });
 }
 
-function removeCommand(): Command {
+function removeCommand(io: Io): Command {
   const example = 'opengslb servers remove app.example.com 10.0.0.9:80';
   const command = withServerFlags(commandWith('remove', 'Remove a server', example));
   return command.action((service: string, server: Endpoint, flags: ServerFlags) => {
-    return applyServerChange({ kind: 'remove', target: { service, target: endpointText(server.address, server.port) } }, flags);
+    return applyServerChange(io, { kind: 'remove', target: { service, target: endpointText(server.address, server.port) } }, flags);
   });
 }
 
@@ -137,11 +140,11 @@ function changedFields({ region, weight: share, host }: ServerFlags): ServerAttr
 
 const done: Readonly<Record<ServerChange['kind'], string>> = { add: 'added', set: 'changed', remove: 'removed' };
 
-function applyServerChange(change: ServerChange, flags: ServerFlags): Promise<void> {
+function applyServerChange(io: Io, change: ServerChange, flags: ServerFlags): Promise<void> {
   const { force = false, reason } = flags;
   requireReason(force, reason);
   const options = { force, ...(reason !== undefined && { reason }) };
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     apply: async (client, key) => {
       const server = await changeServer(client, change, { ...options, key });
       return server?.repeated ? `already ${done[change.kind]}` : done[change.kind];

@@ -4,6 +4,7 @@ import { shiftTargetText } from '../../../projections/explain/traffic-moves.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { moveName, type NameMove, tryMoveName } from '../../client/move-changes.ts';
 import { fetchShifts, type ShownShift } from '../../client/moves.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { completionWords, type FollowedMove, type MoveView, notComplete } from '../../terminal/follow-move.ts';
@@ -22,7 +23,7 @@ interface ShiftFlags extends ChangeFlags {
   readonly end?: true;
 }
 
-export function shiftCommand(): Command {
+export function shiftCommand(io: Io): Command {
   const examples = [
     'opengslb shift api.example.com --to us --percent 10 --reason "canary"',
     'opengslb shift api.example.com --to us --steps 1,10,50,100 --every 5m --reason "2.4"',
@@ -33,7 +34,7 @@ export function shiftCommand(): Command {
   return withWaitFlag(command, 'follow it to the last step; exit code 5 if it is aborted')
     .usage('[options] <name>\n       opengslb shift list [options]')
     .enablePositionalOptions()
-    .addCommand(listCommand())
+    .addCommand(listCommand(io))
     .argument('<name>', 'service name', serviceName)
     .option('--to <target>', 'region, or address, dns_name or agent of a server')
     .addOption(new Option('--percent <number>', 'share of the clients').argParser(percentOf).conflicts(['steps', 'every']))
@@ -42,14 +43,14 @@ export function shiftCommand(): Command {
     .option('--reason <text>', 'reason, required unless --end or --dry-run is given')
     .option('--expires-in <duration>', 'lifetime, such as 2h; default: until ended', durationFlag)
     .addOption(new Option('--end', 'end of the shift, also of an aborted one').conflicts(['to', 'percent', 'steps', 'every', 'expiresIn']))
-    .action((service: string, flags: ShiftFlags) => run(moveOf(service, flags), flags));
+    .action((service: string, flags: ShiftFlags) => run(io, moveOf(service, flags), flags));
 }
 
-function listCommand(): Command {
+function listCommand(io: Io): Command {
   return withNodeFlags(commandWith('list', 'List shifts', 'opengslb shift list --json')).action(async (flags: NodeFlags) => {
-    const { shifts } = await requestOne(flags, fetchShifts);
-    if (flags.json) printJson({ shifts });
-    else process.stdout.write(`${shiftLines(shifts, shifts.length).slice(1).join('\n') || 'no shifts'}\n`);
+    const { shifts } = await requestOne(io, flags, fetchShifts);
+    if (flags.json) printJson(io, { shifts });
+    else io.stdout.write(`${shiftLines(shifts, shifts.length).slice(1).join('\n') || 'no shifts'}\n`);
   });
 }
 
@@ -83,9 +84,9 @@ interface Accepted {
   readonly ttl_seconds: number;
 }
 
-function run(move: NameMove, flags: ShiftFlags): Promise<void> {
+function run(io: Io, move: NameMove, flags: ShiftFlags): Promise<void> {
   const accepted: Accepted[] = [];
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     apply: async (client, key) => {
       const result = await moveName(client, move, key);
       accepted.push(result);
@@ -97,18 +98,18 @@ function run(move: NameMove, flags: ShiftFlags): Promise<void> {
     },
     preview: (client) => tryMoveName(client, move),
     failedText: notComplete,
-    follow: async () => followed(move.service, accepted),
+    follow: async () => followed(io, move.service, accepted),
   });
 }
 
-function followed(service: string, accepted: readonly Accepted[]): FollowedMove {
+function followed(io: Io, service: string, accepted: readonly Accepted[]): FollowedMove {
   const shift = accepted[0]?.shift ?? undefined;
   const ttlSeconds = Math.max(...accepted.map((each) => each.ttl_seconds));
   const words =
     shift === undefined
       ? completionWords('end of the shift', `no client of ${service} is shifted`)
       : completionWords('shift', `${shift.steps.at(-1)} % ${shareText(shift)}`, `opengslb shift ${service} --end`);
-  const notePause = pauseNotes();
+  const notePause = pauseNotes(io);
   return {
     words,
     async viewOf(client) {
@@ -125,15 +126,15 @@ function pauseText({ service, percent, paused }: ShownShift): string {
 }
 
 /** Returns a function that tells once for each overwatch that the shift has paused there, and that it continues. */
-function pauseNotes(): (client: NodeClient, shift: ShownShift | undefined) => void {
+function pauseNotes(io: Io): (client: NodeClient, shift: ShownShift | undefined) => void {
   const paused = new Set<string>();
   return ({ endpoint }, shift) => {
     if (shift === undefined || shift.aborted !== null || shift.next_step === null) return;
     if (!shift.paused) {
-      if (paused.delete(endpoint)) warn(`the shift of ${shift.service} continues, at ${endpoint}`);
+      if (paused.delete(endpoint)) warn(io, `the shift of ${shift.service} continues, at ${endpoint}`);
     } else if (!paused.has(endpoint)) {
       paused.add(endpoint);
-      warn(`${pauseText(shift)}, at ${endpoint}; waiting until it continues`);
+      warn(io, `${pauseText(shift)}, at ${endpoint}; waiting until it continues`);
     }
   };
 }

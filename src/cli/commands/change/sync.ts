@@ -4,6 +4,7 @@
  */
 import type { Command } from 'commander';
 import type { OperatorCommand } from '../../../events/intent/operator-events.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { subjectKey } from '../../../projections/intent/intent.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { noneReachable, requestEach } from '../../client/many-nodes.ts';
@@ -11,10 +12,12 @@ import { NodeError } from '../../client/node-error.ts';
 import { withPeers } from '../../client/peers.ts';
 import { asCommand, intentOf, lackedBy, mergeOn, missedChanges, type NodeIntent, unionOf } from '../../comparison/missed-changes.ts';
 import { executedOn, missedCommands, repeatOn } from '../../comparison/missed-commands.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
-import { columns, minuteOf, plain, style } from '../../terminal/table.ts';
+import { columns, minuteOf, plain } from '../../terminal/table.ts';
 
 interface SyncFlags extends NodeFlags {
   readonly dryRun?: true;
@@ -40,14 +43,14 @@ interface SyncedNode {
   readonly intent: NodeIntent | undefined;
 }
 
-export function syncCommand(): Command {
+export function syncCommand(io: Io): Command {
   const examples = ['opengslb sync --dry-run', 'opengslb sync --context production'];
   return withNodeFlags(commandWith('sync', 'Give nodes the changes that they missed', ...examples))
     .option('--dry-run', 'preview without changes')
     .action(async (flags: SyncFlags) => {
       const isDryRun = flags.dryRun === true;
-      const direct = await nodesOf(flags);
-      const outcomes = await requestEach(await withPeers(direct), async (client) => ({
+      const direct = await nodesOf(io, flags);
+      const outcomes = await requestEach(await withPeers(io, direct), async (client) => ({
         client,
         isDirect: direct.includes(client),
         intent: await intentOf(client),
@@ -56,13 +59,16 @@ export function syncCommand(): Command {
       const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome]));
       if (nodes.length === 0) throw noneReachable(failed.map(({ error }) => error));
       const hasOutdated = nodes.some(({ intent }) => intent === undefined);
-      const repetitions = [...(await shareChanges(nodes, isDryRun)), ...(hasOutdated ? await repeatCommands(nodes, isDryRun) : [])];
+      const repetitions = [
+        ...(await shareChanges(io.time, nodes, isDryRun)),
+        ...(hasOutdated ? await repeatCommands(nodes, isDryRun) : []),
+      ];
       const unavailable = failed.map(({ endpoint, error }) => ({ endpoint, error: error.message }));
-      if (flags.json) printJson({ repetitions, unavailable });
+      if (flags.json) printJson(io, { repetitions, unavailable });
       else {
         const none = `no ${hasOutdated ? 'command of the last 24 hours' : 'change'} is missing on ${nodes.length} node${nodes.length === 1 ? '' : 's'}`;
         const lines = unavailable.map(({ endpoint, error }) => style.bad(`${endpoint}: ${plain(error)}`));
-        process.stdout.write(`${[...lines, repetitions.length === 0 ? style.good(none) : tableOf(repetitions, isDryRun)].join('\n')}\n`);
+        io.stdout.write(`${[...lines, repetitions.length === 0 ? style.good(none) : tableOf(repetitions, isDryRun)].join('\n')}\n`);
       }
       const rejected = isDryRun ? 0 : repetitions.filter(({ error }) => error !== undefined).length;
       if (rejected > 0)
@@ -77,18 +83,18 @@ export function syncCommand(): Command {
           exitCodes.unreachable,
           'repeat when they run',
         );
-      if (isDryRun && repetitions.length > 0) process.exitCode = exitCodes.difference;
+      if (isDryRun && repetitions.length > 0) io.setExitCode(exitCodes.difference);
     });
 }
 
-async function shareChanges(all: readonly SyncedNode[], isDryRun: boolean): Promise<readonly Repetition[]> {
+async function shareChanges(time: Time, all: readonly SyncedNode[], isDryRun: boolean): Promise<readonly Repetition[]> {
   const nodes = all.flatMap(({ intent, ...node }) => (intent === undefined ? [] : [{ ...node, intent }]));
   const union = unionOf(nodes.map(({ intent }) => intent));
   const isDue = !isDryRun && nodes.some(({ intent }) => lackedBy(intent, union).length > 0);
   const errors = await Promise.all(
     nodes.map(({ client, isDirect, intent }) => (isDue && isDirect ? errorOf(mergeOn(client, lackedBy(intent, union))) : undefined)),
   );
-  const now = Date.now();
+  const now = time.wall();
   const ofNodes = nodes.map(async ({ client, intent }, index): Promise<readonly Repetition[]> => {
     const missed = missedChanges(intent, union);
     const after = isDue && missed.length > 0 ? await intentOf(client) : intent;

@@ -20,6 +20,7 @@ import { noneReachable } from '../../client/many-nodes.ts';
 import type { RegionMove } from '../../client/move-changes.ts';
 import { fetchDrains } from '../../client/moves.ts';
 import { NodeError } from '../../client/node-error.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainOf, type FollowedMove, notComplete, notSafe, returnOf } from '../../terminal/follow-move.ts';
@@ -34,22 +35,22 @@ type HostResult = Answer<typeof drainHost>;
 
 const obstaclesShownMax = 10;
 
-export async function moveTarget(action: Action, target: string, flags: MoveFlags): Promise<void> {
+export async function moveTarget(io: Io, action: Action, target: string, flags: MoveFlags): Promise<void> {
   const reason = moveReason(action, flags);
-  const clients = await nodesOf(flags);
+  const clients = await nodesOf(io, flags);
   const address = parseTarget(target);
   const name = address === undefined ? target : targetText(address.address, address.port);
   const scope: WaitScope = { ...(address ?? (await agentOrRegion(clients, action, name))), services: flags.service };
   const only = flags.service === undefined ? '' : ` --service ${flags.service.join()}`;
   const followed = action === 'drain' ? drainOf(scope, `opengslb undrain ${name}${only}`) : returnOf(scope);
-  if ('region' in scope) return moveRegionOnNodes(action, name, flags, { clients, followed });
+  if ('region' in scope) return moveRegionOnNodes(io, action, name, flags, { clients, followed });
   if (flags.over !== undefined)
     throw new CommandFailure(`--over is for regions, and ${name} is none`, exitCodes.usage, 'leave it out: servers move at once');
-  const result = await moveHost({ action, host: name, reason }, flags, clients, followed);
+  const result = await moveHost(io, { action, host: name, reason }, flags, clients, followed);
   // A wait has judged all overwatches.
   if (result === undefined || flags.wait) return;
-  if (action === 'drain') reportDrain(result, 'agent' in scope && flags.service === undefined);
-  else reportUndrain(result);
+  if (action === 'drain') reportDrain(io, result, 'agent' in scope && flags.service === undefined);
+  else reportUndrain(io, result);
 }
 
 /** The first node that knows the name decides, so that one in a lost region delays nothing. */
@@ -106,6 +107,7 @@ interface HostMove {
 
 /** Returns the response of the node that changed most; undefined for a dry run. */
 async function moveHost(
+  io: Io,
   { action, host, reason }: HostMove,
   flags: MoveFlags,
   clients: readonly NodeClient[],
@@ -117,7 +119,7 @@ async function moveHost(
   const end = { params, query: { ...query, services: services?.join(), reason } };
   const fields: { host?: Omit<HostResult, 'change' | 'repeated'> } = {};
   let result: HostResult | undefined;
-  await applyToNodes(flags, {
+  await applyToNodes(io, flags, {
     clients,
     summary: { fields },
     apply: async (client, key) => {
@@ -147,18 +149,18 @@ function undrainedText({ repeated, ended = [], obstacles }: HostResult): string 
 }
 
 /** `isWhole`: whether no name was meant to keep the host. */
-function reportDrain({ host, addresses, not_drained: others, without_other_server: alone }: HostResult, isWhole: boolean): void {
-  if (alone.count > 0) warn(`${host} is still answered for ${namesText(alone)}, because no other server is healthy`);
+function reportDrain(io: Io, { host, addresses, not_drained: others, without_other_server: alone }: HostResult, isWhole: boolean): void {
+  if (alone.count > 0) warn(io, `${host} is still answered for ${namesText(alone)}, because no other server is healthy`);
   if (others.count === 0) return;
   const message = `${addresses.join(', ')} is not drained for ${counted(others.count, 'name')}: ${namesText(others)}`;
   const remedy = `to stop the machine, run "opengslb drain ${addresses.length === 1 ? addresses[0] : 'ADDRESS'} --reason TEXT --wait"`;
   if (isWhole) throw new CommandFailure(plain(`${host} is drained, but ${message}`), exitCodes.failed, plain(remedy));
-  warn(`${message}; ${remedy}`);
+  warn(io, `${message}; ${remedy}`);
 }
 
-function reportUndrain({ host, ended = [], repeated, obstacles }: HostResult): void {
-  for (const { text, remedy } of obstacles.slice(0, obstaclesShownMax)) warn(`${text}. To end that: ${remedy}`);
-  if (obstacles.length > obstaclesShownMax) warn('there is more; --json lists it');
+function reportUndrain(io: Io, { host, ended = [], repeated, obstacles }: HostResult): void {
+  for (const { text, remedy } of obstacles.slice(0, obstaclesShownMax)) warn(io, `${text}. To end that: ${remedy}`);
+  if (obstacles.length > obstaclesShownMax) warn(io, 'there is more; --json lists it');
   if (obstacles.length > 0 && ended.length === 0 && !repeated)
     throw new CommandFailure(`this command ends nothing that keeps ${plain(host)} out of DNS`, exitCodes.failed, 'see the notes above');
 }

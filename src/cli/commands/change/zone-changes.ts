@@ -3,18 +3,23 @@ import type { Command } from 'commander';
 import type { RequestOf } from '../../../api/operations/operation.ts';
 import { addZone, removeZone } from '../../../api/operations/zones.ts';
 import { yes } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
 import { commandWith, warn } from '../../terminal/node-flags.ts';
 import { plain } from '../../terminal/table.ts';
 
 type ZoneFlags = ChangeFlags & { readonly reason?: string };
 
-export function zoneChangeCommand(name: 'add' | 'remove', parseZone: (text: string) => string): Command {
+export function zoneChangeCommand(io: Io, name: 'add' | 'remove', parseZone: (text: string) => string): Command {
   const description = name === 'add' ? 'Add a zone' : 'Remove an added zone';
   return withChangeFlags(commandWith(name, description, `opengslb zones ${name} gslb.example.org`))
     .argument('<zone>', 'zone name', parseZone)
     .option('--reason <text>', 'reason, required with --force')
-    .action(name === 'add' ? add : remove);
+    .action(
+      name === 'add'
+        ? (zone: string, flags: ZoneFlags) => add(io, zone, flags)
+        : (zone: string, flags: ZoneFlags) => remove(io, zone, flags),
+    );
 }
 
 function requestOf(zone: string, { force, reason }: ZoneFlags): RequestOf<typeof addZone> {
@@ -22,12 +27,12 @@ function requestOf(zone: string, { force, reason }: ZoneFlags): RequestOf<typeof
   return { params: { zone }, query: { reason, force: yes(force === true) } };
 }
 
-async function add(zone: string, flags: ZoneFlags): Promise<void> {
+async function add(io: Io, zone: string, flags: ZoneFlags): Promise<void> {
   const request = requestOf(zone, flags);
   let lines: readonly string[] = [];
   let hasKey = false;
   const fields = {};
-  await applyToNodes(flags, {
+  await applyToNodes(io, flags, {
     async apply(client, key) {
       const {
         repeated,
@@ -49,17 +54,18 @@ async function add(zone: string, flags: ZoneFlags): Promise<void> {
   // A wait ends only with the key.
   if (!hasKey && !flags.wait && !flags.dryRun)
     warn(
+      io,
       `${zone} gets SERVFAIL until the overwatch that creates keys has sent one. Delegate it when "opengslb zones list" shows it as signed`,
     );
-  if (!flags.json && lines.length > 0) process.stdout.write(`${lines.join('\n')}\n`);
+  if (!flags.json && lines.length > 0) io.stdout.write(`${lines.join('\n')}\n`);
 }
 
-function remove(zone: string, flags: ZoneFlags): Promise<void> {
+function remove(io: Io, zone: string, flags: ZoneFlags): Promise<void> {
   const request = requestOf(zone, flags);
-  return applyToNodes(flags, {
+  return applyToNodes(io, flags, {
     async apply(client, key) {
       const { repeated, warnings } = await client.call(removeZone, { ...request, key });
-      for (const warning of warnings) warn(warning);
+      for (const warning of warnings) warn(io, warning);
       return repeated ? 'already removed' : 'removed';
     },
     preview: (client) => client.preview(removeZone, request),

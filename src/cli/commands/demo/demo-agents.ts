@@ -6,10 +6,12 @@
 
 import { Command } from 'commander';
 import { systemClock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { runAgentDemo } from '../../demo/agents/demo.ts';
 import { chooseAgentPorts } from '../../demo/agents/environment.ts';
 import { loopbackMachines } from '../../demo/agents/machines.ts';
 import { service } from '../../demo/servers.ts';
+import { machineIo } from '../../machine-io.ts';
 import { jsonOutput } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { agentSummaryText } from './demo-agents-summary.ts';
@@ -28,7 +30,7 @@ export function demoAgentsCommand(): Command {
 }
 
 async function run({ json }: { readonly json?: true }): Promise<void> {
-  const clock = systemClock();
+  const clock = systemClock(machine.time);
   const screen = json ? noScreen : chooseScreen(clock.now, loopbackMachines.webs);
   screen.note(introduction);
   const summary = await interruptibly(screen, async (signal) => {
@@ -36,5 +38,5 @@ async function run({ json }: { readonly json?: true }): Promise<void> {
     return runAgentDemo({ program: thisProgram, clock, signal, report: screen.show, machines: loopbackMachines, ports });
   });
   process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-  process.stdout.write(json ? `${JSON.stringify(jsonOutput(summary))}\n` : `\n${agentSummaryText(summary)}`);
+  process.stdout.write(json ? `${JSON.stringify(jsonOutput(machineIo, summary))}\n` : `\n${agentSummaryText(summary)}`);
 }

@@ -4,7 +4,8 @@ import { assertNever } from '../../../base/assert-never.ts';
 import { type HostName, hostNames } from '../../demo/constellation/hosts.ts';
 import type { ConstellationEvent, Programs, RequestCounts } from '../../demo/constellation/messages.ts';
 import type { Situation } from '../../demo/constellation/situation.ts';
-import { columns, style } from '../../terminal/table.ts';
+import { style } from '../../terminal/colours.ts';
+import { columns } from '../../terminal/table.ts';
 import { canRedraw, type DemoScreen, fitted, redrawnFrame, type ShownStep, stepLine, timedLines } from './demo-screen.ts';
 
 type ConstellationScreen = DemoScreen<ConstellationEvent>;

@@ -4,12 +4,14 @@
  */
 import { Command } from 'commander';
 import { systemClock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { runConstellationDemo } from '../../demo/constellation/demo.ts';
 import { services } from '../../demo/constellation/hosts.ts';
 import type { ConstellationSummary } from '../../demo/constellation/messages.ts';
 import type { FailoverSummary } from '../../demo/constellation/summary.ts';
+import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
-import { columns, seconds, style } from '../../terminal/table.ts';
+import { columns, seconds } from '../../terminal/table.ts';
 import { constellationScreen } from './demo-constellation-screen.ts';
 import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
 
@@ -35,7 +37,7 @@ export function demoConstellationCommand(): Command {
 }
 
 async function run({ json }: { readonly json?: true }): Promise<void> {
-  const screen = json ? noScreen : constellationScreen(process.stdout, systemClock().now);
+  const screen = json ? noScreen : constellationScreen(process.stdout, systemClock(machine.time).now);
   screen.note(introduction);
   const summary = await interruptibly(screen, (signal) => runConstellationDemo({ program: thisProgram, signal, report: screen.show }));
   process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;

@@ -6,8 +6,9 @@ import { Command } from 'commander';
 import { runLatencyDemo } from '../../demo/latency/demo.ts';
 import { learningLimitMs, type Observation, type PlaceRow } from '../../demo/latency/place-table.ts';
 import { regionNames } from '../../demo/latency/places.ts';
+import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
-import { columns, style } from '../../terminal/table.ts';
+import { columns } from '../../terminal/table.ts';
 import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
 import { timeText } from './demo-screen.ts';
 

@@ -10,7 +10,8 @@ import type { DemoEvent } from '../../demo/demo.ts';
 import { type DemoProgress, emptyProgress, type StepProgress, updateProgress } from '../../demo/progress.ts';
 import type { StepOutcome } from '../../demo/run-steps.ts';
 import { type DemoServer, servers } from '../../demo/servers.ts';
-import { columns, seconds, style, styledStatus } from '../../terminal/table.ts';
+import { style } from '../../terminal/colours.ts';
+import { columns, seconds, styledStatus } from '../../terminal/table.ts';
 
 export interface DemoScreen<Event = DemoEvent> {
   show(event: Event): void;

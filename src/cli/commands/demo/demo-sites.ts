@@ -1,12 +1,15 @@
 /** `opengslb demo sites`: the loss of a region, a measured drain and readiness, with the output of the real commands. */
 import { Command } from 'commander';
 import { systemClock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import type { DemoEvent } from '../../demo/demo.ts';
 import { service } from '../../demo/servers.ts';
 import { runSitesDemo, type SitesSummary, siteMachines } from '../../demo/sites/demo.ts';
+import { machineIo } from '../../machine-io.ts';
+import { style } from '../../terminal/colours.ts';
 import { jsonOutput } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
-import { columns, style } from '../../terminal/table.ts';
+import { columns } from '../../terminal/table.ts';
 import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
 import { plainScreen } from './demo-screen.ts';
 import { totalsText } from './demo-summary.ts';
@@ -26,7 +29,7 @@ export function demoSitesCommand(): Command {
 
 async function run({ json, keep }: { readonly json?: true; readonly keep?: true }, command: Command): Promise<void> {
   if (json && keep) command.error('error: --json and --keep exclude each other: use only one of them', { exitCode: exitCodes.usage });
-  const clock = systemClock();
+  const clock = systemClock(machine.time);
   const screen = json ? noScreen : plainScreen((line) => process.stdout.write(`${line}\n`), clock.now, siteMachines.webs);
   screen.note(introduction);
   let dashboard = '';
@@ -46,7 +49,7 @@ async function run({ json, keep }: { readonly json?: true; readonly keep?: true 
     }),
   );
   process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-  process.stdout.write(json ? `${JSON.stringify(jsonOutput(summary))}\n` : `\n${summaryText(summary)}\n`);
+  process.stdout.write(json ? `${JSON.stringify(jsonOutput(machineIo, summary))}\n` : `\n${summaryText(summary)}\n`);
 }
 
 /** The commands show the statuses. */

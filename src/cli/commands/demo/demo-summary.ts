@@ -3,7 +3,8 @@
  * result.
  */
 import type { ClientSummary, DemoSummary, StepSummary } from '../../demo/summary.ts';
-import { columns, seconds, style } from '../../terminal/table.ts';
+import { style } from '../../terminal/colours.ts';
+import { columns, seconds } from '../../terminal/table.ts';
 
 export function summaryText(summary: DemoSummary): string {
   const { ok, steps, replay } = summary;

@@ -5,13 +5,15 @@
 
 import { Command } from 'commander';
 import { systemClock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { type DemoOptions, keepDemo, runDemo } from '../../demo/demo.ts';
 import { DemoError } from '../../demo/demo-error.ts';
 import type { DemoEnvironment } from '../../demo/environment.ts';
 import { overwatchAddress, servers, service, web2, web3 } from '../../demo/servers.ts';
+import { machineIo } from '../../machine-io.ts';
+import { style } from '../../terminal/colours.ts';
 import { jsonOutput } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
-import { style } from '../../terminal/table.ts';
 import { demoAgentsCommand } from './demo-agents.ts';
 import { demoConstellationCommand } from './demo-constellation.ts';
 import { demoLatencyCommand } from './demo-latency.ts';
@@ -51,7 +53,7 @@ export function demoCommand(): Command {
 async function run(flags: DemoFlags, command: Command): Promise<void> {
   if (flags.json && flags.keep)
     command.error('error: --json and --keep exclude each other: use only one of them', { exitCode: exitCodes.usage });
-  const clock = systemClock();
+  const clock = systemClock(machine.time);
   const screen = flags.json ? noScreen : chooseScreen(clock.now, servers);
   let replayOutput = '';
   const options: Omit<DemoOptions, 'signal'> = {
@@ -74,7 +76,7 @@ async function run(flags: DemoFlags, command: Command): Promise<void> {
   const summary = await interruptibly(screen, (signal) => runDemo({ ...options, signal }));
   process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
   const replayText = replayOutput === '' ? '' : `${style.strong('replay of the event log')}\n${replayOutput}\n`;
-  process.stdout.write(flags.json ? `${JSON.stringify(jsonOutput(summary))}\n` : `\n${replayText}${summaryText(summary)}`);
+  process.stdout.write(flags.json ? `${JSON.stringify(jsonOutput(machineIo, summary))}\n` : `\n${replayText}${summaryText(summary)}`);
 }
 
 function dashboardUrl({ api }: DemoEnvironment): string {

@@ -5,17 +5,20 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { getIdentity } from '../../../api/operations/node.ts';
 import { undoChange } from '../../../api/operations/peers/changes.ts';
 import { entryText, reversed } from '../../../history/change-text.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { type ChangeFilter, fetchChange, fetchChanges, type ShownChange } from '../../client/changes.ts';
 import { type NodeClient, unlessUnknown, yes } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
 import { fetchShifts } from '../../client/moves.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { confirmationRows } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
-import { momentOf, plain, style } from '../../terminal/table.ts';
+import { momentOf, plain } from '../../terminal/table.ts';
 
 /** As many as a node lists. */
 const listedMax = 1_000;
@@ -34,7 +37,7 @@ interface ChangesFlags extends NodeFlags {
   readonly until?: string;
 }
 
-export function changesCommand(): Command {
+export function changesCommand(io: Io): Command {
   const examples = ['opengslb changes', 'opengslb changes --limit 100', 'opengslb changes --name app.example.com --by admin --since 2h'];
   return withNodeFlags(commandWith('changes', 'List who changed what, where and why', ...examples))
     .argument('[id]', 'one change, with its status on each overwatch', changeId)
@@ -44,22 +47,30 @@ export function changesCommand(): Command {
     .option('--since <moment>', 'time or duration before now, such as 2h', momentArgument)
     .option('--until <moment>', 'later time', momentArgument)
     .action(async (id: string | undefined, flags: ChangesFlags) => {
-      const filter = { name: flags.name, by: flags.by, since: nodeMoment(flags.since), until: nodeMoment(flags.until, 'end') };
+      const filter = {
+        name: flags.name,
+        by: flags.by,
+        since: nodeMoment(io.time, flags.since),
+        until: nodeMoment(io.time, flags.until, 'end'),
+      };
       if (id !== undefined && Object.values(filter).some((value) => value !== undefined))
         throw new CommandFailure('an id and filters exclude each other', exitCodes.usage, 'use one of them');
-      const clients = await nodesOf(flags);
+      const clients = await nodesOf(io, flags);
       if (id !== undefined) {
         const { change } = await findChange(clients, id);
-        if (flags.json) return printJson({ change });
-        return print([...changeLines(change), ...confirmationRows(change.overwatches).map(indented)]);
+        if (flags.json) return printJson(io, { change });
+        return print(io, [...changeLines(change), ...confirmationRows(change.overwatches).map(indented)]);
       }
-      const changes = (await listChanges(clients, flags.limit, filter)).map(({ change }) => change);
-      if (flags.json) return printJson({ changes });
-      print(changes.length === 0 ? ['no changes'] : changes.flatMap((change) => [...changeLines(change), ...statusLines(change)]));
+      const changes = (await listChanges(io, clients, flags.limit, filter)).map(({ change }) => change);
+      if (flags.json) return printJson(io, { changes });
+      print(
+        io,
+        changes.length === 0 ? ['no changes'] : changes.flatMap((change) => [...changeLines(change), ...statusLines(io.time, change)]),
+      );
     });
 }
 
-export function undoCommand(): Command {
+export function undoCommand(io: Io): Command {
   const examples = ['opengslb undo --dry-run', 'opengslb undo --reason "wrong server"'];
   return withChangeFlags(commandWith('undo', 'Restore the values before a change', ...examples))
     .argument('[id]', 'change; default: the newest one that applies and can be undone', changeId)
@@ -67,13 +78,13 @@ export function undoCommand(): Command {
     .action(async (id: string | undefined, flags: ChangeFlags & { readonly reason?: string }) => {
       const { force = false, reason } = flags;
       requireReason(force, reason);
-      const clients = await nodesOf(flags);
-      const { change, client: holder, outdated } = await findChange(clients, id ?? (await newestToUndo(clients)));
-      for (const { endpoint } of outdated) warn(`${endpoint} has an earlier release, which cannot undo: check the result there`);
+      const clients = await nodesOf(io, flags);
+      const { change, client: holder, outdated } = await findChange(clients, id ?? (await newestToUndo(io, clients)));
+      for (const { endpoint } of outdated) warn(io, `${endpoint} has an earlier release, which cannot undo: check the result there`);
       const undo = { params: { id: change.id }, query: { reason, force: yes(force) } };
       const restored = change.entries.map((entry) => indented(plain(entryText(reversed(entry)))));
-      if (id === undefined && !flags.dryRun && process.stdin.isTTY && process.stderr.isTTY) await confirmAuthor(holder, change, restored);
-      await applyToNodes(change.only_this_node ? { ...flags, onlyThisNode: true } : flags, {
+      if (id === undefined && !flags.dryRun && io.stdin.isTTY && io.stderr.isTTY) await confirmAuthor(io, holder, change, restored);
+      await applyToNodes(io, change.only_this_node ? { ...flags, onlyThisNode: true } : flags, {
         clients: change.only_this_node ? [holder] : clients.filter((client) => !outdated.includes(client)),
         apply: async (client, key) => ((await client.call(undoChange, { ...undo, key })).repeated ? 'already undone' : 'undone'),
         preview: (client) => client.preview(undoChange, undo),
@@ -84,11 +95,11 @@ export function undoCommand(): Command {
 }
 
 /** The newest change may be one that another person made a moment ago. A node that does not name the client leads to the question too. */
-async function confirmAuthor(client: NodeClient, change: ShownChange, restored: readonly string[]): Promise<void> {
+async function confirmAuthor(io: Io, client: NodeClient, change: ShownChange, restored: readonly string[]): Promise<void> {
   const identity = await unlessUnknown(client.call(getIdentity));
   if (identity !== undefined && identity.name === change.actor?.name) return;
-  process.stderr.write(`${[`the newest change is ${headline(change)}`, ...restored].join('\n')}\n`);
-  if (await isAgreed(`Undo this change of ${plain(change.actor?.name ?? 'an unknown author')}?`)) return;
+  io.stderr.write(`${[`the newest change is ${headline(change)}`, ...restored].join('\n')}\n`);
+  if (await isAgreed(io, `Undo this change of ${plain(change.actor?.name ?? 'an unknown author')}?`)) return;
   throw new CommandFailure(
     'nothing was undone',
     exitCodes.failed,
@@ -97,8 +108,8 @@ async function confirmAuthor(client: NodeClient, change: ShownChange, restored: 
 }
 
 /** Anything but yes declines, and so does the end of the input. */
-async function isAgreed(question: string): Promise<boolean> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr, prompt: `${question} [y/N] ` });
+async function isAgreed(io: Io, question: string): Promise<boolean> {
+  const terminal = createInterface({ input: io.stdin, output: io.stderr, prompt: `${question} [y/N] ` });
   try {
     terminal.prompt();
     for await (const line of terminal) return /^y(?:es)?$/i.test(line.trim());
@@ -131,12 +142,12 @@ function valuesOf<T>(outcomes: readonly NodeOutcome<T>[]): readonly [T, ...T[]] 
 }
 
 /** Of all nodes, because one may have changes for itself only. */
-async function listChanges(clients: readonly NodeClient[], count: number, filter?: ChangeFilter): Promise<readonly Found[]> {
+async function listChanges(io: Io, clients: readonly NodeClient[], count: number, filter?: ChangeFilter): Promise<readonly Found[]> {
   const outcomes = await requestEach(clients, async (client) =>
     (await fetchChanges(client, count, filter)).map((change) => ({ change, client })),
   );
   const [first, ...others] = valuesOf(outcomes);
-  for (const outcome of outcomes) if (!outcome.ok) warn(`the changes of ${outcome.endpoint} are not listed: ${outcome.error.message}`);
+  for (const outcome of outcomes) if (!outcome.ok) warn(io, `the changes of ${outcome.endpoint} are not listed: ${outcome.error.message}`);
   const all = [...first];
   for (const found of others.flat()) {
     if (all.some(({ change }) => change.id === found.change.id)) continue;
@@ -152,15 +163,16 @@ async function findChange(clients: readonly NodeClient[], id: string) {
   return { ...valuesOf(outcomes)[0], outdated: clients.filter((_, index) => lacksRoute[index]) };
 }
 
-const hasExpired = ({ entries }: ShownChange) => entries.every(({ expires_at: end }) => end !== undefined && Date.parse(end) <= Date.now());
+const hasExpired = (time: Time, { entries }: ShownChange) =>
+  entries.every(({ expires_at: end }) => end !== undefined && Date.parse(end) <= time.wall());
 
 /** A change of an API token is final too, but is selected: its rejection is safer than the undo of an earlier change. */
 const isSelectable = ({ section, previous }: ShownChange['entries'][number]): boolean =>
   previous !== undefined || section.endsWith('api-token');
 
-async function newestToUndo(clients: readonly NodeClient[]): Promise<string> {
-  const found = (await listChanges(clients, listedMax)).find(
-    ({ change }) => change.status !== 'replaced' && !hasExpired(change) && change.entries.every(isSelectable),
+async function newestToUndo(io: Io, clients: readonly NodeClient[]): Promise<string> {
+  const found = (await listChanges(io, clients, listedMax)).find(
+    ({ change }) => change.status !== 'replaced' && !hasExpired(io.time, change) && change.entries.every(isSelectable),
   );
   if (found !== undefined) return found.change.id;
   throw new CommandFailure('there is no change to undo', exitCodes.failed, 'list changes with "opengslb changes"');
@@ -183,15 +195,15 @@ function changeLines(change: ShownChange): readonly string[] {
   return [headline(change), ...[...texts, ...(more > 0 ? [rest] : []), ...conflict].map(plain).map(indented)];
 }
 
-function statusLines(change: ShownChange): readonly string[] {
+function statusLines(time: Time, change: ShownChange): readonly string[] {
   const { status, status_reason: reason } = change;
-  if (status === 'applied' && reason === undefined) return hasExpired(change) ? [indented(style.dim('expired'))] : [];
+  if (status === 'applied' && reason === undefined) return hasExpired(time, change) ? [indented(style.dim('expired'))] : [];
   const text = plain(reason === undefined ? status : `${status}${status === 'replaced' ? '' : ':'} ${reason}`);
   return [indented(status === 'replaced' ? style.dim(text) : style.odd(text))];
 }
 
 const indented = (line: string) => `  ${line}`;
-const print = (lines: readonly string[]) => void process.stdout.write(`${lines.join('\n')}\n`);
+const print = (io: Io, lines: readonly string[]) => void io.stdout.write(`${lines.join('\n')}\n`);
 
 function changeId(text: string): string {
   if (/^[0-9a-f]{12}$/.test(text)) return text;

@@ -5,13 +5,15 @@ import { differencesSchema } from '../../../history/shapes/differences.ts';
 import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
 import { differencesOf, entriesMax, type ShownDifferences } from '../../client/history.ts';
 import { readResponse } from '../../client/read-response.ts';
+import type { Io } from '../../io.ts';
 import { shownAnswerText } from '../../terminal/answer-text.ts';
+import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
 import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../../terminal/past.ts';
 import { beforeLog, commonMoment, failIfIncomplete, nodeFailureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
-import { columns, momentOf, plain, style } from '../../terminal/table.ts';
+import { columns, momentOf, plain } from '../../terminal/table.ts';
 
 interface DiffFlags extends PastFlags {
   readonly all?: true;
@@ -19,27 +21,28 @@ interface DiffFlags extends PastFlags {
   readonly to?: string;
 }
 
-export function diffCommand(): Command {
+export function diffCommand(io: Io): Command {
   const examples = ['opengslb diff --from 03:00 --to 03:15', 'opengslb diff --from -1h --all'];
   return withPastFlags(commandWith('diff', 'Show what differs between two moments', ...examples))
     .requiredOption('--from <moment>', 'time, duration before now, or position', momentArgument)
     .option('--to <moment>', 'later moment; default: now', momentArgument)
     .addOption(new Option('--all', 'all nodes and their peers side by side').conflicts('log'))
     .action(async (flags: DiffFlags) => {
-      if (flags.all) return diffOfAll(flags);
+      if (flags.all) return diffOfAll(io, flags);
       const { from, to } = flags;
       const { origin, found } = await askPast(
+        io,
         flags,
-        (client) => differencesOf(client, { from: nodeMoment(from), to: nodeMoment(to, 'end') }),
+        (client) => differencesOf(client, { from: nodeMoment(io.time, from), to: nodeMoment(io.time, to, 'end') }),
         async (log) =>
           readResponse(differencesSchema, await log.differences(await log.moment(from), await log.moment(to, 'end'), entriesMax)),
       );
       const rows = rowsOf(found);
-      if (rows.length > 0) process.exitCode = exitCodes.difference;
-      if (flags.json) return printJson({ source: origin, ...found });
+      if (rows.length > 0) io.setExitCode(exitCodes.difference);
+      if (flags.json) return printJson(io, { source: origin, ...found });
       const table = rows.length === 0 ? 'no differences' : columns(['', 'subject', 'before', 'after'], rows);
       const omitted = found.omitted === 0 ? '' : `\n\n${found.omitted} more differences`;
-      process.stdout.write(`${headLines(origin, found).join('\n')}\n\n${table}${omitted}\n`);
+      io.stdout.write(`${headLines(origin, found).join('\n')}\n\n${table}${omitted}\n`);
     });
 }
 
@@ -54,9 +57,9 @@ function headLines(origin: string, found: ShownDifferences): readonly string[] {
 }
 
 /** Nodes with the same change share a row. */
-async function diffOfAll(flags: DiffFlags): Promise<void> {
-  const period = { from: commonMoment(flags.from), to: commonMoment(flags.to, 'end') };
-  const outcomes = await overwatchesOf(flags, async (client) => {
+async function diffOfAll(io: Io, flags: DiffFlags): Promise<void> {
+  const period = { from: commonMoment(io.time, flags.from), to: commonMoment(io.time, flags.to, 'end') };
+  const outcomes = await overwatchesOf(io, flags, async (client) => {
     const found = await differencesOf(client, period);
     if (found.from.position === 0) throw beforeLog(client);
     return found;
@@ -68,7 +71,7 @@ async function diffOfAll(flags: DiffFlags): Promise<void> {
       getOrCreate(subjects, `${kind} ${subject}`, () => new Map()).set(endpoint, change);
   }
   if (flags.json)
-    printJson({ nodes: outcomes.map((each) => (each.ok ? { endpoint: each.endpoint, ...each.value } : nodeFailureOf(each.error))) });
+    printJson(io, { nodes: outcomes.map((each) => (each.ok ? { endpoint: each.endpoint, ...each.value } : nodeFailureOf(each.error))) });
   else {
     const rows = [...subjects].flatMap(([subject, changes]) => {
       const groups = new Map<string, string[]>();
@@ -91,9 +94,9 @@ async function diffOfAll(flags: DiffFlags): Promise<void> {
       rows.length === 0
         ? `no differences on ${nodes.length} of ${outcomes.length} nodes`
         : columns(['subject', 'nodes', 'before', 'after'], rows);
-    process.stdout.write(`${heads.join('\n')}\n\n${table}\n`);
+    io.stdout.write(`${heads.join('\n')}\n\n${table}\n`);
   }
-  if (subjects.size > 0) process.exitCode = exitCodes.difference;
+  if (subjects.size > 0) io.setExitCode(exitCodes.difference);
   else failIfIncomplete(outcomes);
 }
 

@@ -4,13 +4,15 @@ import { durationText } from '../../../base/values/duration.ts';
 import { hasHealthyTier } from '../../../history/change-groups.ts';
 import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
 import { type ShownTimelineEntry, timelineOf } from '../../client/history.ts';
+import type { Io } from '../../io.ts';
 import { changedAnswerText } from '../../terminal/answer-text.ts';
 import { serviceName } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { beyondLogText, notRunningText, recomputedText } from '../../terminal/past.ts';
-import { momentOf, plain, style } from '../../terminal/table.ts';
+import { momentOf, plain } from '../../terminal/table.ts';
 
 type Answer = Parameters<typeof hasHealthyTier>[0];
 
@@ -20,26 +22,26 @@ interface ChangesFlags extends NodeFlags {
   readonly service?: string;
 }
 
-export function eventChangesCommand(): Command {
+export function eventChangesCommand(io: Io): Command {
   return withNodeFlags(commandWith('changes', 'Show changes without routine events', 'opengslb events changes --since 10m'))
     .option('--since <moment>', 'time, duration before now, or position; default: an hour before the end', momentArgument)
     .option('--until <moment>', 'later moment; default: now', momentArgument)
     .option('--service <name>', 'only changes of this service or alias', serviceName)
     .action(async (flags: ChangesFlags) => {
       const { since: from, until: to, service } = flags;
-      const timeline = await requestOne(flags, (client) =>
-        timelineOf(client, { from: nodeMoment(from), to: nodeMoment(to, 'end'), service }),
+      const timeline = await requestOne(io, flags, (client) =>
+        timelineOf(client, { from: nodeMoment(io.time, from), to: nodeMoment(io.time, to, 'end'), service }),
       );
-      if (flags.json) return printJson(timeline);
+      if (flags.json) return printJson(io, timeline);
       const { entries, omitted, not_running: notRunning } = timeline;
-      if (omitted > 0) warn(`${omitted} earlier changes are not shown; select a shorter period`);
-      for (const period of timeline.recomputed ?? []) warn(recomputedText(period));
-      if (timeline.beyond_log !== undefined) warn(beyondLogText(timeline.beyond_log));
-      if (notRunning !== undefined) warn(notRunningText(notRunning));
-      else if (entries.length === 0) warn('nothing changed in this period');
+      if (omitted > 0) warn(io, `${omitted} earlier changes are not shown; select a shorter period`);
+      for (const period of timeline.recomputed ?? []) warn(io, recomputedText(period));
+      if (timeline.beyond_log !== undefined) warn(io, beyondLogText(timeline.beyond_log));
+      if (notRunning !== undefined) warn(io, notRunningText(notRunning));
+      else if (entries.length === 0) warn(io, 'nothing changed in this period');
       const unlisted = omitted === 0 ? unlistedOutagesText(timeline) : undefined;
-      if (unlisted !== undefined) warn(unlisted);
-      process.stdout.write(entries.map((entry) => `${entryText(entry)}\n`).join(''));
+      if (unlisted !== undefined) warn(io, unlisted);
+      io.stdout.write(entries.map((entry) => `${entryText(entry)}\n`).join(''));
     });
 }
 

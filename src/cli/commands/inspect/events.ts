@@ -1,14 +1,15 @@
 /** `opengslb events`: follows the events of a node, or exports all of them as NDJSON for replay. */
 
 import { once } from 'node:events';
-import { setTimeout } from 'node:timers/promises';
 import { type Command, Help, InvalidArgumentError, Option } from 'commander';
 import { catalogue, type Envelope } from '../../../events/event.ts';
 import { eventToLine, readLine } from '../../../events/ndjson.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { eventPages, isDropped, latestEvents } from '../../client/events.ts';
 import { type EventsPage, fetchEvents, type ShownEvent } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
+import type { Io } from '../../io.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { jsonOutput, restores } from '../../terminal/compatibility.ts';
 import { eventLine } from '../../terminal/event-text.ts';
@@ -36,7 +37,7 @@ interface ExportFlags extends NodeFlags {
   readonly to?: number;
 }
 
-export function eventsCommand(): Command {
+export function eventsCommand(io: Io): Command {
   const examples = [
     'opengslb events --since 10m',
     'opengslb events changes --since 10m',
@@ -44,15 +45,15 @@ export function eventsCommand(): Command {
     'opengslb events tail --follow',
     'opengslb events export > node.ndjson',
   ];
-  const tail = tailCommand();
+  const tail = tailCommand(io);
   return commandWith('events', 'Read the event log', ...examples)
     .configureHelp({ visibleOptions: () => new Help().visibleOptions(tail) })
     .addCommand(tail, { isDefault: true })
-    .addCommand(eventChangesCommand())
-    .addCommand(exportCommand());
+    .addCommand(eventChangesCommand(io))
+    .addCommand(exportCommand(io));
 }
 
-function tailCommand(): Command {
+function tailCommand(io: Io): Command {
   const examples = ['opengslb events tail --since 10m', 'opengslb events tail --follow --type override.set'];
   return withNodeFlags(commandWith('tail', 'Show the latest events', ...examples))
     .option('--follow', 'new events until Ctrl-C')
@@ -65,86 +66,88 @@ function tailCommand(): Command {
     .option('--service <name>', 'only events about this service', serviceName)
     .action(async (flags: TailFlags) => {
       // Uses the same node throughout, because positions are valid within one log only.
-      const { client, page } = await requestOne(flags, async (first) => ({
+      const { client, page } = await requestOne(io, flags, async (first) => ({
         client: first,
-        page: await firstPage(first, flags),
+        page: await firstPage(io, first, flags),
       }));
       let shown = page.events.length;
-      await show(page, flags);
+      await show(io, page, flags);
       for (let next = page.next; flags.follow || next <= page.last; ) {
-        const more = flags.follow ? await nextPage(client, flags, next) : await getEvents(client, flags, next);
-        await show(more, flags);
+        const more = flags.follow ? await nextPage(io, client, flags, next) : await getEvents(io.time, client, flags, next);
+        await show(io, more, flags);
         shown += more.events.length;
         if (!flags.follow && more.next <= next) break;
         next = more.next;
       }
-      if (shown === 0) warn('no event matches the options');
+      if (shown === 0) warn(io, 'no event matches the options');
     });
 }
 
-function firstPage(client: NodeClient, flags: TailFlags): Promise<EventsPage> {
+function firstPage(io: Io, client: NodeClient, flags: TailFlags): Promise<EventsPage> {
   const { type, service, since, until, from = since === undefined ? -10 : undefined } = flags;
-  const countsMatches = (type ?? service) !== undefined && !restores('tail-by-position');
-  if (from === undefined || from > 0 || !countsMatches) return getEvents(client, flags, from, since);
-  return latestEvents(client, -from, { type, service, until: nodeMoment(until, 'end') });
+  const countsMatches = (type ?? service) !== undefined && !restores(io, 'tail-by-position');
+  if (from === undefined || from > 0 || !countsMatches) return getEvents(io.time, client, flags, from, since);
+  return latestEvents(client, -from, { type, service, until: nodeMoment(io.time, until, 'end') });
 }
 
 const getEvents = (
+  time: Time,
   client: NodeClient,
   { type, service, until }: TailFlags,
   from: number | undefined,
   since?: string,
-): Promise<EventsPage> => fetchEvents(client, { from, since: nodeMoment(since), until: nodeMoment(until, 'end'), type, service });
+): Promise<EventsPage> =>
+  fetchEvents(client, { from, since: nodeMoment(time, since), until: nodeMoment(time, until, 'end'), type, service });
 
 /** Waits until an unreachable node is back, and reports that once. */
-async function nextPage(client: NodeClient, flags: TailFlags, from: number): Promise<EventsPage> {
+async function nextPage(io: Io, client: NodeClient, flags: TailFlags, from: number): Promise<EventsPage> {
   for (let unreachable = false; ; ) {
-    await setTimeout(pollMs);
+    await io.time.sleep(pollMs);
     try {
-      const page = await getEvents(client, flags, from).catch((error: unknown) => {
-        if (isDropped(error)) return getEvents(client, flags, undefined);
+      const page = await getEvents(io.time, client, flags, from).catch((error: unknown) => {
+        if (isDropped(error)) return getEvents(io.time, client, flags, undefined);
         throw error;
       });
-      if (unreachable) warn(`${client.endpoint} responds again`);
-      if (page.oldest !== null && page.oldest > from) warn(`events ${from} to ${page.oldest - 1} were deleted from the log`);
+      if (unreachable) warn(io, `${client.endpoint} responds again`);
+      if (page.oldest !== null && page.oldest > from) warn(io, `events ${from} to ${page.oldest - 1} were deleted from the log`);
       return page;
     } catch (error) {
       if (!(error instanceof NodeError) || error.kind === 'rejected') throw error;
-      if (!unreachable) warn(`${error.message}; retrying`);
+      if (!unreachable) warn(io, `${error.message}; retrying`);
       unreachable = true;
     }
   }
 }
 
-async function show({ events }: Pick<EventsPage, 'events'>, { json }: TailFlags): Promise<void> {
-  for (const event of events) await print(json ? eventToLine(jsonOutput(event) as Envelope<string, unknown>) : eventLine(event));
+async function show(io: Io, { events }: Pick<EventsPage, 'events'>, { json }: TailFlags): Promise<void> {
+  for (const event of events) await print(io, json ? eventToLine(jsonOutput(io, event) as Envelope<string, unknown>) : eventLine(event));
 }
 
 /** Respects backpressure of the output. */
-async function print(line: string): Promise<void> {
-  if (!process.stdout.write(`${line}\n`)) await once(process.stdout, 'drain');
+async function print(io: Io, line: string): Promise<void> {
+  if (!io.stdout.write(`${line}\n`)) await once(io.stdout, 'drain');
 }
 
-function exportCommand(): Command {
+function exportCommand(io: Io): Command {
   const examples = ['opengslb events export > node.ndjson', 'opengslb events export --from 1 --to 5000 > part.ndjson'];
   return withNodeFlags(commandWith('export', 'Export events as NDJSON', ...examples))
     .option('--from <position>', 'first position; default: oldest event', position)
     .option('--to <position>', 'last position; default: newest event', position)
     .action(async (flags: ExportFlags) => {
       const { from, to } = flags;
-      const count = await requestOne(flags, (client) => writeEvents(client, from, to));
-      warn(`${count} events exported; "opengslb log verify" requires a log export, because this one has no hash chain`);
+      const count = await requestOne(io, flags, (client) => writeEvents(io, client, from, to));
+      warn(io, `${count} events exported; "opengslb log verify" requires a log export, because this one has no hash chain`);
     });
 }
 
 /** Reports the first position of the log: deleted events are not in an export. */
-async function writeEvents(client: NodeClient, from: number | undefined, to: number | undefined): Promise<number> {
-  const line = progress();
+async function writeEvents(io: Io, client: NodeClient, from: number | undefined, to: number | undefined): Promise<number> {
+  const line = progress(io);
   let count = 0;
   try {
     for await (const { events, oldest, to: last } of eventPages(client, { from, to })) {
-      if (count === 0 && from === undefined && oldest !== null && oldest > 1) warn(`events before ${oldest} were deleted from the log`);
-      await printAll(events);
+      if (count === 0 && from === undefined && oldest !== null && oldest > 1) warn(io, `events before ${oldest} were deleted from the log`);
+      await printAll(io, events);
       count += events.length;
       line.show(() => `exported ${count} events, up to position ${events.at(-1)?.position ?? 0} of ${last}`);
     }
@@ -163,14 +166,14 @@ async function writeEvents(client: NodeClient, from: number | undefined, to: num
   return count;
 }
 
-async function printAll(events: readonly ShownEvent[]): Promise<void> {
+async function printAll(io: Io, events: readonly ShownEvent[]): Promise<void> {
   const lines = (events as Envelope<string, unknown>[]).map(eventToLine);
   for (const [index, reading] of lines.map(readLine).entries()) {
     if (!('problem' in reading)) continue;
     const remedy = 'use the command line of the version that the node runs';
     throw new CommandFailure(`event ${events[index]?.position} cannot be read again: ${reading.problem}`, exitCodes.failed, remedy);
   }
-  if (lines.length > 0) await print(lines.join('\n'));
+  if (lines.length > 0) await print(io, lines.join('\n'));
 }
 
 function position(text: string): number {

@@ -1,19 +1,23 @@
 /** `opengslb explain NAME --all`: the answers of all overwatches at one moment, side by side, with the reason for each server. */
+
+import type { Time } from '../../../platform/host/time.ts';
 import { answerLine, variantTexts } from '../../client/answer-text.ts';
 import { type AnswersQuery, fetchExplanation, type ServiceAnswers } from '../../client/answers.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { stateOf } from '../../client/history.ts';
 import { NodeError } from '../../client/node-error.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
 import { notRunningText, recomputedText } from '../../terminal/past.ts';
 import { beforeLog, commonMoment, failIfIncomplete, nodeFailureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
-import { columns, filledColumns, momentOf, plain, style } from '../../terminal/table.ts';
+import { columns, filledColumns, momentOf, plain } from '../../terminal/table.ts';
 
 /** 4 if the nodes that were running answered differently. */
-export async function explainAll(name: string, flags: NodeFlags & AnswersQuery): Promise<void> {
-  const query = { at: commonMoment(flags.at), client: flags.client, selection: flags.selection };
-  const outcomes = await overwatchesOf(flags, (client) => answersAt(client, name, query));
+export async function explainAll(io: Io, name: string, flags: NodeFlags & AnswersQuery): Promise<void> {
+  const query = { at: commonMoment(io.time, flags.at), client: flags.client, selection: flags.selection };
+  const outcomes = await overwatchesOf(io, flags, (client) => answersAt(io.time, client, name, query));
   const found = outcomes.flatMap((outcome) => (outcome.ok ? [{ endpoint: outcome.endpoint, answers: outcome.value }] : []));
   const running = found.filter(({ answers }) => answers?.not_running === undefined);
   const differ = new Set(running.map(({ answers }) => textOf(answers))).size > 1;
@@ -21,7 +25,7 @@ export async function explainAll(name: string, flags: NodeFlags & AnswersQuery):
     const nodes = outcomes.map((outcome) =>
       outcome.ok ? { endpoint: outcome.endpoint, answers: outcome.value } : nodeFailureOf(outcome.error),
     );
-    printJson({ nodes, compared: running.length, differ });
+    printJson(io, { nodes, compared: running.length, differ });
   } else {
     const rows = outcomes.map((outcome) => {
       if (!outcome.ok) return [plain(outcome.endpoint), '', style.bad('unknown'), plain(outcome.error.message)];
@@ -37,18 +41,18 @@ export async function explainAll(name: string, flags: NodeFlags & AnswersQuery):
       filledColumns(['node', 'at', 'answer', 'details'], rows),
       ...serverRows(found),
     ];
-    process.stdout.write(`${parts.join('\n\n')}\n`);
+    io.stdout.write(`${parts.join('\n\n')}\n`);
   }
-  if (differ) return void (process.exitCode = exitCodes.difference);
+  if (differ) return io.setExitCode(exitCodes.difference);
   failIfIncomplete(outcomes);
   if (found.every(({ answers }) => answers === null))
     throw new CommandFailure(`no node has the service ${name} at that moment`, exitCodes.failed, 'opengslb state lists the services');
 }
 
 /** null: the node did not have the service. */
-async function answersAt(client: NodeClient, name: string, query: AnswersQuery): Promise<ServiceAnswers | null> {
+async function answersAt(time: Time, client: NodeClient, name: string, query: AnswersQuery): Promise<ServiceAnswers | null> {
   try {
-    return await fetchExplanation(client, name, query);
+    return await fetchExplanation(time, client, name, query);
   } catch (error) {
     if (!(error instanceof NodeError) || error.reason !== 'unknown-service') throw error;
     if (query.at === undefined || (await stateOf(client, { at: query.at, service: name })).position > 0) return null;

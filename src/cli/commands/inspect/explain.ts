@@ -17,8 +17,10 @@ import { fetchMoves, isFrozenBy, type Moves, type ShownAddressDrain } from '../.
 import type { ShownEvent } from '../../client/node-api.ts';
 import { readResponse } from '../../client/read-response.ts';
 import { choiceLines } from '../../drains/primary-text.ts';
+import type { Io } from '../../io.ts';
 import { dnsNameLines, inactiveRegionsLines } from '../../terminal/answer-text.ts';
 import { serviceName } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { causeText } from '../../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
@@ -34,7 +36,7 @@ import {
   recordedEvents,
   withPastFlags,
 } from '../../terminal/past.ts';
-import { filledColumns, momentOf, plain, style } from '../../terminal/table.ts';
+import { filledColumns, momentOf, plain } from '../../terminal/table.ts';
 import { explainAll } from './explain-all.ts';
 
 /** Limit of events shown per effective status; the newest are kept. */
@@ -47,7 +49,7 @@ interface ExplainFlags extends PastFlags {
   readonly selection?: number;
 }
 
-export function explainCommand(): Command {
+export function explainCommand(io: Io): Command {
   const examples = [
     'opengslb explain app.example.com',
     'opengslb explain app.example.com --client 192.0.2.70 --at 03:12',
@@ -62,12 +64,13 @@ export function explainCommand(): Command {
     .action(async (name: string, flags: ExplainFlags) => {
       if (flags.selection !== undefined && flags.client === undefined)
         throw new CommandFailure('--selection requires --client', exitCodes.usage, 'add the client of the query log entry with --client');
-      if (flags.all) return explainAll(name, flags);
+      if (flags.all) return explainAll(io, name, flags);
       const { origin, found } = await askPast(
+        io,
         flags,
         async (client) => {
           const { at, client: address, selection } = flags;
-          const answers = await fetchExplanation(client, name, { at: nodeMoment(at), client: address, selection });
+          const answers = await fetchExplanation(io.time, client, name, { at: nodeMoment(io.time, at), client: address, selection });
           const moves = at === undefined ? movesIn(answers, await fetchMoves(client)) : undefined;
           const [decay] = at === undefined ? await decaysIfAny(client, { service: answers.name }) : [];
           // After a lost log, other events have the positions that a stored explanation cites.
@@ -77,12 +80,12 @@ export function explainCommand(): Command {
         (log) => explainRecorded(log, name, flags),
       );
       const { answers, events, moves, decay } = found;
-      if (flags.json) printJson({ endpoint: origin, answers, ...moves, decay, events: [...events.values()] });
+      if (flags.json) printJson(io, { endpoint: origin, answers, ...moves, decay, events: [...events.values()] });
       else
-        process.stdout.write(
+        io.stdout.write(
           `${aliasText(name, answers)}${explanation(origin, answers, events, moves, flags.at !== undefined || flags.log !== undefined)}`,
         );
-      if (!flags.json && decay !== undefined) process.stdout.write(`\n${decayText(decay)}\n`);
+      if (!flags.json && decay !== undefined) io.stdout.write(`\n${decayText(decay)}\n`);
     });
 }
 

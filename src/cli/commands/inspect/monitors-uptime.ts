@@ -1,12 +1,15 @@
 /** `opengslb monitors uptime` and `incidents`: the history of monitors in a period. */
 import type { Command } from 'commander';
 import { durationText } from '../../../base/values/duration.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { activeMonitors, idOf } from '../../client/monitors.ts';
 import { fetchIncidents, fetchStrips, fetchUptime, type PeriodQuery, type ShownUptime } from '../../client/uptime.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
-import { columns, minuteOf, momentOf, plain, style } from '../../terminal/table.ts';
+import { columns, minuteOf, momentOf, plain } from '../../terminal/table.ts';
 
 interface PeriodFlags extends NodeFlags {
   readonly since: string;
@@ -19,13 +22,16 @@ function withPeriod(command: Command): Command {
     .option('--until <moment>', 'end of the period (default: now)', momentArgument);
 }
 
-const periodOf = ({ since, until }: PeriodFlags): PeriodQuery => ({ from: nodeMoment(since), to: nodeMoment(until, 'end') });
+const periodOf = (time: Time, { since, until }: PeriodFlags): PeriodQuery => ({
+  from: nodeMoment(time, since),
+  to: nodeMoment(time, until, 'end'),
+});
 
-async function nodeWithHistory(flags: NodeFlags): ReturnType<typeof activeMonitors> {
-  const found = await activeMonitors(await nodesOf(flags));
+async function nodeWithHistory(io: Io, flags: NodeFlags): ReturnType<typeof activeMonitors> {
+  const found = await activeMonitors(await nodesOf(io, flags));
   const { state, holder = 'another node' } = found.shown.lease;
   if (state === 'standby' && found.shown.shared_history !== true) {
-    warn(`this node is a standby, and without PostgreSQL it knows only its own checks; ${plain(holder)} is active`);
+    warn(io, `this node is a standby, and without PostgreSQL it knows only its own checks; ${plain(holder)} is active`);
   }
   return found;
 }
@@ -50,33 +56,33 @@ export function uptimeLines({ from, to, uptime, seconds, response_ms: response }
 const stripSteps = 30;
 const legend = '. up   s degraded   X down   m maintenance   - no data';
 
-export function uptimeCommand(): Command {
+export function uptimeCommand(io: Io): Command {
   const examples = ['opengslb monitors uptime', 'opengslb monitors uptime shop --since 365d'];
   return withPeriod(commandWith('uptime', 'Show uptime and response times', ...examples))
     .argument('[monitor]', 'monitor id, or its name')
     .action(async (word: string | undefined, flags: PeriodFlags) => {
-      const { client, shown } = await nodeWithHistory(flags);
+      const { client, shown } = await nodeWithHistory(io, flags);
       if (word !== undefined) {
-        const one = await fetchUptime(client, idOf(word, shown), periodOf(flags));
-        return flags.json ? printJson(one) : void process.stdout.write(`${uptimeLines(one).join('\n')}\n`);
+        const one = await fetchUptime(client, idOf(word, shown), periodOf(io.time, flags));
+        return flags.json ? printJson(io, one) : void io.stdout.write(`${uptimeLines(one).join('\n')}\n`);
       }
-      const all = await fetchStrips(client, periodOf(flags), stripSteps);
-      if (flags.json) return printJson(all);
+      const all = await fetchStrips(client, periodOf(io.time, flags), stripSteps);
+      if (flags.json) return printJson(io, all);
       const rows = all.monitors.map(({ id, uptime, strip }) => {
         return [plain(id), percent(uptime), plain(strip).replaceAll('u', '.').replaceAll('d', style.bad('X'))];
       });
       const table = rows.length === 0 ? 'no monitors' : `${columns(['id', 'uptime', 'history'], rows)}\n\n${legend}`;
-      process.stdout.write(`from ${minuteOf(all.from)} to ${minuteOf(all.to)}\n${table}\n`);
+      io.stdout.write(`from ${minuteOf(all.from)} to ${minuteOf(all.to)}\n${table}\n`);
     });
 }
 
-export function incidentsCommand(): Command {
+export function incidentsCommand(io: Io): Command {
   return withPeriod(commandWith('incidents', 'List the incidents of a monitor', 'opengslb monitors incidents shop --since 7d'))
     .argument('<monitor>', 'monitor id, or its name')
     .action(async (word: string, flags: PeriodFlags) => {
-      const { client, shown } = await nodeWithHistory(flags);
-      const found = await fetchIncidents(client, idOf(word, shown), periodOf(flags));
-      if (flags.json) return printJson(found);
+      const { client, shown } = await nodeWithHistory(io, flags);
+      const found = await fetchIncidents(client, idOf(word, shown), periodOf(io.time, flags));
+      if (flags.json) return printJson(io, found);
       const rows = found.incidents.map(({ start, end, status, cause }) => [
         momentOf(start),
         ...(end === null ? ['continues', ''] : [momentOf(end), lengthText((Date.parse(end) - Date.parse(start)) / 1_000)]),
@@ -85,6 +91,6 @@ export function incidentsCommand(): Command {
       ]);
       const table = rows.length === 0 ? 'no incidents' : columns(['start', 'end', 'duration', 'status', 'cause'], rows);
       const more = found.total > rows.length ? `\n${found.total - rows.length} earlier incidents are not shown: pass --until` : '';
-      process.stdout.write(`${table}${more}\n`);
+      io.stdout.write(`${table}${more}\n`);
     });
 }

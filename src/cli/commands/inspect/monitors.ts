@@ -13,35 +13,38 @@ import {
   type ShownResult,
 } from '../../client/monitors.ts';
 import { fetchStrips, fetchUptime, unlessRejected } from '../../client/uptime.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { laterLines, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { canonicalTime, momentArgument } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
-import { columns, minuteOf, momentOf, plain, style, styledStatus } from '../../terminal/table.ts';
+import { columns, minuteOf, momentOf, plain, styledStatus } from '../../terminal/table.ts';
 import { pauseCommand, resumeCommand } from './monitor-pauses.ts';
 import { incidentsCommand, percent, uptimeCommand, uptimeLines } from './monitors-uptime.ts';
 import { notifyCommand } from './notify.ts';
 
-export function monitorsCommand(): Command {
+export function monitorsCommand(io: Io): Command {
   return commandWith('monitors', 'Show monitors and run checks', 'opengslb monitors list')
-    .addCommand(listCommand())
-    .addCommand(showCommand())
-    .addCommand(uptimeCommand())
-    .addCommand(incidentsCommand())
-    .addCommand(runCommand())
-    .addCommand(pauseCommand())
-    .addCommand(resumeCommand())
-    .addCommand(notifyCommand('opengslb monitors notify chat'));
+    .addCommand(listCommand(io))
+    .addCommand(showCommand(io))
+    .addCommand(uptimeCommand(io))
+    .addCommand(incidentsCommand(io))
+    .addCommand(runCommand(io))
+    .addCommand(pauseCommand(io))
+    .addCommand(resumeCommand(io))
+    .addCommand(notifyCommand(io, 'opengslb monitors notify chat'));
 }
 
-function listCommand(): Command {
+function listCommand(io: Io): Command {
   return withNodeFlags(commandWith('list', 'List monitors', 'opengslb monitors list')).action(async (flags: NodeFlags) => {
-    const { client, shown } = await activeMonitors(await nodesOf(flags));
+    const { client, shown } = await activeMonitors(await nodesOf(io, flags));
     const day = await unlessRejected(fetchStrips(client, { from: '-24h' }));
     const shares = day && new Map(day.monitors.map(({ id, uptime }) => [id, uptime]));
-    if (flags.json) printJson({ ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
-    else process.stdout.write(`${monitorRows(shown, restores('short-output') ? undefined : shares)}\n`);
+    if (flags.json)
+      printJson(io, { ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
+    else io.stdout.write(`${monitorRows(io, shown, restores(io, 'short-output') ? undefined : shares)}\n`);
   });
 }
 
@@ -55,7 +58,7 @@ function leaseNote(lease: ShownMonitors['lease']): string[] {
 }
 
 /** Also shown by `opengslb status`. `shares`: the uptime in the last 24 hours by id. */
-export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares?: ReadonlyMap<string, number | null>): string {
+export function monitorRows(io: Io, { monitors, lease, webhooks }: ShownMonitors, shares?: ReadonlyMap<string, number | null>): string {
   const failing = webhooks.flatMap(({ name, waiting, error }) => {
     return error === null ? [] : [style.bad(`webhook ${plain(name)} fails, ${waiting} changes wait: ${plain(error)}`)];
   });
@@ -64,7 +67,7 @@ export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares
   const rows = monitors.map((monitor) => [
     plain(monitor.id),
     plain(monitor.name),
-    statusText(monitor),
+    statusText(io, monitor),
     minuteOf(monitor.since),
     ...(shares ? [percent(shares.get(monitor.id) ?? null)] : []),
     monitor.last === null ? '' : `${monitor.last.timings.total.toFixed(1)} ms`,
@@ -73,8 +76,8 @@ export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares
   return [...note, columns(['id', 'name', 'status', 'since', ...(shares ? ['uptime 24h'] : []), 'last check', 'details'], rows)].join('\n');
 }
 
-function statusText({ status, failing, maintenance, pause }: ShownMonitor): string {
-  const word = failing === true && !restores('short-output') ? `${status}, failing` : status;
+function statusText(io: Io, { status, failing, maintenance, pause }: ShownMonitor): string {
+  const word = failing === true && !restores(io, 'short-output') ? `${status}, failing` : status;
   const text = styledStatus(word, 'up', 'down');
   if (pause) return `${text}, paused until ${minuteOf(pause.until)} (${plain(pause.reason)})`;
   return maintenance ? `${text}, maintenance` : text;
@@ -84,41 +87,41 @@ interface ShowFlags extends NodeFlags {
   readonly since?: string;
 }
 
-function showCommand(): Command {
+function showCommand(io: Io): Command {
   const examples = ['opengslb monitors show shop', 'opengslb monitors show shop --since 24h'];
   return withNodeFlags(commandWith('show', 'Show a monitor and its results', ...examples))
     .argument('<monitor>', 'monitor id, or its name')
     .option('--since <moment>', 'time or age of the oldest result, such as 1h', momentArgument)
     .action(async (word: string, flags: ShowFlags) => {
-      const { client, shown } = await activeMonitors(await nodesOf(flags));
+      const { client, shown } = await activeMonitors(await nodesOf(io, flags));
       const id = idOf(word, shown);
       const monitor = await fetchMonitor(client, id);
-      const from = flags.since && canonicalTime(flags.since);
+      const from = flags.since && canonicalTime(io.time, flags.since);
       const recorded = from === undefined ? undefined : await fetchResults(client, id, from);
       const history = await unlessRejected(fetchUptime(client, id, { from: from ?? '-24h' }));
-      if (flags.json) return printJson({ ...monitor, uptime: history?.uptime, ...recorded });
-      const head = `${style.strong(plain(monitor.name))} ${statusText(monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
+      if (flags.json) return printJson(io, { ...monitor, uptime: history?.uptime, ...recorded });
+      const head = `${style.strong(plain(monitor.name))} ${statusText(io, monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
       const results = recorded?.results ?? (monitor.last === null ? [] : [monitor.last]);
       const missed =
         recorded?.missed.map(({ from: first, checks, reason }) => `${momentOf(first)}: ${checks} missed, ${plain(reason)}`) ?? [];
       const rows = results.map((result) => [momentOf(result.scheduled_at), ...resultCells(result)]);
       const table = rows.length === 0 ? 'no results' : columns(['scheduled', ...resultHeads], rows);
-      const uptime = laterLines(history ? uptimeLines(history) : []);
-      const lines = [...laterLines(leaseNote(shown.lease)), head, plain(monitor.url), ...uptime, '', table, ...missed];
-      process.stdout.write(`${lines.join('\n')}\n`);
+      const uptime = laterLines(io, history ? uptimeLines(history) : []);
+      const lines = [...laterLines(io, leaseNote(shown.lease)), head, plain(monitor.url), ...uptime, '', table, ...missed];
+      io.stdout.write(`${lines.join('\n')}\n`);
     });
 }
 
-function runCommand(): Command {
+function runCommand(io: Io): Command {
   const description = 'Run a check now';
   return withNodeFlags(commandWith('run', description, 'opengslb monitors run shop'))
     .argument('<monitor>', 'monitor id, or its name')
     .action(async (word: string, flags: NodeFlags) => {
-      const result = await requestOne(flags, async (client) =>
+      const result = await requestOne(io, flags, async (client) =>
         client.call(runMonitor, { params: { id: idOf(word, await client.call(listMonitors)) } }),
       );
-      if (flags.json) printJson(result);
-      else process.stdout.write(`${columns(resultHeads, [resultCells(result)])}\n`);
+      if (flags.json) printJson(io, result);
+      else io.stdout.write(`${columns(resultHeads, [resultCells(result)])}\n`);
       const remedy = certificateRemedy(result.error) ?? 'compare the timings of the phases';
       if (!result.ok) throw new CommandFailure(`the check failed: ${result.error}`, exitCodes.failed, remedy);
     });

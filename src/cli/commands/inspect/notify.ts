@@ -4,10 +4,12 @@ import { testWebhook } from '../../../api/operations/webhooks.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { activeMonitors } from '../../client/monitors.ts';
 import { fetchVersion, fetchWebhooks, type ShownWebhook } from '../../client/node-api.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
-import { columns, plain, style } from '../../terminal/table.ts';
+import { columns, plain } from '../../terminal/table.ts';
 
 /** A node waits up to 70 s for a mail server. */
 const testTimeoutMs = 75_000;
@@ -23,12 +25,12 @@ async function senderOf(
 }
 
 /** It is also `monitors notify`. */
-export function notifyCommand(example = 'opengslb notify chat'): Command {
+export function notifyCommand(io: Io, example = 'opengslb notify chat'): Command {
   const description = 'Send a test notification to webhooks';
   return withNodeFlags(commandWith('notify', description, example))
     .argument('[webhook]', 'name of the webhook; default: all')
     .action(async (webhook: string | undefined, flags: NodeFlags) => {
-      const { client, webhooks } = await senderOf(await nodesOf(flags));
+      const { client, webhooks } = await senderOf(await nodesOf(io, flags));
       const names = webhook === undefined ? webhooks.map(({ name }) => name) : [webhook];
       if (names.length === 0)
         throw new CommandFailure(
@@ -40,13 +42,13 @@ export function notifyCommand(example = 'opengslb notify chat'): Command {
       const results = await Promise.all(
         names.map(async (name) => ({ webhook: name, ...(await client.call(testWebhook, { params: { name }, timeoutMs })) })),
       );
-      if (flags.json) printJson({ webhooks: results });
+      if (flags.json) printJson(io, { webhooks: results });
       else {
         const rows = results.map(({ webhook, accepted, error }) => [
           plain(webhook),
           accepted && error === null ? style.good('accepted') : style.bad(plain(error ?? '')),
         ]);
-        process.stdout.write(`${columns(['webhook', 'result'], rows)}\n`);
+        io.stdout.write(`${columns(['webhook', 'result'], rows)}\n`);
       }
       const failed = results.filter(({ accepted, error }) => !accepted || error !== null).length;
       if (failed > 0)

@@ -2,21 +2,27 @@
 import type { Command } from 'commander';
 import { comparePublishedRecords } from '../../../api/operations/publishers.ts';
 import { fetchPublishers, type ShownPublishers } from '../../client/publishers.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { columns, plain, style } from '../../terminal/table.ts';
+import { columns, plain } from '../../terminal/table.ts';
 
-export function publishersCommand(): Command {
+export function publishersCommand(io: Io): Command {
   return commandWith('publishers', 'Show publishers and their differences', 'opengslb publishers list')
     .addCommand(
       withNodeFlags(commandWith('list', 'List publishers', 'opengslb publishers list')).action(async (flags: NodeFlags) => {
-        const shown = await requestOne(flags, fetchPublishers);
-        if (flags.json) printJson(shown);
-        else process.stdout.write(`${publisherRows(shown)}\n`);
+        const shown = await requestOne(io, flags, fetchPublishers);
+        if (flags.json) printJson(io, shown);
+        else io.stdout.write(`${publisherRows(shown)}\n`);
       }),
     )
-    .addCommand(withNodeFlags(commandWith('diff', 'Show records that would change', 'opengslb publishers diff')).action(showChanges));
+    .addCommand(
+      withNodeFlags(commandWith('diff', 'Show records that would change', 'opengslb publishers diff')).action((flags: NodeFlags) =>
+        showChanges(io, flags),
+      ),
+    );
 }
 
 function publisherRows({ publishers }: ShownPublishers): string {
@@ -34,13 +40,13 @@ function problemLines(problems: ShownPublishers['publishers'][number]['problems'
 }
 
 /** The exit code tells scripts whether there is a difference. */
-async function showChanges(flags: NodeFlags): Promise<void> {
-  const shown = await requestOne(flags, (client) => client.call(comparePublishedRecords));
+async function showChanges(io: Io, flags: NodeFlags): Promise<void> {
+  const shown = await requestOne(io, flags, (client) => client.call(comparePublishedRecords));
   const changes = shown.publishers.flatMap(({ name, changes: ofZone }) => ofZone.map((change) => ({ publisher: name, ...change })));
   const failed = shown.publishers.filter(({ error }) => error !== null);
-  if (failed.length > 0) process.exitCode = exitCodes.failed;
-  else if (changes.length > 0) process.exitCode = exitCodes.difference;
-  if (flags.json) return printJson(shown);
+  if (failed.length > 0) io.setExitCode(exitCodes.failed);
+  else if (changes.length > 0) io.setExitCode(exitCodes.difference);
+  if (flags.json) return printJson(io, shown);
   const text = (addresses: readonly string[]) => plain(addresses.join(' ')) || 'none';
   const rows = changes.map(({ publisher, name, type, before, after }) => [plain(publisher), plain(name), type, text(before), text(after)]);
   // A zone that cannot be read may have differences.
@@ -50,5 +56,5 @@ async function showChanges(flags: NodeFlags): Promise<void> {
     ...shown.publishers.flatMap(({ problems }) => problemLines(problems)),
     ...failed.map(({ name, error }) => style.bad(`${plain(name)}: ${plain(error ?? '')}`)),
   ];
-  process.stdout.write(`${lines.join('\n')}\n`);
+  io.stdout.write(`${lines.join('\n')}\n`);
 }

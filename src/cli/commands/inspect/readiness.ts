@@ -4,12 +4,14 @@ import { getReadiness } from '../../../api/operations/readiness.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import { percentText, usedText } from '../../../projections/readiness/sentences.ts';
 import { type Answer, yes } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
 import { serviceName } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { columns, momentOf, plain, style } from '../../terminal/table.ts';
+import { columns, momentOf, plain } from '../../terminal/table.ts';
 
 interface ReadinessFlags extends NodeFlags {
   readonly from?: string;
@@ -28,7 +30,7 @@ const results = {
   unknown: { paint: style.odd, exitCode: exitCodes.unknown },
 } as const;
 
-export function readinessCommand(): Command {
+export function readinessCommand(io: Io): Command {
   const examples = ['opengslb readiness', 'opengslb readiness --from 24h --ignore-single-region --json'];
   const collect = (name: string, before: readonly string[] = []) => [...before, serviceName(name)];
   return withNodeFlags(commandWith('readiness', 'Judge the loss of each region', ...examples))
@@ -40,17 +42,17 @@ export function readinessCommand(): Command {
     .addHelpText('after', 'Exit codes: 0 ready, 4 not ready, 6 unknown.\n')
     .action(async (flags: ReadinessFlags) => {
       const query = {
-        from: nodeMoment(flags.from),
-        to: nodeMoment(flags.to, 'end'),
+        from: nodeMoment(io.time, flags.from),
+        to: nodeMoment(io.time, flags.to, 'end'),
         region: flags.region,
         ignore: flags.ignore?.join(','),
         ignore_single_region: yes(flags.ignoreSingleRegion ?? false),
       };
       // The first report of a node with very many services takes long.
-      const shown = await requestOne({ timeout: '2m', ...flags }, (client) => client.call(getReadiness, { query }));
-      process.exitCode = results[shown.result].exitCode;
-      if (flags.json) printJson(shown);
-      else process.stdout.write(`${reportText(shown)}\n`);
+      const shown = await requestOne(io, { timeout: '2m', ...flags }, (client) => client.call(getReadiness, { query }));
+      io.setExitCode(results[shown.result].exitCode);
+      if (flags.json) printJson(io, shown);
+      else io.stdout.write(`${reportText(shown)}\n`);
     });
 }
 

@@ -5,19 +5,21 @@ import { endpointText, targetText } from '../../../projections/servers/endpoint.
 import { answerLine } from '../../client/answer-text.ts';
 import { entriesMax, type ShownState, stateOf } from '../../client/history.ts';
 import { readResponse } from '../../client/read-response.ts';
+import type { Io } from '../../io.ts';
 import { serviceName } from '../../terminal/change.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
 import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../../terminal/past.ts';
-import { columns, momentOf, plain, style } from '../../terminal/table.ts';
+import { columns, momentOf, plain } from '../../terminal/table.ts';
 
 interface StateFlags extends PastFlags {
   readonly at?: string;
   readonly service?: string;
 }
 
-export function stateCommand(): Command {
+export function stateCommand(io: Io): Command {
   const examples = ['opengslb state', 'opengslb state --at 03:12 --service app.example.com'];
   return withPastFlags(commandWith('state', 'Show the whole state at any moment', ...examples))
     .option('--at <moment>', 'time, duration before now, or position; default: now', momentArgument)
@@ -25,8 +27,9 @@ export function stateCommand(): Command {
     .action(async (flags: StateFlags) => {
       const { at, service } = flags;
       const { origin, found } = await askPast(
+        io,
         flags,
-        (client) => stateOf(client, { at: nodeMoment(at), service }),
+        (client) => stateOf(client, { at: nodeMoment(io.time, at), service }),
         async (log) => readResponse(overviewSchema, await log.overview(await log.moment(at), { service, servicesMax: entriesMax })),
       );
       if (service !== undefined && found.services.length === 0)
@@ -35,8 +38,8 @@ export function stateCommand(): Command {
           exitCodes.failed,
           'run the command without --service to see all',
         );
-      if (flags.json) printJson({ source: origin, ...found });
-      else process.stdout.write(`${stateText(origin, found, service !== undefined)}\n`);
+      if (flags.json) printJson(io, { source: origin, ...found });
+      else io.stdout.write(`${stateText(origin, found, service !== undefined)}\n`);
     });
 }
 

@@ -13,22 +13,24 @@ import { problemsOfOlderOverwatch } from '../../client/problems/older-node-probl
 import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems/problems.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { findingExitCode, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
 import { problemLines, problemsShown } from '../../terminal/problem-lines.ts';
 import { nodeFailureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
-import { columns, plain, style } from '../../terminal/table.ts';
+import { columns, plain } from '../../terminal/table.ts';
 
 /** Longer lists are for `--json`. */
 const differencesShown = 40;
 const notesShown = 10;
 
-async function readNode(client: NodeClient) {
-  const details = restores('short-comparison') ? [] : Promise.all([fetchSections(client), fetchDrift(client)]);
+async function readNode(io: Io, client: NodeClient) {
+  const details = restores(io, 'short-comparison') ? [] : Promise.all([fetchSections(client), fetchDrift(client)]);
   const [status, listed, [sections, drift]] = await Promise.all([fetchStatus(client), fetchListedProblems(client), details]);
-  const problems = listed ?? (await problemsOfOlderOverwatch(client, status));
-  return { ...problems, client, status, sections, drift, answers: await fetchAnswerTexts(client, status.services) };
+  const problems = listed ?? (await problemsOfOlderOverwatch(io.time, client, status));
+  return { ...problems, client, status, sections, drift, answers: await fetchAnswerTexts(io.time, client, status.services) };
 }
 type ReadNode = Awaited<ReturnType<typeof readNode>>;
 
@@ -36,8 +38,8 @@ type ReadNode = Awaited<ReturnType<typeof readNode>>;
  * 4 if nodes differ; otherwise 3 if a node is unreachable or not ready, because its data is unknown or incomplete; otherwise 1, as without
  * `--all`, if a service is emptied. Other problems are shown, but are no finding of a comparison.
  */
-export async function statusOfAll(flags: NodeFlags): Promise<void> {
-  const outcomes = await overwatchesOf(flags, readNode);
+export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
+  const outcomes = await overwatchesOf(io, flags, (client) => readNode(io, client));
   const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
   const described = answered.flatMap(({ client, sections }) => (sections === undefined ? [] : [{ client, sections }]));
@@ -61,7 +63,7 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
     );
     const problems = problemsOfNodes(outcomes);
     const ofProblems = { problems, problem_counts: countProblems(problems, answered), causes: causesOfNodes(answered) };
-    printJson({
+    printJson(io, {
       nodes,
       differences,
       compared,
@@ -81,7 +83,7 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
     const parts = [
       nodeRows(outcomes),
       criticalLines,
-      restores('short-comparison') ? '' : problemText(answered, written),
+      restores(io, 'short-comparison') ? '' : problemText(answered, written),
       differenceRows([...ofSections, ...others]),
       noteLines(notes),
     ];
@@ -89,13 +91,14 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
       overridden.size === 0
         ? ''
         : style.odd(`\nnot compared: the answers of ${counted(overridden.size, 'name')} with an override for one node`);
-    const scope = `${scopeText(compared, failed, differences.length === 0)}${except}`;
-    process.stdout.write(`${[...parts, scope].filter((part) => part !== '').join('\n\n')}\n`);
+    const scope = `${scopeText(io, compared, failed, differences.length === 0)}${except}`;
+    io.stdout.write(`${[...parts, scope].filter((part) => part !== '').join('\n\n')}\n`);
   }
-  failOnFindings(outcomes, differences, emptied);
+  failOnFindings(io, outcomes, differences, emptied);
 }
 
 function failOnFindings(
+  io: Io,
   outcomes: readonly NodeOutcome<ReadNode>[],
   differences: readonly Difference[],
   emptied: readonly EmptiedService[],
@@ -112,11 +115,11 @@ function failOnFindings(
   if (worst?.isDifference) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.difference, worst.remedy);
   if (failed.length === outcomes.length) throw noneReachable(failed);
   const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
-  const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
+  const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(io, exitCodes.unreachable);
   const statuses = answered.map(({ status }) => status);
   const remedy = unavailableRemedy(statuses, failed.length, ofPeer?.remedy);
   failIfUnavailable(failed.length + statuses.filter(({ ready }) => !ready).length, outcomes.length, exitCode, remedy);
-  if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, findingExitCode(exitCodes.failed), worst.remedy);
+  if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, findingExitCode(io, exitCodes.failed), worst.remedy);
 }
 
 const startRemedy = 'start them, wait until they are ready, or remove them from the context';
@@ -235,6 +238,7 @@ function noteLines(notes: readonly Note[]): string {
 }
 
 function scopeText(
+  io: Io,
   { nodes, sections, nodes_with_sections: described }: Record<'nodes' | 'sections' | 'nodes_with_sections', readonly string[]>,
   failed: readonly NodeError[],
   agree: boolean,
@@ -244,7 +248,7 @@ function scopeText(
   const line = (what: string, count: number) =>
     agree ? style.good(`${what} of ${count} nodes agree`) : `compared on ${count} nodes: ${what}`;
   const earlier = nodes.filter((node) => !described.includes(node));
-  const cause = restores('short-comparison') ? 'compatibility mode' : 'an earlier release';
+  const cause = restores(io, 'short-comparison') ? 'compatibility mode' : 'an earlier release';
   const ofSections = plain(sections.map((section) => sectionWords[section] ?? `${section}s`).join(', '));
   return [
     ...(earlier.length === 0

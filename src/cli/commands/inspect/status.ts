@@ -21,6 +21,8 @@ import {
   problemsOfNodes,
   type SeenProblem,
 } from '../../client/problems/problems.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { findingExitCode, laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { addressDrainLines, drainLines, freezeLines, shiftLines } from '../../terminal/move-rows.ts';
@@ -28,7 +30,7 @@ import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../ter
 import { nodesOf } from '../../terminal/node-selection.ts';
 import { overrideRows } from '../../terminal/override-rows.ts';
 import { problemLines, problemsShown } from '../../terminal/problem-lines.ts';
-import { filledColumns, momentOf, plain, style } from '../../terminal/table.ts';
+import { filledColumns, momentOf, plain } from '../../terminal/table.ts';
 import { monitorRows } from './monitors.ts';
 import { failIfUnavailable, statusOfAll, unavailableRemedy } from './status-all.ts';
 
@@ -41,28 +43,28 @@ interface NodeView extends NodeProblems {
   readonly moves: Moves;
 }
 
-export function statusCommand(): Command {
+export function statusCommand(io: Io): Command {
   const examples = ['opengslb status', 'opengslb status --all --context production'];
   return withNodeFlags(commandWith('status', 'Show node status', ...examples))
     .option('--all', 'comparison of all nodes and their peers; exit code 4 if they differ')
     .action(async (flags: StatusFlags) => {
-      if (flags.all) return statusOfAll(flags);
-      const nodes = await nodesOf(flags);
+      if (flags.all) return statusOfAll(io, flags);
+      const nodes = await nodesOf(io, flags);
       // The first response decides, so that an unreachable node delays the status only once.
       const isMonitor = await Promise.any(nodes.map(fetchVersion)).then(
         ({ mode }) => mode === 'monitor',
         () => false,
       );
-      if (isMonitor) return statusOfMonitors(nodes, flags);
-      return statusOfNodes(nodes, flags);
+      if (isMonitor) return statusOfMonitors(io, nodes, flags);
+      return statusOfNodes(io, nodes, flags);
     });
 }
 
 /** Exit code 3 before 1: without all nodes, the status of the services is incomplete. */
-async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
+async function statusOfNodes(io: Io, clients: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
   const outcomes = await requestEach(clients, async (client): Promise<NodeView> => {
     const [status, listed, moves] = await Promise.all([fetchStatus(client), fetchListedProblems(client), fetchMoves(client)]);
-    return { ...(listed ?? (await problemsOfOlderOverwatch(client, status))), status, moves };
+    return { ...(listed ?? (await problemsOfOlderOverwatch(io.time, client, status))), status, moves };
   });
   const [first, ...others] = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
@@ -79,7 +81,7 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
       position,
       logBegins,
     }));
-    printJson({
+    printJson(io, {
       ...first.status,
       ...first.moves,
       unavailable,
@@ -89,22 +91,31 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
       nodes: shown,
     });
   } else {
-    process.stdout.write(statusText(nodes, first.moves, problems, clients.length - unavailable.length, clients.length));
+    io.stdout.write(statusText(nodes, first.moves, problems, clients.length - unavailable.length, clients.length));
     // Scripts of 0.2.0 read standard output, and have no compatibility mode.
-    for (const line of laterLines(nodes.flatMap(({ status }) => reachLines(status)))) process.stderr.write(`${line}\n`);
+    for (const line of laterLines(
+      io,
+      nodes.flatMap(({ status }) => reachLines(status)),
+    ))
+      io.stderr.write(`${line}\n`);
   }
   const statuses = nodes.map(({ status }) => status);
-  failIfUnavailable(unavailable.length, clients.length, findingExitCode(exitCodes.unreachable), unavailableRemedy(statuses, errors.length));
+  failIfUnavailable(
+    unavailable.length,
+    clients.length,
+    findingExitCode(io, exitCodes.unreachable),
+    unavailableRemedy(statuses, errors.length),
+  );
   const { critical } = countProblems(problems, nodes);
   if (critical === 0) return;
   throw new CommandFailure(
     counted(critical, 'critical problem'),
-    findingExitCode(exitCodes.failed),
+    findingExitCode(io, exitCodes.failed),
     'run the command that is shown with each problem',
   );
 }
 
-async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
+async function statusOfMonitors(io: Io, nodes: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
   const [{ client, shown }, readiness, lists] = await Promise.all([
     activeMonitors(nodes),
     requestEach(nodes, fetchReadyState),
@@ -112,11 +123,11 @@ async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFl
   ]);
   const unavailable = readiness.flatMap((outcome) => nodeProblem(outcome) ?? []);
   const problems = problemsOfMonitors(lists, readiness);
-  if (json) printJson({ endpoint: client.endpoint, ...shown, unavailable, problems });
+  if (json) printJson(io, { endpoint: client.endpoint, ...shown, unavailable, problems });
   else {
     const lines = unavailable.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));
     lines.push(...problems.flatMap((problem) => problemLines(problem, nodes.length)));
-    process.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(shown)].join('\n')}\n`);
+    io.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(io, shown)].join('\n')}\n`);
   }
   failIfUnavailable(unavailable.length, nodes.length, exitCodes.unreachable);
 }

@@ -4,10 +4,12 @@ import { getTrafficHistory } from '../../../api/operations/history/traffic.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import type { TrafficHistory, TrafficStep } from '../../../history/traffic/shapes.ts';
 import { unrecordedText } from '../../../history/traffic/unrecorded-text.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { columns, momentOf, plain, style } from '../../terminal/table.ts';
+import { columns, momentOf, plain } from '../../terminal/table.ts';
 
 interface TrafficFlags extends NodeFlags {
   readonly from?: string;
@@ -16,18 +18,18 @@ interface TrafficFlags extends NodeFlags {
 
 const rowsMax = 24;
 
-export function trafficCommand(): Command {
+export function trafficCommand(io: Io): Command {
   const examples = ['opengslb traffic', 'opengslb traffic --from 7d'];
   return withNodeFlags(commandWith('traffic', 'Show DNS queries over time, by region', ...examples))
     .argument('[service]', 'service (default: all queries)')
     .option('--from <moment>', 'beginning of the period (default: an hour before its end)', momentArgument)
     .option('--to <moment>', 'end of the period (default: now)', momentArgument)
     .action(async (service: string | undefined, flags: TrafficFlags) => {
-      const query = { service, from: nodeMoment(flags.from), to: nodeMoment(flags.to, 'end'), steps: rowsMax };
-      const history = await requestOne(flags, (client) => client.call(getTrafficHistory, { query }));
-      for (const { name, reason } of history.overwatches.missing) warn(`the queries of ${plain(name)} are missing: ${plain(reason)}`);
-      if (flags.json) printJson(history);
-      else process.stdout.write(`${trafficText(history)}\n`);
+      const query = { service, from: nodeMoment(io.time, flags.from), to: nodeMoment(io.time, flags.to, 'end'), steps: rowsMax };
+      const history = await requestOne(io, flags, (client) => client.call(getTrafficHistory, { query }));
+      for (const { name, reason } of history.overwatches.missing) warn(io, `the queries of ${plain(name)} are missing: ${plain(reason)}`);
+      if (flags.json) printJson(io, history);
+      else io.stdout.write(`${trafficText(history)}\n`);
     });
 }
 

@@ -10,9 +10,11 @@ import { queryResolver, resolverResultOf } from '../../../dns/delegation/resolve
 import { resolverAddress } from '../../../events/settings/fields.ts';
 import { firstOf } from '../../../projections/problems/words.ts';
 import type { Answer, NodeClient } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { warn } from '../../terminal/node-flags.ts';
-import { plain, style } from '../../terminal/table.ts';
+import { plain } from '../../terminal/table.ts';
 
 interface CheckedName extends Omit<Answer<typeof findOrigins>, 'generated_at'> {
   readonly result: CheckResult;
@@ -27,11 +29,16 @@ export function resolverArgument(text: string): string {
 }
 
 /** `name`: a zone, whose load-balanced names are compared, or one name. Undefined: all zones. */
-export async function checkResolver(client: NodeClient, resolver: string, name: string | undefined): Promise<readonly CheckedName[]> {
+export async function checkResolver(
+  io: Io,
+  client: NodeClient,
+  resolver: string,
+  name: string | undefined,
+): Promise<readonly CheckedName[]> {
   const { host: address, port = 53 } = splitHostPort(resolver);
   const checked: CheckedName[] = [];
-  for (const each of await namesOf(client, name)) {
-    const answer = await queryResolver({ address, port }, each);
+  for (const each of await namesOf(io, client, name)) {
+    const answer = await queryResolver(io, { address, port }, each);
     const { current, answers } = await client.call(findOrigins, { params: { name: each }, query: { answers: answer.answers.join(',') } });
     const origins = answers.map(({ origin }) => origin);
     const result = resolverResultOf(answer, origins, current.length > 0);
@@ -40,11 +47,11 @@ export async function checkResolver(client: NodeClient, resolver: string, name: 
   return checked;
 }
 
-async function namesOf(client: NodeClient, name: string | undefined): Promise<readonly string[]> {
+async function namesOf(io: Io, client: NodeClient, name: string | undefined): Promise<readonly string[]> {
   const zones = (await client.call(listZones)).zones.filter((zone) => name === undefined || zone.name === name);
   for (const zone of zones) {
     if (zone.name_count > zone.names.length)
-      warn(`${zone.name} has ${zone.name_count} names; only the first ${zone.names.length} are compared`);
+      warn(io, `${zone.name} has ${zone.name_count} names; only the first ${zone.names.length} are compared`);
   }
   const names = zones.flatMap((zone) => zone.names);
   if (names.length > 0) return names;

@@ -5,10 +5,12 @@ import { checkDelegation, listZones } from '../../../api/operations/zones.ts';
 import { domainName } from '../../../base/values/scalars.ts';
 import type { CheckResult } from '../../../dns/delegation/findings.ts';
 import type { Answer, NodeClient } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { columns, minuteOf, plain, style } from '../../terminal/table.ts';
+import { columns, minuteOf, plain } from '../../terminal/table.ts';
 import { zoneChangeCommand } from '../change/zone-changes.ts';
 import { checkResolver, resolverArgument, resolverText } from './zones-resolver.ts';
 
@@ -30,18 +32,18 @@ const severityStyles = { critical: style.bad, warning: style.odd, unknown: style
 /** A check waits for servers that do not respond, and a search in a long log takes longer still. */
 const timeout = '2m';
 
-export function zonesCommand(): Command {
+export function zonesCommand(io: Io): Command {
   const examples = ['opengslb zones check', 'opengslb zones check app.example.com --resolver 127.0.0.1'];
   return commandWith('zones', 'Manage zones and check their delegation', 'opengslb zones list')
-    .addCommand(withNodeFlags(commandWith('list', 'List zones', 'opengslb zones list')).action(list))
-    .addCommand(zoneChangeCommand('add', zoneArgument))
-    .addCommand(zoneChangeCommand('remove', zoneArgument))
+    .addCommand(withNodeFlags(commandWith('list', 'List zones', 'opengslb zones list')).action((flags: NodeFlags) => list(io, flags)))
+    .addCommand(zoneChangeCommand(io, 'add', zoneArgument))
+    .addCommand(zoneChangeCommand(io, 'remove', zoneArgument))
     .addCommand(
       withNodeFlags(commandWith('check', 'Check the delegation of zones', ...examples))
         .argument('[zone]', 'zone name; with --resolver also a name in a zone (default: all zones)', zoneArgument)
         .option('--resolver <address>', 'resolver whose answers are compared with the log instead', resolverArgument)
         .addHelpText('after', 'Exit codes: 0 no difference, 4 difference found, 6 a server could not be asked.\n')
-        .action(check),
+        .action((name: string | undefined, flags: CheckFlags) => check(io, name, flags)),
     );
 }
 
@@ -51,11 +53,11 @@ function zoneArgument(text: string): string {
   return data;
 }
 
-async function list(flags: NodeFlags): Promise<void> {
-  const shown = await requestOne(flags, (client) => client.call(listZones));
-  if (flags.json) return printJson(shown);
+async function list(io: Io, flags: NodeFlags): Promise<void> {
+  const shown = await requestOne(io, flags, (client) => client.call(listZones));
+  if (flags.json) return printJson(io, shown);
   const rows = shown.zones.map((zone) => [plain(zone.name), nameserversText(zone), signedText(zone), lastCheckText(zone)]);
-  process.stdout.write(`${rows.length === 0 ? 'no zones' : columns(['zone', 'nameservers', 'signed', 'delegation'], rows)}\n`);
+  io.stdout.write(`${rows.length === 0 ? 'no zones' : columns(['zone', 'nameservers', 'signed', 'delegation'], rows)}\n`);
 }
 
 function nameserversText({ nameservers }: Pick<Zone, 'nameservers'>): string {
@@ -77,19 +79,19 @@ function worstOf(checks: readonly { readonly result: CheckResult }[]): CheckResu
   return checks.every(({ result }) => result === 'matches') ? 'matches' : 'unknown';
 }
 
-async function check(name: string | undefined, { resolver, ...flags }: CheckFlags): Promise<void> {
+async function check(io: Io, name: string | undefined, { resolver, ...flags }: CheckFlags): Promise<void> {
   if (resolver !== undefined) {
-    const names = await requestOne({ timeout, ...flags }, (client) => checkResolver(client, resolver, name));
-    return report(flags, { result: worstOf(names), resolver, names }, resolverText(resolver, names));
+    const names = await requestOne(io, { timeout, ...flags }, (client) => checkResolver(io, client, resolver, name));
+    return report(io, flags, { result: worstOf(names), resolver, names }, resolverText(resolver, names));
   }
-  const zones = await requestOne({ timeout, ...flags }, (client) => checkZones(client, name));
-  report(flags, { result: worstOf(zones), zones }, zones.map(checkText).join('\n\n'));
+  const zones = await requestOne(io, { timeout, ...flags }, (client) => checkZones(client, name));
+  report(io, flags, { result: worstOf(zones), zones }, zones.map(checkText).join('\n\n'));
 }
 
-function report<T extends { readonly result: CheckResult }>({ json }: NodeFlags, shown: T, text: string): void {
-  process.exitCode = results[shown.result].exitCode;
-  if (json) printJson(shown);
-  else process.stdout.write(`${text}\n`);
+function report<T extends { readonly result: CheckResult }>(io: Io, { json }: NodeFlags, shown: T, text: string): void {
+  io.setExitCode(results[shown.result].exitCode);
+  if (json) printJson(io, shown);
+  else io.stdout.write(`${text}\n`);
 }
 
 async function checkZones(client: NodeClient, name: string | undefined): Promise<readonly Check[]> {

@@ -1,6 +1,6 @@
 /** `opengslb backup` and `opengslb restore`: save and restore the data directory of a running or stopped node on this host. */
 
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Command, Option } from 'commander';
 import { isOfAnotherHost } from '../../../cluster/recovery/membership-record.ts';
@@ -11,11 +11,13 @@ import { fileChunks } from '../../../engine/log/ndjson-source.ts';
 import { dataFolderOf } from '../../../nodes/restores.ts';
 import { hostPath } from '../../../platform/host-path.ts';
 import { version } from '../../../platform/version.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withOutput } from '../../terminal/new-file.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
-import { moment, plain, style } from '../../terminal/table.ts';
+import { moment, plain } from '../../terminal/table.ts';
 
 interface BackupFlags {
   readonly dataDir: string;
@@ -28,73 +30,77 @@ interface RestoreFlags extends BackupFlags {
   readonly force?: true;
 }
 
-function withBackupFlags(command: Command): Command {
+function withBackupFlags(env: NodeJS.ProcessEnv, command: Command): Command {
   return command
-    .option('--data-dir <directory>', 'data directory of a running or stopped node', hostPath('/var/lib/opengslb'))
+    .option('--data-dir <directory>', 'data directory of a running or stopped node', hostPath('/var/lib/opengslb', env))
     .addOption(new Option('--config <file>', 'configuration file that names the data directory').conflicts('dataDir'))
     .option('--json', 'output as JSON');
 }
 
-export function backupCommand(): Command {
+export function backupCommand(io: Io): Command {
   const examples = [
     'opengslb backup node.tar.gz',
     'opengslb backup monitor.tar.gz --data-dir /var/lib/opengslb-monitor/monitor',
     'opengslb backup - | gpg --encrypt --recipient ops@example.com > node.tar.gz.gpg',
   ];
   const command = commandWith('backup', 'Back up a node with its keys', ...examples);
-  return withBackupFlags(command.argument('<file>', 'new file; -: standard output')).action(backUp);
+  return withBackupFlags(io.env, command.argument('<file>', 'new file; -: standard output')).action((file: string, flags: BackupFlags) =>
+    backUp(io, file, flags),
+  );
 }
 
-export function restoreCommand(): Command {
+export function restoreCommand(io: Io): Command {
   const examples = ['opengslb restore node.tar.gz --dry-run', 'opengslb restore node.tar.gz'];
   const command = commandWith('restore', 'Restore a node from a backup', ...examples);
-  return withBackupFlags(command.argument('<file>', 'backup, with which a running node restarts; -: standard input'))
+  return withBackupFlags(io.env, command.argument('<file>', 'backup, with which a running node restarts; -: standard input'))
     .option('--dry-run', 'only verify the backup')
     .option('--force', 'also replace the data of a node with another name, certificate or DNSSEC key')
-    .action(restore);
+    .action((file: string, flags: RestoreFlags) => restore(io, file, flags));
 }
 
-async function backUp(file: string, flags: BackupFlags): Promise<void> {
-  if (file === '-' && (flags.json || process.stdout.isTTY))
+async function backUp(io: Io, file: string, flags: BackupFlags): Promise<void> {
+  if (file === '-' && (flags.json || io.stdout.isTTY))
     throw new CommandFailure('a backup cannot share standard output with --json or a terminal', exitCodes.usage, 'pass the name of a file');
-  const folder = await selectedFolder(flags);
-  const line = progress();
+  const folder = await selectedFolder(io, flags);
+  const line = progress(io);
   const onProgress = (share: number) => line.show(() => `writing: ${Math.floor(100 * share)} %`);
-  const contents = await withOutput(file, (write) => writeBackup({ folder, version, now: new Date(), write, onProgress }))
+  const contents = await withOutput(io, file, (write) =>
+    writeBackup(io, { folder, version, now: new Date(io.time.wall()), write, onProgress }),
+  )
     .catch(withRemedy)
     .finally(line.clear);
   // The last bytes are delivered, or rejected, only now.
-  if (file === '-') await promisify<string, void>(process.stdout.write.bind(process.stdout))('').catch(withRemedy);
-  warnOfMissingChanges(contents);
+  if (file === '-') await promisify<string, void>(io.stdout.write.bind(io.stdout))('').catch(withRemedy);
+  warnOfMissingChanges(io, contents);
   rejectMissingKeys(contents, 'everything else was saved');
-  if (flags.json) printJson({ file, dataDir: folder, ...contents });
+  if (flags.json) printJson(io, { file, dataDir: folder, ...contents });
   else if (file !== '-') {
-    process.stdout.write(`${style.good('saved')}: ${contentsText(file, contents)}`);
-    warn('the file contains private keys: encrypt it before it leaves this host');
+    io.stdout.write(`${style.good('saved')}: ${contentsText(file, contents)}`);
+    warn(io, 'the file contains private keys: encrypt it before it leaves this host');
   }
 }
 
-async function restore(file: string, flags: RestoreFlags): Promise<void> {
-  const line = progress();
+async function restore(io: Io, file: string, flags: RestoreFlags): Promise<void> {
+  const line = progress(io);
   const onProgress = (share: number) => line.show(() => `reading: ${Math.floor(100 * share)} %`);
   if (flags.dryRun) {
-    const contents = await readBackup(fileChunks(file), file, { onProgress }).finally(line.clear);
-    warnOfMissingChanges(contents);
+    const contents = await readBackup(io, fileChunks(io, file), file, { onProgress }).finally(line.clear);
+    warnOfMissingChanges(io, contents);
     rejectMissingKeys(contents, 'everything else is valid');
-    if (flags.json) printJson({ file, ...contents });
-    else process.stdout.write(`${style.good('valid')}: ${contentsText(file, contents)}nothing was changed\n`);
+    if (flags.json) printJson(io, { file, ...contents });
+    else io.stdout.write(`${style.good('valid')}: ${contentsText(file, contents)}nothing was changed\n`);
     return;
   }
-  const folder = await selectedFolder(flags).catch((error) => folderOfLostNode(flags, error));
+  const folder = await selectedFolder(io, flags).catch((error) => folderOfLostNode(io, flags, error));
   const onRestart = () => {
     line.clear();
-    warn('waiting for the running node to restart');
+    warn(io, 'waiting for the running node to restart');
   };
-  const restored = await restoreBackup(file, {
+  const restored = await restoreBackup(io, file, {
     folder,
     force: flags.force === true,
-    isOfAnotherHost,
-    now: new Date(),
+    isOfAnotherHost: (dataFolder, otherFolder) => isOfAnotherHost(io.files, dataFolder, otherFolder),
+    now: new Date(io.time.wall()),
     onProgress,
     onRestart,
   })
@@ -102,27 +108,27 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
     .finally(line.clear);
   if (restored.otherCredentials.length > 0) {
     const files = plain(restored.otherCredentials.join(', '));
-    warn(`these credentials differ from the backup, and stay: ${files}. If "opengslb init" wrote them, delete them and restore again`);
+    warn(io, `these credentials differ from the backup, and stay: ${files}. If "opengslb init" wrote them, delete them and restore again`);
   }
-  warnOfMissingChanges(restored);
+  warnOfMissingChanges(io, restored);
   if (!restored.restarted) rejectMissingKeys(restored, 'everything else was restored');
-  if (flags.json) printJson({ file, dataDir: folder, ...restored });
-  else process.stdout.write(restoredText(file, folder, restored));
+  if (flags.json) printJson(io, { file, dataDir: folder, ...restored });
+  else io.stdout.write(restoredText(file, folder, restored));
 }
 
-async function selectedFolder({ dataDir, config }: BackupFlags): Promise<string> {
-  if (config === undefined) return resolve(dataDir);
-  const { readConfiguration } = await import('../../../inputs/configuration/read.ts');
-  const { configuration } = readConfiguration({ path: config, environment: process.env });
+async function selectedFolder(io: Io, { dataDir, config }: BackupFlags): Promise<string> {
+  if (config === undefined) return io.system.resolve(dataDir);
+  const { readConfiguration } = await io.time.waitFor(import('../../../inputs/configuration/read.ts'));
+  const { configuration } = readConfiguration(io, { path: config, environment: io.env });
   if (configuration.mode === 'agent')
     throw new CommandFailure('an agent has no log', exitCodes.usage, 'copy its agent.state_dir and its certificate');
-  return dataFolderOf(configuration);
+  return dataFolderOf(io.system, configuration);
 }
 
 /** The configuration of a node that has lost its disk refers to credentials that only the restore brings back. */
-async function folderOfLostNode({ config }: BackupFlags, error: unknown): Promise<string> {
-  const { writtenDataFolder } = await import('../../../inputs/configuration/read.ts');
-  const folder = config === undefined ? undefined : writtenDataFolder(config, process.env);
+async function folderOfLostNode(io: Io, { config }: BackupFlags, error: unknown): Promise<string> {
+  const { writtenDataFolder } = await io.time.waitFor(import('../../../inputs/configuration/read.ts'));
+  const folder = config === undefined ? undefined : writtenDataFolder(io, config, io.env);
   if (folder === undefined || !String(error).includes(join(folder, 'credentials'))) throw error;
   return folder;
 }
@@ -151,9 +157,9 @@ function rejectMissingKeys({ missingKeys: [first, ...others] }: BackupContents, 
 }
 
 /** No failure: a node runs without them, and a job that stopped here would no longer save the keys and the log. */
-function warnOfMissingChanges({ missingChanges }: BackupContents): void {
+function warnOfMissingChanges(io: Io, { missingChanges }: BackupContents): void {
   for (const path of missingChanges)
-    warn(`the backup lacks a part of the past: ${path} is missing or damaged; keep your earlier backups, and copy it from one of them`);
+    warn(io, `the backup lacks a part of the past: ${path} is missing or damaged; keep your earlier backups, and copy it from one of them`);
 }
 
 function contentsText(file: string, { node, events, files, position, at, hash, missingChanges }: BackupContents): string {

@@ -1,12 +1,13 @@
 /** `opengslb bundle`: writes a part of the log to one file, from a running node or from the log of a stopped one. */
 import { Readable } from 'node:stream';
-import { createGzip } from 'node:zlib';
 import type { Command } from 'commander';
 import { downloadBundle } from '../../../api/operations/history/bundle.ts';
 import { writeChecked } from '../../../engine/log/read-back.ts';
 import type { BundleEnd, BundleHeader } from '../../../events/bundle.ts';
 import { bundleText } from '../../../history/write-bundle.ts';
+import { gzipStream } from '../../../platform/gzip-streams.ts';
 import { version } from '../../../platform/version.ts';
+import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { withOutput } from '../../terminal/new-file.ts';
@@ -24,7 +25,7 @@ interface BundleFlags extends NodeFlags {
   readonly log?: string;
 }
 
-export function bundleCommand(): Command {
+export function bundleCommand(io: Io): Command {
   const examples = [
     'opengslb bundle --from -2h',
     'opengslb bundle --from -2h --to now --redact --output public.bundle',
@@ -36,45 +37,50 @@ export function bundleCommand(): Command {
     .option('--redact', 'pseudonyms for names, addresses, keys and text')
     .option('--output <file>', 'output file; -: standard output', 'incident.bundle')
     .option('--log <path>', 'data directory of a stopped node; with --redact also a bundle')
-    .action(run);
+    .action((flags: BundleFlags) => run(io, flags));
 }
 
-async function run(flags: BundleFlags): Promise<void> {
+async function run(io: Io, flags: BundleFlags): Promise<void> {
   const { output, json, log } = flags;
-  const line = progress();
+  const line = progress(io);
   let bytes = 0;
-  const summary = await withOutput(output, async (write): Promise<Summary> => {
+  const summary = await withOutput(io, output, async (write): Promise<Summary> => {
     const counting = (chunk: Uint8Array) => {
       bytes += chunk.length;
       line.show(() => `writing: ${(bytes / 1024 / 1024).toFixed(1)} MiB`);
       return write(chunk);
     };
-    const { first, last } = await writeChecked(log === undefined ? await fromNode(flags) : fromLog(log, flags), counting, !flags.redact);
+    const { first, last } = await writeChecked(
+      io,
+      log === undefined ? await fromNode(io, flags) : fromLog(io, log, flags),
+      counting,
+      !flags.redact,
+    );
     if (first && last && 'header' in first && 'end' in last) return { file: output, bytes, header: first.header, ...last.end };
     throw new CommandFailure('the bundle is incomplete: the node ended the response', exitCodes.failed, 'repeat the command');
   }).finally(line.clear);
   if (output === '-') return;
-  if (json) printJson(summary);
-  else process.stdout.write(summaryText(summary));
+  if (json) printJson(io, summary);
+  else io.stdout.write(summaryText(summary));
 }
 
-async function fromNode(flags: BundleFlags): Promise<AsyncIterable<Uint8Array>> {
+async function fromNode(io: Io, flags: BundleFlags): Promise<AsyncIterable<Uint8Array>> {
   const { from, to, redact } = flags;
-  return requestOne(flags, (client) =>
-    client.download(downloadBundle, { query: { from: nodeMoment(from), to: nodeMoment(to, 'end'), redact } }),
+  return requestOne(io, flags, (client) =>
+    client.download(downloadBundle, { query: { from: nodeMoment(io.time, from), to: nodeMoment(io.time, to, 'end'), redact } }),
   );
 }
 
-async function* fromLog(path: string, { from, to, redact }: BundleFlags): AsyncGenerator<Uint8Array> {
-  const opened = await openRecordedLog(path, { skipBad: false });
+async function* fromLog(io: Io, path: string, { from, to, redact }: BundleFlags): AsyncGenerator<Uint8Array> {
+  const opened = await openRecordedLog(io, path, { skipBad: false });
   const { source, log, close } = opened;
-  const restore = log && restoreIn(path, log);
+  const restore = log && restoreIn(io, path, log);
   try {
     const period = await recordedPeriod({ from, to }, opened);
     const text = Readable.from(
-      bundleText(source, { ...period, redact: redact === true, version, ...(restore !== undefined && { restore }) }),
+      bundleText(io.randomness, source, { ...period, redact: redact === true, version, ...(restore !== undefined && { restore }) }),
     );
-    const compressed = createGzip();
+    const compressed = gzipStream(io);
     text.on('error', (error) => compressed.destroy(error));
     yield* text.pipe(compressed);
   } finally {

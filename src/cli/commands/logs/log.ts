@@ -9,24 +9,26 @@ import { writeChecked } from '../../../engine/log/read-back.ts';
 import { type RepairReport, repairLog } from '../../../engine/log/repair.ts';
 import { type PublishedHead, type VerificationReport, verifyLog } from '../../../engine/log/verify.ts';
 import { catalogue } from '../../../events/event.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
 import { withOutput } from '../../terminal/new-file.ts';
 import { recordedPeriod, warnOfUncheckedEnd } from '../../terminal/past.ts';
 import { progress } from '../../terminal/progress.ts';
-import { moment, plain, style } from '../../terminal/table.ts';
+import { moment, plain } from '../../terminal/table.ts';
 
-export function logCommand(): Command {
+export function logCommand(io: Io): Command {
   const command = new Command('log')
     .description('Manage the log of a stopped node')
     .addHelpText('after', '\nExample:\n  opengslb log verify replay-fixtures/outage.ndjson\n');
-  return command.addCommand(verifyCommand()).addCommand(exportCommand()).addCommand(importCommand()).addCommand(repairCommand());
+  return command.addCommand(verifyCommand(io)).addCommand(exportCommand(io)).addCommand(importCommand(io)).addCommand(repairCommand(io));
 }
 
 const count = (events: number) => events.toLocaleString('en');
 
-function verifyCommand(): Command {
+function verifyCommand(io: Io): Command {
   return new Command('verify')
     .description('Verify the hash chain of a log')
     .argument('<path>', 'data directory of a stopped node, bundle, NDJSON file, or - for standard input')
@@ -34,12 +36,12 @@ function verifyCommand(): Command {
     .option('--json', 'output as JSON')
     .addHelpText('after', '\nExample:\n  opengslb log verify replay-fixtures/outage.ndjson\n')
     .action(async (path: string, { json, head }: { readonly json?: true; readonly head?: PublishedHead }) => {
-      const line = progress();
+      const line = progress(io);
       const onProgress = (events: number) => line.show(() => `verifying: ${count(events)} events`);
-      const report = await verifyLog(path, onProgress, head).finally(line.clear);
-      process.stdout.write(json ? `${JSON.stringify({ source: path, ...report })}\n` : verificationText(path, report));
-      if (report.problem !== null) process.exitCode = exitCodes.difference;
-      else if (!report.endChecked && head?.position !== report.position) warnOfUncheckedEnd(path);
+      const report = await verifyLog(io, path, onProgress, head).finally(line.clear);
+      io.stdout.write(json ? `${JSON.stringify({ source: path, ...report })}\n` : verificationText(path, report));
+      if (report.problem !== null) io.setExitCode(exitCodes.difference);
+      else if (!report.endChecked && head?.position !== report.position) warnOfUncheckedEnd(io, path);
     });
 }
 
@@ -71,7 +73,7 @@ interface ExportFlags {
   readonly redact?: true;
 }
 
-function exportCommand(): Command {
+function exportCommand(io: Io): Command {
   return new Command('export')
     .description('Export a log as NDJSON')
     .argument('<directory>', 'data directory of a stopped node')
@@ -82,15 +84,15 @@ function exportCommand(): Command {
     .option('--service <name>', 'only events about this service')
     .option('--redact', 'pseudonyms for names, addresses, keys and text')
     .addHelpText('after', '\nExample:\n  opengslb log export /var/lib/opengslb --output incident.ndjson\n')
-    .action(runExport);
+    .action((directory: string, flags: ExportFlags) => runExport(io, directory, flags));
 }
 
-async function runExport(directory: string, flags: ExportFlags): Promise<void> {
+async function runExport(io: Io, directory: string, flags: ExportFlags): Promise<void> {
   const { output = '-' } = flags;
-  await withStoppedLog(directory, async (log) => {
+  await withStoppedLog(io, directory, async (log) => {
     const options = await exportOptions(flags, log);
-    await withOutput(output, (write) => writeChecked(exportText(log, options), write, isWholeLog(options)));
-    if (!isWholeLog(options)) process.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
+    await withOutput(io, output, (write) => writeChecked(io, exportText(io, log, options), write, isWholeLog(options)));
+    if (!isWholeLog(options)) io.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
   });
 }
 
@@ -105,11 +107,11 @@ async function exportOptions({ type, service, redact, ...period }: ExportFlags, 
   };
 }
 
-async function* exportText(log: EventLog, options: ExportOptions): AsyncGenerator<string> {
-  const line = progress();
+async function* exportText(io: Io, log: EventLog, options: ExportOptions): AsyncGenerator<string> {
+  const line = progress(io);
   let lines = 0;
   try {
-    for await (const batch of exportLines(log, options, { statesEnd: !restores('no-end-line') })) {
+    for await (const batch of exportLines(io.randomness, log, options, { statesEnd: !restores(io, 'no-end-line') })) {
       if (batch.length === 0) continue;
       lines += batch.length;
       yield `${batch.join('\n')}\n`;
@@ -121,7 +123,7 @@ async function* exportText(log: EventLog, options: ExportOptions): AsyncGenerato
   if (lines === 0) throw new CommandFailure('no event matches the options', exitCodes.failed, 'check --from, --to, --type and --service');
 }
 
-function importCommand(): Command {
+function importCommand(io: Io): Command {
   return new Command('import')
     .description('Import a complete export')
     .argument('<file>', 'complete export; -: standard input')
@@ -129,13 +131,13 @@ function importCommand(): Command {
     .option('--json', 'output as JSON')
     .addHelpText('after', '\nExample:\n  opengslb log import incident.ndjson /tmp/incident/log\n')
     .action(async (file: string, directory: string, { json }: { readonly json?: true }) => {
-      const line = progress();
-      const imported = await importLog(file, directory, (events) => line.show(() => `importing: ${count(events)} events`)).finally(
+      const line = progress(io);
+      const imported = await importLog(io, file, directory, (events) => line.show(() => `importing: ${count(events)} events`)).finally(
         line.clear,
       );
       const text = `${count(imported.events)} events of ${plain(imported.node)}, up to position ${imported.position}: ${imported.hash}\n`;
-      process.stdout.write(json ? `${JSON.stringify({ directory, ...imported })}\n` : text);
-      if (!imported.endChecked) warnOfUncheckedEnd(file);
+      io.stdout.write(json ? `${JSON.stringify({ directory, ...imported })}\n` : text);
+      if (!imported.endChecked) warnOfUncheckedEnd(io, file);
     });
 }
 
@@ -145,7 +147,7 @@ interface RepairFlags {
   readonly json?: true;
 }
 
-function repairCommand(): Command {
+function repairCommand(io: Io): Command {
   return new Command('repair')
     .description('Repair the log of a stopped node')
     .argument('<directory>', 'data directory of a stopped node')
@@ -154,9 +156,9 @@ function repairCommand(): Command {
     .option('--json', 'output as JSON')
     .addHelpText('after', '\nExample:\n  opengslb log repair /var/lib/opengslb --dry-run\n')
     .action(async (directory: string, { dryRun = false, acceptLoss = false, json }: RepairFlags) => {
-      const report = await repairLog(directory, { dryRun, acceptLoss, now: new Date() });
-      process.stdout.write(json ? `${JSON.stringify({ directory, ...report })}\n` : repairText(directory, report));
-      if (report.result === 'planned' || report.result === 'loss') process.exitCode = exitCodes.difference;
+      const report = await repairLog(io, directory, { dryRun, acceptLoss, now: new Date(io.time.wall()) });
+      io.stdout.write(json ? `${JSON.stringify({ directory, ...report })}\n` : repairText(directory, report));
+      if (report.result === 'planned' || report.result === 'loss') io.setExitCode(exitCodes.difference);
     });
 }
 

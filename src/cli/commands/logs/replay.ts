@@ -16,6 +16,8 @@ import { version } from '../../../platform/version.ts';
 import type { ServiceSummary } from '../../../projections/explain/timeline.ts';
 import { counted } from '../../../projections/problems/words.ts';
 import { initialState } from '../../../projections/state.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { findingExitCode, jsonOutput } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
@@ -31,7 +33,7 @@ import {
 } from '../../terminal/past.ts';
 import { progress } from '../../terminal/progress.ts';
 import { writeReportPage } from '../../terminal/report-page.ts';
-import { moment, plain, seconds, style } from '../../terminal/table.ts';
+import { moment, plain, seconds } from '../../terminal/table.ts';
 import { entryLines } from '../../terminal/timeline-text.ts';
 import { type PolicyOptions, policiesOf, printWhatIf } from './what-if.ts';
 
@@ -44,7 +46,7 @@ interface ReplayOptions extends PolicyOptions {
   readonly to?: string;
 }
 
-export function replayCommand(): Command {
+export function replayCommand(io: Io): Command {
   return new Command('replay')
     .description('Replay an event log')
     .argument(
@@ -71,19 +73,19 @@ export function replayCommand(): Command {
         "  opengslb replay 'postgres://reader@db/history?node=ow-1&from=2026-12-23T10:00Z'\n",
       ].join('\n'),
     )
-    .action(run);
+    .action((path: string, options: ReplayOptions) => run(io, path, options));
 }
 
 function collect(setting: string, before: readonly string[] = []): readonly string[] {
   return [...before, setting];
 }
 
-async function run(path: string, options: ReplayOptions): Promise<void> {
-  const policies = policiesOf(options);
-  const opened = await openRecordedLog(path, { skipBad: options.skipBad === true });
+async function run(io: Io, path: string, options: ReplayOptions): Promise<void> {
+  const policies = policiesOf(io, options);
+  const opened = await openRecordedLog(io, path, { skipBad: options.skipBad === true });
   const { name, source, log } = opened;
-  const line = progress();
-  const restore = log && restoreIn(path, log);
+  const line = progress(io);
+  const restore = log && restoreIn(io, path, log);
   const restoring = restore === undefined ? {} : { restore };
   try {
     if (options.html !== undefined) rejectReport(opened, options);
@@ -97,11 +99,11 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
         onProgress: (events) => line.show(() => progressText(events, opened.progress())),
       });
       line.clear();
-      if (report.events === 0) warn(await emptyPeriodText(opened));
-      printWhatIf(name, report, options);
+      if (report.events === 0) warn(io, await emptyPeriodText(opened));
+      printWhatIf(io, name, report, options);
       return;
     }
-    const began = performance.now();
+    const began = io.time.monotonic();
     const state = from === undefined ? initialState() : await stateAt(source, from, restoring);
     const start = periodStartOf(state);
     const replayed = await replay(source, {
@@ -115,14 +117,14 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
     const report =
       isPart && hasOtherVersion ? { ...replayed, recomputed: await recomputedBetween(source, start, state, restoring) } : replayed;
     line.clear();
-    if (report.events === 0 && isPart) warn(await emptyPeriodText(opened));
+    if (report.events === 0 && isPart) warn(io, await emptyPeriodText(opened));
     const shown = options.service === undefined ? report : onlyOf(report, options.service);
     const bad = opened.bad();
     const atEnd = options.to !== undefined && 'at' in to ? await notRunningAt(source, { ...state, at: to.at }) : undefined;
-    if (atEnd !== undefined) warn(notRunningText(atEnd));
-    if (options.json) process.stdout.write(`${JSON.stringify(jsonOutput({ source: name, ...shown, badLines: bad }))}\n`);
-    else process.stdout.write(reportText(name, shown, performance.now() - began));
-    if (bad.count > 0 && !options.json) process.stdout.write(invalidLinesText(bad));
+    if (atEnd !== undefined) warn(io, notRunningText(atEnd));
+    if (options.json) io.stdout.write(`${JSON.stringify(jsonOutput(io, { source: name, ...shown, badLines: bad }))}\n`);
+    else io.stdout.write(reportText(name, shown, io.time.monotonic() - began));
+    if (bad.count > 0 && !options.json) io.stdout.write(invalidLinesText(bad));
     if (options.service !== undefined && shown.services.length === 0)
       throw new CommandFailure(
         `the log has no service ${options.service}`,
@@ -130,15 +132,15 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
         'run the command without --service to see all',
       );
     if (options.html !== undefined) {
-      await writeReportPage(opened.file ?? path, options.html);
-      warn(`${options.html} shows this in a browser, without a server`);
+      await writeReportPage(io, opened.file ?? path, options.html);
+      warn(io, `${options.html} shows this in a browser, without a server`);
     }
     const bundle = opened.bundle?.();
     const isSame = bundle?.end === undefined || bundle.end.position !== report.position || bundle.end.digest === report.digest;
-    if (!isSame) warn(`the state differs from that in the bundle, which version ${bundle.header.version} wrote`);
+    if (!isSame) warn(io, `the state differs from that in the bundle, which version ${bundle.header.version} wrote`);
     // Another version may have had other rules. The same one must give the same result.
-    if (!isSame && bundle.header.version === version) process.exitCode = exitCodes.difference;
-    else if (report.recomputed.some((period) => period.version === version)) process.exitCode = findingExitCode(exitCodes.difference);
+    if (!isSame && bundle.header.version === version) io.setExitCode(exitCodes.difference);
+    else if (report.recomputed.some((period) => period.version === version)) io.setExitCode(findingExitCode(io, exitCodes.difference));
   } finally {
     line.clear();
     await opened.close();

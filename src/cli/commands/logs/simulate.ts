@@ -7,18 +7,21 @@ import type { EventLog } from '../../../engine/log/log.ts';
 import { writeChecked } from '../../../engine/log/read-back.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { readConfiguration } from '../../../inputs/configuration/read.ts';
+import type { Io } from '../../io.ts';
 import type { ClientExperience } from '../../simulation/clients.ts';
 import { guarantees, type Violation } from '../../simulation/guarantees.ts';
+import { unsimulatedSettings } from '../../simulation/node-configurations.ts';
 import { type ReadScenario, readScenario, shippedScenarios } from '../../simulation/read-scenario.ts';
 import { type SimulationReport, type StepEntry, simulate } from '../../simulation/simulation.ts';
 import { type MergedChange, mergeTimeline } from '../../simulation/timeline.ts';
 import { changedAnswerText, shownAnswerText } from '../../terminal/answer-text.ts';
+import { style } from '../../terminal/colours.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withNewFile } from '../../terminal/new-file.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
-import { columns, plain, seconds, style } from '../../terminal/table.ts';
+import { columns, plain, seconds } from '../../terminal/table.ts';
 
 interface SimulateOptions {
   readonly scenario?: string;
@@ -31,7 +34,7 @@ interface SimulateOptions {
   readonly json?: true;
 }
 
-export function simulateCommand(): Command {
+export function simulateCommand(io: Io): Command {
   return commandWith(
     'simulate',
     'Simulate failures on virtual time',
@@ -47,7 +50,7 @@ export function simulateCommand(): Command {
     .option('--overwatch <name>', 'overwatch whose log is written', 'ow-1')
     .option('--list', 'list the scenarios of this package')
     .option('--json', 'output as JSON')
-    .action(run);
+    .action((options: SimulateOptions) => run(io, options));
 }
 
 function wholeNumber(text: string): number {
@@ -55,15 +58,15 @@ function wholeNumber(text: string): number {
   return Number(text);
 }
 
-async function run(options: SimulateOptions): Promise<void> {
-  if (options.list) return listScenarios(options.json);
+async function run(io: Io, options: SimulateOptions): Promise<void> {
+  if (options.list) return listScenarios(io, options.json);
   if (options.scenario === undefined)
     throw new CommandFailure('--scenario is missing', exitCodes.usage, 'name a file, or a scenario of opengslb simulate --list');
   const read = readScenario(options.scenario);
-  const configuration = configurationOf(read, options);
-  if (options.seeds !== undefined) return runSeeds(read, configuration, options, options.seeds);
+  const configuration = configurationOf(io, read, options);
+  if (options.seeds !== undefined) return runSeeds(io, read, configuration, options, options.seeds);
   const { seed } = options;
-  const line = progress();
+  const line = progress(io);
   const { duration } = read.scenario;
   const report = await simulate({
     scenario: read.scenario,
@@ -71,15 +74,21 @@ async function run(options: SimulateOptions): Promise<void> {
     seed,
     onSecond: (at) => line.show(() => `simulating: ${durationText(at)} of ${durationText(duration)}`),
   }).finally(line.clear);
-  if (options.output !== undefined) await writeLog(options.output, logOf(report, options.overwatch));
+  if (options.output !== undefined) await writeLog(io, options.output, logOf(report, options.overwatch));
   const repeat = repeatingCommand(options);
-  if (options.json) printJson(asJson(report, options, repeat));
-  else process.stdout.write(reportText(report, repeat));
-  if (report.violations.length > 0) process.exitCode = exitCodes.failed;
+  if (options.json) printJson(io, asJson(report, options, repeat));
+  else io.stdout.write(reportText(report, repeat));
+  if (report.violations.length > 0) io.setExitCode(exitCodes.failed);
 }
 
-async function runSeeds({ scenario }: ReadScenario, configuration: Configuration, options: SimulateOptions, count: number): Promise<void> {
-  const line = progress();
+async function runSeeds(
+  io: Io,
+  { scenario }: ReadScenario,
+  configuration: Configuration,
+  options: SimulateOptions,
+  count: number,
+): Promise<void> {
+  const line = progress(io);
   const failed: { readonly seed: number; readonly violations: readonly Violation[]; readonly repeat: string }[] = [];
   for (let seed = options.seed; seed < options.seed + count; seed += 1) {
     line.show(() => `simulating: seed ${seed}, ${failed.length} of ${seed - options.seed} with a violated guarantee`);
@@ -88,21 +97,21 @@ async function runSeeds({ scenario }: ReadScenario, configuration: Configuration
     const repeat = repeatingCommand({ ...options, seed });
     failed.push({ seed, violations, repeat });
     line.clear();
-    if (!options.json) process.stdout.write(`${violations.map((each) => violationText(each, from)).join('\n')}\n${repeatText(repeat)}\n\n`);
+    if (!options.json) io.stdout.write(`${violations.map((each) => violationText(each, from)).join('\n')}\n${repeatText(repeat)}\n\n`);
   }
   line.clear();
-  if (options.json) printJson({ seeds: count, failed });
-  else process.stdout.write(`${count - failed.length} of ${count} seeds keep all ${guarantees.length} guarantees\n`);
-  if (failed.length > 0) process.exitCode = exitCodes.failed;
+  if (options.json) printJson(io, { seeds: count, failed });
+  else io.stdout.write(`${count - failed.length} of ${count} seeds keep all ${guarantees.length} guarantees\n`);
+  if (failed.length > 0) io.setExitCode(exitCodes.failed);
 }
 
 const repeatText = (repeat: string) => `${style.dim('to repeat:')} ${plain(repeat)}`;
 
-function listScenarios(json: true | undefined): void {
+function listScenarios(io: Io, json: true | undefined): void {
   const scenarios = shippedScenarios().map((name) => ({ name, description: readScenario(name).scenario.description }));
-  if (json) printJson(scenarios);
+  if (json) printJson(io, scenarios);
   else
-    process.stdout.write(
+    io.stdout.write(
       `${columns(
         ['scenario', 'what happens'],
         scenarios.map(({ name, description }) => [name, description]),
@@ -110,21 +119,23 @@ function listScenarios(json: true | undefined): void {
     );
 }
 
-function configurationOf(read: ReadScenario, { config = read.configurationPath }: SimulateOptions): Configuration {
+function configurationOf(io: Io, read: ReadScenario, { config = read.configurationPath }: SimulateOptions): Configuration {
   if (config === undefined)
     throw new CommandFailure(
       'the scenario brings no configuration',
       exitCodes.usage,
       'name one with --config, or with configuration: in the scenario',
     );
-  const { configuration, warnings } = readConfiguration({
+  const { configuration, warnings } = readConfiguration(io, {
     path: config,
     mode: 'overwatch',
-    environment: process.env,
+    environment: io.env,
     hostProblems: () => [],
   });
   read.validate(configuration);
-  [...read.warnings, ...warnings].forEach(warn);
+  for (const text of [...read.warnings, ...warnings]) warn(io, text);
+  const leftOut = unsimulatedSettings(configuration);
+  if (leftOut.length > 0) warn(io, `left out of the simulation: ${leftOut.join(', ')}`);
   return configuration;
 }
 
@@ -134,11 +145,12 @@ function logOf({ logs }: SimulationReport, name: string): EventLog {
   throw new CommandFailure(`there is no overwatch ${name}`, exitCodes.usage, `select one of ${logs.map(({ node }) => node).join(', ')}`);
 }
 
-async function writeLog(path: string, log: EventLog): Promise<void> {
+async function writeLog(io: Io, path: string, log: EventLog): Promise<void> {
   async function* text(): AsyncGenerator<string> {
-    for await (const lines of exportLines(log, {}, { statesEnd: !restores('no-end-line') })) yield `${lines.join('\n')}\n`;
+    for await (const lines of exportLines(io.randomness, log, {}, { statesEnd: !restores(io, 'no-end-line') }))
+      yield `${lines.join('\n')}\n`;
   }
-  await withNewFile(path, (write) => writeChecked(text(), write, true));
+  await withNewFile(io, path, (write) => writeChecked(io, text(), write, true));
 }
 
 function repeatingCommand({ scenario, config, seed }: SimulateOptions): string {

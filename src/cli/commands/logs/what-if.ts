@@ -12,10 +12,12 @@ import { detectionMs, detectionMsMax, recoveryMs } from '../../../history/what-i
 import { ConfigurationError } from '../../../inputs/configuration/problem.ts';
 import { readConfiguration } from '../../../inputs/configuration/read.ts';
 import type { TimelineEntry } from '../../../projections/explain/timeline.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { warn } from '../../terminal/node-flags.ts';
 import { settingArguments } from '../../terminal/setting-arguments.ts';
-import { columns, moment, plain, seconds, style } from '../../terminal/table.ts';
+import { columns, moment, plain, seconds } from '../../terminal/table.ts';
 import { entryLines } from '../../terminal/timeline-text.ts';
 
 export interface PolicyOptions {
@@ -30,9 +32,9 @@ export interface PolicyOptions {
 const policiesMax = 20;
 
 /** The policies that the options describe; undefined: none, so the log is only replayed. */
-export function policiesOf({ config, set = [], sweep }: PolicyOptions): readonly OtherPolicy[] | undefined {
+export function policiesOf(io: Io, { config, set = [], sweep }: PolicyOptions): readonly OtherPolicy[] | undefined {
   if (config === undefined && set.length === 0 && sweep === undefined) return undefined;
-  const base = config === undefined ? undefined : policyOfConfiguration(config, readOther(config));
+  const base = config === undefined ? undefined : policyOfConfiguration(config, readOther(io, config));
   const written = settingArguments(sweep === undefined ? set : [...set, sweep], 'failure_threshold=2');
   const settings: Settings = Object.fromEntries(written);
   if (sweep === undefined) return [policyOf(settings, base)];
@@ -41,10 +43,10 @@ export function policiesOf({ config, set = [], sweep }: PolicyOptions): readonly
 }
 
 /** Secrets do not affect answers, so those in variables need not be set here. */
-function readOther(path: string, secrets: Readonly<Record<string, string>> = {}): Configuration {
+function readOther(io: Io, path: string, secrets: Readonly<Record<string, string>> = {}): Configuration {
   try {
-    const { configuration, warnings } = readConfiguration({ path, environment: { ...process.env, ...secrets }, hostProblems: () => [] });
-    warnings.forEach(warn);
+    const { configuration, warnings } = readConfiguration(io, { path, environment: { ...io.env, ...secrets }, hostProblems: () => [] });
+    for (const text of warnings) warn(io, text);
     if (configuration.mode === 'overwatch') return configuration;
     throw new CommandFailure(
       `${path} is the configuration of a node with mode: ${configuration.mode}`,
@@ -56,7 +58,7 @@ function readOther(path: string, secrets: Readonly<Record<string, string>> = {})
     const missing = error.problems.flatMap(({ message }) => /^the environment variable (\w+) is not set$/.exec(message)?.[1] ?? []);
     if (missing.every((name) => name in secrets)) throw error;
     // 32 bytes in base64 are also valid as a gossip key.
-    return readOther(path, {
+    return readOther(io, path, {
       ...secrets,
       ...Object.fromEntries(missing.map((name) => [name, createHash('sha256').update(name).digest('base64')])),
     });
@@ -82,6 +84,7 @@ const entriesShownMax = 30;
 
 /** `service`: only this one. */
 export function printWhatIf(
+  io: Io,
   name: string,
   report: WhatIfReport,
   { json, service }: { readonly json?: true; readonly service?: string },
@@ -89,7 +92,7 @@ export function printWhatIf(
   const shown = service === undefined ? report : onlyOf(report, service);
   if (service !== undefined && shown.outcomes.every(({ services }) => services.length === 0))
     throw new CommandFailure(`the log has no service ${plain(service)}`, exitCodes.failed, 'run the command without --service to see all');
-  process.stdout.write(json ? `${JSON.stringify({ source: name, ...encodeWhatIf(shown) })}\n` : whatIfText(name, shown, service));
+  io.stdout.write(json ? `${JSON.stringify({ source: name, ...encodeWhatIf(shown) })}\n` : whatIfText(name, shown, service));
 }
 
 function onlyOf(report: WhatIfReport, service: string): WhatIfReport {

@@ -7,15 +7,18 @@ import { durationText } from '../../../base/values/duration.ts';
 import { defaultEngineAddress } from '../../../base/values/engine-address.ts';
 import { createEngineClient } from '../../../inputs/discovery/docker/engine-client.ts';
 import { EngineError } from '../../../inputs/discovery/docker/engine-error.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { applySteps } from '../../deployment/apply-steps.ts';
 import { lockDeployment } from '../../deployment/deployment-lock.ts';
 import { pullImage, readExisting, requireClosedNetworks, requireGatewayPriority } from '../../deployment/engine-state.ts';
 import { loadDeployment } from '../../deployment/load-deployment.ts';
 import { planSteps, type Step } from '../../deployment/plan.ts';
+import { machineIo } from '../../machine-io.ts';
+import { stderrStyle, style } from '../../terminal/colours.ts';
 import { laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
-import { plain, stderrStyle, style } from '../../terminal/table.ts';
+import { plain } from '../../terminal/table.ts';
 
 interface DeployFlags {
   readonly dryRun?: boolean;
@@ -55,7 +58,7 @@ export function deployCommand(): Command {
 async function deploy(file: string, { dryRun = false, pull = false, socket, json = false }: DeployFlags, signal: AbortSignal) {
   const progress = (text: string) => process.stderr.write(`${plain(text)}\n`);
   const deployment = await loadDeployment(file);
-  const engine = createEngineClient(socket);
+  const engine = createEngineClient(machine, socket);
   await requireGatewayPriority(engine, deployment);
   await requireClosedNetworks(engine, deployment);
   const images = new Set(deployment.services.map(({ image }) => image));
@@ -71,7 +74,7 @@ async function deploy(file: string, { dryRun = false, pull = false, socket, json
 
   const steps = planSteps(deployment, existing);
   const report = (isApplied: boolean) =>
-    json && printJson({ deployment: deployment.name, applied: isApplied, steps: steps.map(shownStep) });
+    json && printJson(machineIo, { deployment: deployment.name, applied: isApplied, steps: steps.map(shownStep) });
   if (!json) process.stdout.write(`${steps.length === 0 ? style.good('no changes') : steps.map(stepText).join('\n')}\n`);
   if (dryRun) {
     report(false);
@@ -120,7 +123,7 @@ function stepText(step: Step): string {
       const stop = step.stopsFirst === null ? '' : ` (the old container stops first: ${plain(step.stopsFirst)})`;
       const drain = step.drainMs === 0 ? '' : ` (the old container drains for ${durationText(step.drainMs)})`;
       if (step.stopsFirst?.startsWith('both publish'))
-        lines.push(...laterLines(['    requests fail until the new one runs; without `host` in `ports`, both can run']));
+        lines.push(...laterLines(machineIo, ['    requests fail until the new one runs; without `host` in `ports`, both can run']));
       return [style.odd(`~ ${name}: replace${stop}${drain}`), ...lines].join('\n');
     }
     default:

@@ -5,11 +5,11 @@ import { serviceName } from '../../../base/values/scalars.ts';
 import { listenAddress, reachableAddress } from '../../../events/settings/fields.ts';
 import { apiServerOrigin } from '../../../inputs/discovery/kubernetes/api-client.ts';
 import { type KubernetesAgentOptions, startKubernetesAgent } from '../../../nodes/agent/kubernetes/kubernetes-agent.ts';
+import { keepMemorySmall } from '../../../platform/host/release-memory.ts';
 import { openLog } from '../../../platform/logger.ts';
-import { keepMemorySmall } from '../../../platform/release-memory.ts';
 import { version } from '../../../platform/version.ts';
+import { machineSignals } from '../../machine-signals.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { nextEndSignal } from '../../terminal/node-signals.ts';
 
 export interface KubernetesFlags {
   readonly secret: string;
@@ -28,8 +28,8 @@ export async function runKubernetesAgent(flags: KubernetesFlags): Promise<void> 
   const { logger, lostLines } = openLog({ level: flags.logLevel, format: 'json' });
   const agent = await startKubernetesAgent({ ...options, version, logger, lostLines });
   void keepMemorySmall();
-  const signal = await nextEndSignal();
-  void nextEndSignal().then(() => process.exit(exitCodes.failed));
+  const signal = await machineSignals.nextEnd();
+  void machineSignals.nextEnd().then(() => process.exit(exitCodes.failed));
   logger.info({ signal }, 'stopping');
   await agent.stop();
   logger.info('stopped');

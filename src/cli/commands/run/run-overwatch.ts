@@ -3,25 +3,25 @@
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { type ReadConfiguration, readConfiguration } from '../../../inputs/configuration/read.ts';
 import { version } from '../../../platform/version.ts';
+import type { Io } from '../../io.ts';
 import { runUntilStopped, type StartedNode, startNodeProcess } from './run-until-stopped.ts';
 
-export async function runOverwatch(read: ReadConfiguration, path: string): Promise<void> {
-  return runUntilStopped(await start(read, path));
+export async function runOverwatch(io: Io, read: ReadConfiguration, path: string): Promise<void> {
+  return runUntilStopped(io, await start(io, read, path));
 }
 
 /** A separate function, so that the configuration text can be freed when it returns. */
-async function start({ configuration, warnings, notes }: ReadConfiguration, path: string): Promise<StartedNode> {
+async function start(io: Io, { configuration, warnings, notes }: ReadConfiguration, path: string): Promise<StartedNode> {
   // Modules that only a node needs are loaded here, so that other commands start quickly.
-  const [{ openLog }, { startOverwatch }, { releaseUnusedMemory }] = await Promise.all([
-    import('../../../platform/logger.ts'),
-    import('../../../nodes/overwatch/overwatch.ts'),
-    import('../../../platform/release-memory.ts'),
+  const [{ openLog, releaseUnusedMemory }, { startOverwatch }] = await Promise.all([
+    io.nodeProcess(),
+    io.time.waitFor(import('../../../nodes/overwatch/overwatch.ts')),
   ]);
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
   if (notes.length > 0) logger.info({ paths: notes }, 'relative paths resolved');
-  const startWith = (configuration: Configuration) =>
-    startOverwatch({ path, configuration, version, logger, lostLines, environment: process.env });
-  const readAgain = () => readConfiguration({ path, mode: 'overwatch', environment: process.env }).configuration;
-  return { ...(await startNodeProcess(configuration, startWith, logger)), readAgain, settleMemory: releaseUnusedMemory };
+  const startWith = async (configuration: Configuration) =>
+    startOverwatch({ path, configuration, version, logger, lostLines, environment: io.env }, await io.nodeHost());
+  const readAgain = () => readConfiguration(io, { path, mode: 'overwatch', environment: io.env }).configuration;
+  return { ...(await startNodeProcess(io, configuration, startWith, logger)), readAgain, settleMemory: releaseUnusedMemory };
 }

@@ -1,11 +1,11 @@
 /** Runs a started overwatch or monitor node until SIGINT or SIGTERM. A second signal stops it immediately. A restore restarts it. */
 
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import type { Reload } from '../../../inputs/configuration/reload.ts';
+import type { Reload } from '../../../inputs/configuration/reload/reload.ts';
 import { completeInterruptedRestore, dataFolderOf, nextRestore, type Restart, restartWith } from '../../../nodes/restores.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import type { Io } from '../../io.ts';
 import { exitCodes } from '../../terminal/failure.ts';
-import { nextEndSignal, reloadAtSignal } from '../../terminal/node-signals.ts';
 
 /** Timeout of the stop. */
 const stopTimeoutMs = 10_000;
@@ -25,40 +25,41 @@ export interface StartedNode extends Omit<Restart<RunningNode>, 'stop'> {
 }
 
 export async function startNodeProcess(
+  io: Io,
   configuration: Configuration,
   startWith: StartedNode['startWith'],
   logger: Logger,
 ): Promise<Omit<StartedNode, 'readAgain' | 'settleMemory'>> {
-  const folder = dataFolderOf(configuration);
-  completeInterruptedRestore(folder, logger);
+  const folder = dataFolderOf(io.system, configuration);
+  completeInterruptedRestore(io, folder, logger);
   return { node: await startWith(configuration), folder, startWith, logger };
 }
 
-export async function runUntilStopped(started: StartedNode): Promise<void> {
+export async function runUntilStopped(io: Io, started: StartedNode): Promise<void> {
   const { folder, logger, settleMemory } = started;
   const stopping = new AbortController();
-  const nextSignal = nextEndSignal();
+  const nextSignal = io.signals.nextEnd();
   let restarting: Promise<unknown> | undefined;
-  reloadAtSignal(async () => {
+  io.signals.reloadWith(async () => {
     await restarting?.catch(() => {});
     await started.node.reload({ actor: { kind: 'system', name: 'SIGHUP' }, force: false });
   });
 
   async function stop(reason: string): Promise<void> {
-    const timeout = setTimeout(() => {
+    const timeout = io.time.setTimeout(() => {
       logger.error({ stopTimeoutMs }, 'shutdown timed out');
-      process.exit(exitCodes.failed);
+      io.exit(exitCodes.failed);
     }, stopTimeoutMs);
     await started.node.stop(reason);
-    clearTimeout(timeout);
+    io.time.clear(timeout);
   }
 
   async function takeRestores(): Promise<never> {
     for (;;) {
       // Not earlier: until here the start still references its arguments, so their memory cannot be freed.
       void started.node.atRest().then(settleMemory);
-      const staged = await nextRestore(folder, stopping.signal, logger);
-      restarting = restartWith(staged, { ...started, stop }).then((node) => {
+      const staged = await nextRestore(io, folder, stopping.signal, logger);
+      restarting = restartWith(io, staged, { ...started, stop }).then((node) => {
         started.node = node ?? started.node;
       });
       await restarting;
@@ -69,9 +70,9 @@ export async function runUntilStopped(started: StartedNode): Promise<void> {
   const signal = await Promise.race([nextSignal, takeRestores()]);
   stopping.abort();
   logger.info({ signal }, 'stopping');
-  void nextEndSignal().then(() => process.exit(exitCodes.failed));
+  void io.signals.nextEnd().then(() => io.exit(exitCodes.failed));
   // As during any start, a signal ends the process. The next start completes the restore.
   if (restarting === undefined) await stop(signal);
   logger.info('stopped');
-  process.exit(exitCodes.done);
+  io.exit(exitCodes.done);
 }

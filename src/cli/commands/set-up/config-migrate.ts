@@ -2,24 +2,25 @@
  * `opengslb config migrate FILE`: converts a configuration of the original OpenGSLB. The result is validated first, and written only if a
  * node would start with it.
  */
-import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Command } from 'commander';
 import { type Change, migrateConfiguration } from '../../../inputs/configuration/migration/migrate.ts';
 import { ConfigurationError } from '../../../inputs/configuration/problem.ts';
 import { readConfiguration } from '../../../inputs/configuration/read.ts';
+import type { Files } from '../../../platform/host/files.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
-import { columns, plain, style } from '../../terminal/table.ts';
+import { columns, plain } from '../../terminal/table.ts';
 
-export function configMigrateCommand(): Command {
+export function configMigrateCommand(io: Io): Command {
   return commandWith('migrate', 'Convert a file of the original OpenGSLB', 'opengslb config migrate config/minimal.yaml')
     .argument('<file>', 'configuration file of the original')
     .option('--output <file>', 'new file; default: standard output')
     .option('--force', 'replace an existing file')
     .option('--json', 'output as JSON')
-    .action(migrate);
+    .action((file: string, options: MigrateOptions) => migrate(io, file, options));
 }
 
 interface MigrateOptions {
@@ -34,20 +35,20 @@ interface Validated {
   readonly problems: readonly string[];
 }
 
-function migrate(file: string, { output, force, json }: MigrateOptions): void {
-  const { text, changes } = migrateConfiguration(file);
-  const { warnings, problems } = validate(text, output ?? basename(file));
+function migrate(io: Io, file: string, { output, force, json }: MigrateOptions): void {
+  const { text, changes } = migrateConfiguration(io, file);
+  const { warnings, problems } = validate(io, text, output ?? basename(file));
   const isValid = problems.length === 0;
-  if (isValid && output !== undefined) write(output, text, force === true);
-  if (json) printJson({ valid: isValid, changes, warnings, problems, ...(output === undefined ? { text } : { output }) });
+  if (isValid && output !== undefined) write(io.files, output, text, force === true);
+  if (json) printJson(io, { valid: isValid, changes, warnings, problems, ...(output === undefined ? { text } : { output }) });
   else {
     // Without a file, standard output contains the configuration only.
-    (output === undefined && isValid ? process.stderr : process.stdout).write(`${tableOf(changes)}\n`);
-    warnings.forEach(warn);
-    if (isValid) process.stdout.write(output === undefined ? text : `${style.good('written')}: ${plain(output)}\n`);
+    (output === undefined && isValid ? io.stderr : io.stdout).write(`${tableOf(changes)}\n`);
+    for (const text of warnings) warn(io, text);
+    if (isValid) io.stdout.write(output === undefined ? text : `${style.good('written')}: ${plain(output)}\n`);
   }
   if (isValid) return;
-  if (json) process.exitCode = exitCodes.failed;
+  if (json) io.setExitCode(exitCodes.failed);
   else {
     const count = problems.length === 1 ? 'a problem is' : `${problems.length} problems are`;
     throw new CommandFailure(
@@ -59,12 +60,12 @@ function migrate(file: string, { output, force, json }: MigrateOptions): void {
 }
 
 /** Files on this host are not validated: the configuration may be for another one. `name`: the file in the messages. */
-function validate(text: string, name: string): Validated {
-  const folder = mkdtempSync(join(tmpdir(), 'opengslb-migrate-'));
+function validate(io: Io, text: string, name: string): Validated {
+  const folder = io.files.mkdtempSync(join(io.temporaryFolder(), 'opengslb-migrate-'));
   const path = join(folder, 'configuration.yaml');
   try {
-    writeFileSync(path, text, { mode: 0o600 });
-    const { warnings } = readConfiguration({ path, environment: process.env, hostProblems: () => [] });
+    io.files.writeFileSync(path, text, { mode: 0o600 });
+    const { warnings } = readConfiguration(io, { path, environment: io.env, hostProblems: () => [] });
     return { warnings: warnings.map((line) => line.replace(path, plain(name))), problems: [] };
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error;
@@ -74,15 +75,15 @@ function validate(text: string, name: string): Validated {
     );
     return { warnings: [], problems };
   } finally {
-    rmSync(folder, { recursive: true });
+    io.files.rmSync(folder, { recursive: true });
   }
 }
 
-function write(output: string, text: string, replace: boolean): void {
+function write(files: Files, output: string, text: string, replace: boolean): void {
   try {
     // A replaced file keeps its mode.
-    if (replace && statSync(output, { throwIfNoEntry: false })?.isFile()) chmodSync(output, 0o600);
-    writeFileSync(output, text, { mode: 0o600, flag: replace ? 'w' : 'wx' });
+    if (replace && files.statSync(output, { throwIfNoEntry: false })?.isFile()) files.chmodSync(output, 0o600);
+    files.writeFileSync(output, text, { mode: 0o600, flag: replace ? 'w' : 'wx' });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     throw new CommandFailure(`${plain(output)} exists`, exitCodes.failed, 'choose another file, or replace it with --force');

@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import { reloadFile } from '../../../api/operations/configuration/reload.ts';
 import { yes } from '../../client/client.ts';
+import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason, warnOfTrial } from '../../terminal/change.ts';
 import { commandWith, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { warnOfZones, type ZoneWarnings, zoneWarningsIn } from '../../terminal/zone-warnings.ts';
@@ -11,20 +12,20 @@ interface ReloadFlags extends ChangeFlags {
   readonly reason?: string;
 }
 
-export function configReloadCommand(): Command {
+export function configReloadCommand(io: Io): Command {
   return withNodeFlags(commandWith('reload', 'Reload the configuration of nodes', 'opengslb config reload'))
     .option('--force', 'bypass of safety checks')
     .option('--reason <text>', 'reason, required with --force')
     .option('--key <key>', 'idempotency key of an earlier request', idempotencyKey)
-    .action(reload);
+    .action((flags: ReloadFlags) => reload(io, flags));
 }
 
-async function reload({ reason, ...flags }: ReloadFlags): Promise<void> {
+async function reload(io: Io, { reason, ...flags }: ReloadFlags): Promise<void> {
   const { force = false } = flags;
   requireReason(force, reason);
   const variables = new Set<string>();
   const responses: ZoneWarnings[] = [];
-  await applyToNodes(flags, {
+  await applyToNodes(io, flags, {
     summary: {
       get fields() {
         return zoneWarningsIn(responses.find((each) => each.zone_warnings) ?? {});
@@ -32,8 +33,8 @@ async function reload({ reason, ...flags }: ReloadFlags): Promise<void> {
     },
     apply: async (client, key) => {
       const outcome = await client.call(reloadFile, { query: { reason, force: yes(force) }, key });
-      for (const change of outcome.replaced_changes) warn(`the file affects a change at run time: ${change}`);
-      warnOfTrial(outcome);
+      for (const change of outcome.replaced_changes) warn(io, `the file affects a change at run time: ${change}`);
+      warnOfTrial(io, outcome);
       for (const name of outcome.environment_variables) variables.add(name);
       responses.push(outcome);
       const result = outcome.position === null ? 'unchanged' : 'reloaded';
@@ -41,6 +42,6 @@ async function reload({ reason, ...flags }: ReloadFlags): Promise<void> {
       return settings.length === 0 ? result : `${result}; restart the node to apply ${settings.join(', ')}`;
     },
   });
-  warnOfZones(responses);
-  if (variables.size > 0) warn(`environment variables keep their values until a restart: ${[...variables].join(', ')}`);
+  warnOfZones(io, responses);
+  if (variables.size > 0) warn(io, `environment variables keep their values until a restart: ${[...variables].join(', ')}`);
 }

@@ -5,15 +5,16 @@ import type { Configuration } from '../../../events/settings/configuration.ts';
 import { ConfigurationError, type Problem } from '../../../inputs/configuration/problem.ts';
 import { type ReadConfiguration, type ReadConfigurationOptions, readConfiguration } from '../../../inputs/configuration/read.ts';
 import { counted } from '../../../projections/problems/words.ts';
+import type { Io } from '../../io.ts';
+import { style } from '../../terminal/colours.ts';
 import { laterLines } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
-import { style } from '../../terminal/table.ts';
 import { configExportCommand } from './config-export.ts';
 import { configMigrateCommand } from './config-migrate.ts';
 import { configReloadCommand } from './config-reload.ts';
 
-export function configCommand(): Command {
+export function configCommand(io: Io): Command {
   const example = 'opengslb config validate config/minimal.yaml';
   return commandWith('config', 'Manage configurations', example)
     .addCommand(
@@ -21,11 +22,11 @@ export function configCommand(): Command {
         .argument('<file>', 'configuration file, or - for standard input')
         .option('--no-host', 'without the files, folders and addresses of this host')
         .option('--json', 'output as JSON')
-        .action(validate),
+        .action((path: string, options: ValidateOptions) => validate(io, path, options)),
     )
-    .addCommand(configMigrateCommand())
-    .addCommand(configExportCommand())
-    .addCommand(configReloadCommand());
+    .addCommand(configMigrateCommand(io))
+    .addCommand(configExportCommand(io))
+    .addCommand(configReloadCommand(io));
 }
 
 interface ValidateOptions {
@@ -33,19 +34,19 @@ interface ValidateOptions {
   readonly host: boolean;
 }
 
-async function validate(path: string, { json, host }: ValidateOptions): Promise<void> {
-  const found = host ? await readWithHost(path) : await readWithoutHost(path);
-  if (json) printJson(asJson(found));
+async function validate(io: Io, path: string, { json, host }: ValidateOptions): Promise<void> {
+  const found = host ? await readWithHost(io, path) : await readWithoutHost(io, path);
+  if (json) printJson(io, asJson(found));
   if (found instanceof ConfigurationError) {
     if (!json) throw found;
-    process.exitCode = exitCodes.failed;
+    io.setExitCode(exitCodes.failed);
     return;
   }
   if (json) return;
-  found.warnings.forEach(warn);
+  for (const text of found.warnings) warn(io, text);
   const files = found.files.length === 1 ? '' : ` (${found.files.length} files)`;
-  process.stdout.write(`${style.good('valid')}: ${path}${files}, ${found.configuration.mode} with ${contentsOf(found.configuration)}\n`);
-  if (host) for (const note of laterLines(found.notes)) process.stdout.write(`note: ${note}\n`);
+  io.stdout.write(`${style.good('valid')}: ${path}${files}, ${found.configuration.mode} with ${contentsOf(found.configuration)}\n`);
+  if (host) for (const note of laterLines(io, found.notes)) io.stdout.write(`note: ${note}\n`);
 }
 
 function contentsOf({ mode, domains, agent, monitor }: Configuration): string {
@@ -59,24 +60,28 @@ function contentsOf({ mode, domains, agent, monitor }: Configuration): string {
   return `${counted(count, what)}${others}`;
 }
 
-async function readWithoutHost(path: string): Promise<ReadConfiguration | ConfigurationError> {
-  const { capacityProblems } = await import('../../../inputs/health/scheduling/capacity.ts');
-  return read(path, (configuration) => capacityProblems(configuration, Number.POSITIVE_INFINITY));
+async function readWithoutHost(io: Io, path: string): Promise<ReadConfiguration | ConfigurationError> {
+  const { capacityProblems } = await io.time.waitFor(import('../../../inputs/health/scheduling/capacity.ts'));
+  return read(io, path, (configuration) => capacityProblems(configuration, Number.POSITIVE_INFINITY));
 }
 
 /** Also finds what a start on this host would reject. */
-async function readWithHost(path: string): Promise<ReadConfiguration | ConfigurationError> {
+async function readWithHost(io: Io, path: string): Promise<ReadConfiguration | ConfigurationError> {
   // Other commands do not need these modules.
-  const { hostProblems, logProblems } = await import('../../../nodes/host-problems.ts');
-  const found = read(path, hostProblems);
+  const { hostProblems, logProblems } = await io.time.waitFor(import('../../../nodes/host-problems.ts'));
+  const found = read(io, path, (configuration) => hostProblems(io, configuration));
   if (found instanceof ConfigurationError) return found;
-  const ofLog = await logProblems(found.configuration);
-  return ofLog.length === 0 ? found : read(path, (configuration) => [...hostProblems(configuration), ...ofLog]);
+  const ofLog = await logProblems(io, found.configuration);
+  return ofLog.length === 0 ? found : read(io, path, (configuration) => [...hostProblems(io, configuration), ...ofLog]);
 }
 
-function read(path: string, hostProblems: NonNullable<ReadConfigurationOptions['hostProblems']>): ReadConfiguration | ConfigurationError {
+function read(
+  io: Io,
+  path: string,
+  hostProblems: NonNullable<ReadConfigurationOptions['hostProblems']>,
+): ReadConfiguration | ConfigurationError {
   try {
-    return readConfiguration({ path, environment: process.env, hostProblems });
+    return readConfiguration(io, { path, environment: io.env, hostProblems });
   } catch (error) {
     if (error instanceof ConfigurationError) return error;
     throw error;

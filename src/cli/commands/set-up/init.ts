@@ -4,6 +4,7 @@ import { domainName } from '../../../base/values/scalars.ts';
 import { cidr } from '../../../events/settings/fields.ts';
 import { containerHostFiles, withWildcard } from '../../../nodes/install/container-host.ts';
 import { firstOverwatch, overwatchFiles } from '../../../nodes/install/overwatch-files.ts';
+import type { Io } from '../../io.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
 import { asked, completeSetup, newNodeOf, parsedBy, type SetupFlags, withSetupFlags } from '../../terminal/node-setup.ts';
 import { runInForeground } from '../run/run-node.ts';
@@ -21,19 +22,19 @@ const zoneName = parsedBy(
 const network = parsedBy(cidr, 'a network such as 192.0.2.0/24');
 const networks = (text: string, before: readonly string[] = []): string[] => [...before, network(text)];
 
-export function initCommand(): Command {
+export function initCommand(io: Io): Command {
   const command = commandWith('init', 'Set up the first overwatch', 'opengslb init --zone gslb.example.com --address 192.0.2.53')
     .addOption(new Option('--zone <name>', 'zone that is delegated to the overwatches').env('OPENGSLB_ZONE').argParser(zoneName))
     .option('--server-network <cidr>', 'network of servers (repeatable; default: private networks)', networks)
     .option('--api-network <cidr>', 'network of operators and pipelines (repeatable; default: this host)', networks);
   return withSetupFlags(command).action(async (flags: InitFlags) => {
-    const zone = flags.zone ?? (await asked('--zone', 'zone to serve, such as gslb.example.com', zoneName));
-    const node = await newNodeOf('overwatch', flags);
-    const first = { ...firstOverwatch(zone, flags.serverNetwork), apiNetworks: flags.apiNetwork };
+    const zone = flags.zone ?? (await asked(io, '--zone', 'zone to serve, such as gslb.example.com', zoneName));
+    const node = await newNodeOf(io, 'overwatch', flags);
+    const first = { ...firstOverwatch(io.randomness, zone, flags.serverNetwork), apiNetworks: flags.apiNetwork };
     const files = flags.containers
-      ? containerHostFiles(node, withWildcard(first, zone), flags.privateAddress)
-      : overwatchFiles(node, first);
-    completeSetup({ mode: 'overwatch', node, files, nameserver: 'ns1' }, flags);
-    if (flags.foreground) await runInForeground({ config: node.config, mode: 'overwatch' });
+      ? containerHostFiles(io.randomness, node, withWildcard(io.randomness, first, zone), flags.privateAddress)
+      : overwatchFiles(io.randomness, node, first);
+    await completeSetup(io, { mode: 'overwatch', node, files, nameserver: 'ns1' }, flags);
+    if (flags.foreground) await runInForeground(io, { config: node.config, mode: 'overwatch' });
   });
 }

@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
 import type { Answer } from '../../client/client.ts';
 import { requestEach } from '../../client/many-nodes.ts';
+import type { Io } from '../../io.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -25,7 +26,7 @@ interface InviteFlags extends NodeFlags {
   readonly replace?: string;
 }
 
-export function inviteCommand(): Command {
+export function inviteCommand(io: Io): Command {
   const examples = ['opengslb invite overwatch --ttl 10m', 'opengslb invite overwatch --replace ns1'];
   const overwatch = commandWith('overwatch', 'Invite an overwatch', ...examples).option(
     '--replace <peer>',
@@ -36,10 +37,10 @@ export function inviteCommand(): Command {
     .option('--region <name>', 'only region (default: selected at the join)')
     .option('--health-path <path>', 'path of the health checks (default: /health)');
   return commandWith('invite', 'Invite nodes and Kubernetes clusters', 'opengslb invite overwatch')
-    .addCommand(inviting('overwatch', overwatch))
-    .addCommand(inviting('agent', agent))
-    .addCommand(clusterCommand())
-    .addCommand(cancelCommand());
+    .addCommand(inviting(io, 'overwatch', overwatch))
+    .addCommand(inviting(io, 'agent', agent))
+    .addCommand(clusterCommand(io))
+    .addCommand(cancelCommand(io));
 }
 
 function addBackend(text: string, before: readonly Backend[] = []): readonly Backend[] {
@@ -52,7 +53,7 @@ function countFlag(text: string): number {
   throw new InvalidArgumentError('Expected a number from 1 to 100.');
 }
 
-function inviting(role: 'overwatch' | 'agent', command: Command): Command {
+function inviting(io: Io, role: 'overwatch' | 'agent', command: Command): Command {
   command
     .option('--count <number>', 'number of tokens, one for each node (default: 1)', countFlag)
     .option('--ttl <duration>', 'lifetime of the tokens, at most 7d (default: 1h)', durationFlag);
@@ -62,9 +63,9 @@ function inviting(role: 'overwatch' | 'agent', command: Command): Command {
       role === 'overwatch'
         ? { role, count, ttl, replace }
         : { role, count, ttl, backends: [...(backends ?? [])], region, health_path: healthPath };
-    const answer = await requestOne(flags, (client) => client.call(createInvitations, { body }));
-    if (flags.json) printJson(answer);
-    else printTokens(role, answer);
+    const answer = await requestOne(io, flags, (client) => client.call(createInvitations, { body }));
+    if (flags.json) printJson(io, answer);
+    else printTokens(io, role, answer);
     const outdated = answer.replaces?.outdated_peers ?? [];
     if (outdated.length > 0)
       throw new CommandFailure(
@@ -87,7 +88,7 @@ interface ClusterFlags extends NodeFlags {
 
 const addItems = (text: string, before: readonly string[] = []): string[] => [...before, ...text.split(',').map((item) => item.trim())];
 
-function clusterCommand(): Command {
+function clusterCommand(io: Io): Command {
   const command = commandWith('cluster', 'Invite a Kubernetes cluster', "opengslb invite cluster --region eu --names '*.apps.example.com'")
     .requiredOption('--region <name>', 'region of its load balancers')
     .requiredOption('--names <domains>', 'domains that it may serve; a wildcard includes the names below it (repeatable)', addItems)
@@ -108,15 +109,17 @@ function clusterCommand(): Command {
       replace,
       ttl,
     } as const;
-    const answer = await requestOne(flags, (client) => client.call(createInvitations, { body }));
-    if (flags.json) printJson(answer);
+    const answer = await requestOne(io, flags, (client) => client.call(createInvitations, { body }));
+    if (flags.json) printJson(io, answer);
     else {
-      process.stdout.write(`${answer.tokens.map(plain).join('\n')}\n`);
+      io.stdout.write(`${answer.tokens.map(plain).join('\n')}\n`);
       warn(
+        io,
         `the token is a secret, and admits cluster ${name ?? region} until ${minuteOf(answer.expires_at)}: helm install --set token=TOKEN`,
       );
       if (replace)
         warn(
+          io,
           'the new terms apply now, and an agent with its Secret needs no token. In another cluster, the token replaces all names: use --name',
         );
     }
@@ -126,21 +129,21 @@ function clusterCommand(): Command {
   });
 }
 
-function printTokens(role: string, { tokens, expires_at: end, replaces }: Answer<typeof createInvitations>): void {
-  process.stdout.write(`${tokens.map(plain).join('\n')}\n`);
-  warn(`a token is a secret, and admits one ${role} until ${minuteOf(end)}: opengslb join TOKEN --address IP`);
+function printTokens(io: Io, role: string, { tokens, expires_at: end, replaces }: Answer<typeof createInvitations>): void {
+  io.stdout.write(`${tokens.map(plain).join('\n')}\n`);
+  warn(io, `a token is a secret, and admits one ${role} until ${minuteOf(end)}: opengslb join TOKEN --address IP`);
   if (replaces === undefined) return;
   const unchanged = replaces.address === null ? '' : `. With --address ${replaces.address}, the parent zone needs no change`;
-  warn(`the join replaces ${replaces.name} for good${unchanged}`);
+  warn(io, `the join replaces ${replaces.name} for good${unchanged}`);
 }
 
-function cancelCommand(): Command {
+function cancelCommand(io: Io): Command {
   const command = commandWith('cancel', 'Cancel all unused join tokens', 'opengslb invite cancel');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
-    const outcomes = await requestEach(await nodesOf(flags), (client) => client.call(cancelInvitations));
+    const outcomes = await requestEach(await nodesOf(io, flags), (client) => client.call(cancelInvitations));
     const results = outcomes.flatMap((outcome) => (outcome.ok ? [{ endpoint: outcome.endpoint, ...outcome.value }] : []));
-    if (flags.json) printJson({ results });
-    else for (const { endpoint, cancelled } of results) process.stdout.write(`${endpoint}: ${cancelled} cancelled\n`);
+    if (flags.json) printJson(io, { results });
+    else for (const { endpoint, cancelled } of results) io.stdout.write(`${endpoint}: ${cancelled} cancelled\n`);
     for (const outcome of outcomes) if (!outcome.ok) throw outcome.error;
   });
 }

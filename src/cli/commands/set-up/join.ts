@@ -1,10 +1,10 @@
 /** `opengslb join TOKEN`: sets up an overwatch or an agent with what its inviter sends. */
-import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { agentFiles } from '../../../nodes/install/agent-files.ts';
 import { containerHostFiles } from '../../../nodes/install/container-host.ts';
 import { overwatchFiles } from '../../../nodes/install/overwatch-files.ts';
 import { InviterUnreachable, parseJoinToken, redeemToken } from '../../../nodes/install/redeem-token.ts';
+import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, warn } from '../../terminal/node-flags.ts';
 import { completeSetup, newNodeOf, type Setup, type SetupFlags, withSetupFlags } from '../../terminal/node-setup.ts';
@@ -14,13 +14,13 @@ interface JoinFlags extends SetupFlags {
   readonly region?: string;
 }
 
-export function joinCommand(): Command {
+export function joinCommand(io: Io): Command {
   const examples = ['opengslb join TOKEN --address 198.51.100.53', 'opengslb join - --address 192.0.2.10 --region eu < token'];
   const command = commandWith('join', 'Set up a node with a join token', ...examples)
     .argument('<token>', 'token from "opengslb invite", or - for standard input (safer)')
     .option('--region <name>', 'region of an agent');
   return withSetupFlags(command).action(async (argument: string, flags: JoinFlags) => {
-    const token = parseJoinToken((argument === '-' ? readFileSync(0, 'utf8') : argument).trim());
+    const token = parseJoinToken((argument === '-' ? io.files.readFileSync(0, 'utf8') : argument).trim());
     if (token === undefined)
       throw new CommandFailure('this is not a join token', exitCodes.usage, 'copy one whole line from "opengslb invite"');
     const { role: mode } = token;
@@ -35,28 +35,28 @@ export function joinCommand(): Command {
     if (unused !== undefined)
       throw new CommandFailure(`the token is for an ${mode}, which has no ${unused}`, exitCodes.usage, 'leave it out');
 
-    const node = await newNodeOf(mode, flags);
-    const { admission, certificate } = await redeemToken({ ...token, role: mode }, node, { region, containers }).catch((error) => {
+    const node = await newNodeOf(io, mode, flags);
+    const { admission, certificate } = await redeemToken(io, { ...token, role: mode }, node, { region, containers }).catch((error) => {
       throw error instanceof InviterUnreachable ? new CommandFailure(error.message, exitCodes.unreachable, error.remedy) : error;
     });
-    if (admission.role === 'agent') completeSetup({ mode, node, files: agentFiles(node, admission) }, flags);
+    if (admission.role === 'agent') await completeSetup(io, { mode, node, files: agentFiles(node, admission) }, flags);
     else {
       const { nameserver, addedZones, notes, replaced } = admission;
       const files = containers
-        ? containerHostFiles(node, admission, flags.privateAddress, certificate)
-        : overwatchFiles(node, admission, certificate);
-      completeSetup({ mode, node, files, nameserver, addedZones, notes, replaced }, flags);
-      if (replaced !== undefined) reportMissing(replaced, flags);
+        ? containerHostFiles(io.randomness, node, admission, flags.privateAddress, certificate)
+        : overwatchFiles(io.randomness, node, admission, certificate);
+      await completeSetup(io, { mode, node, files, nameserver, addedZones, notes, replaced }, flags);
+      if (replaced !== undefined) reportMissing(io, replaced, flags);
     }
-    if (flags.foreground) await runInForeground({ config: node.config, mode });
+    if (flags.foreground) await runInForeground(io, { config: node.config, mode });
   });
 }
 
 /** A node in the foreground starts all the same. */
-function reportMissing({ name, missing }: NonNullable<Setup['replaced']>, { foreground }: JoinFlags): void {
+function reportMissing(io: Io, { name, missing }: NonNullable<Setup['replaced']>, { foreground }: JoinFlags): void {
   if (missing.length === 0) return;
   const message = `this node is set up, but the old ${name} is still trusted by ${missing.join(', ')}`;
   const remedy = 'they follow when they are reachable; upgrade those that "opengslb peers list" shows as outdated';
   if (!foreground) throw new CommandFailure(message, exitCodes.unreachable, remedy);
-  warn(`${message}: ${remedy}`);
+  warn(io, `${message}: ${remedy}`);
 }

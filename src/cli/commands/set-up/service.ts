@@ -13,6 +13,7 @@ import {
 } from '../../../nodes/service/installation.ts';
 import { openLogFile } from '../../../nodes/service/log-file.ts';
 import { runService } from '../../../nodes/service/run-service.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
 import { defaultConfiguration } from '../run/run-node.ts';
@@ -22,7 +23,7 @@ interface ServiceFlags {
 }
 
 export function serviceCommand(): Command {
-  const withConfig = (command: Command) => command.option('--config <file>', 'agent configuration file', defaultConfiguration);
+  const withConfig = (command: Command) => command.option('--config <file>', 'agent configuration file', defaultConfiguration(process.env));
   const script = process.argv[1] as string;
   const install = commandWith('install', 'Install the agent as a Windows service', 'opengslb service install');
   const remove = commandWith('remove', 'Remove the Windows service', 'opengslb service remove');
@@ -40,7 +41,7 @@ async function installService(script: string, config: string): Promise<void> {
   requireWindows();
   const { readConfiguration } = await import('../../../inputs/configuration/read.ts');
   // The service does not have the variables of this terminal.
-  readConfiguration({ path: config, mode: 'agent', environment: {} });
+  readConfiguration(machine, { path: config, mode: 'agent', environment: {} });
   const folder = serviceFolder();
   mkdirSync(folder, { recursive: true });
   const [create, ...configure] = installCommands({ node: process.execPath, script, config, folder });

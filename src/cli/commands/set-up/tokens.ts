@@ -1,7 +1,7 @@
 /** `opengslb tokens`: API tokens that all overwatches accept. A change goes to one overwatch, which asks its peers. */
-import { randomBytes, randomUUID } from 'node:crypto';
 import { type Command, Option } from 'commander';
 import { createApiToken, listApiTokens, revokeApiToken, tokenActions, tokenRoles } from '../../../api/operations/api-tokens.ts';
+import type { Io } from '../../io.ts';
 import { confirmationRows, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -16,7 +16,7 @@ interface CreateFlags extends NodeFlags {
   readonly ttl?: string;
 }
 
-export function tokensCommand(): Command {
+export function tokensCommand(io: Io): Command {
   const example = 'opengslb tokens create ci --role operator --ttl 2160h';
   const creating = commandWith('create', 'Create a token, and print it once', example)
     .argument('<name>', 'name, recorded with its changes')
@@ -27,46 +27,46 @@ export function tokensCommand(): Command {
     .option('--ttl <duration>', 'time until it expires (default: never)', durationFlag);
   const revoking = commandWith('revoke', 'Revoke a token for good', 'opengslb tokens revoke ci').argument('<name>', 'name of the token');
   return commandWith('tokens', 'Manage API tokens', 'opengslb tokens list')
-    .addCommand(withNodeFlags(commandWith('list', 'List tokens', 'opengslb tokens list')).action(list))
-    .addCommand(withNodeFlags(creating).action(create))
-    .addCommand(withNodeFlags(revoking).action(revoke));
+    .addCommand(withNodeFlags(commandWith('list', 'List tokens', 'opengslb tokens list')).action((flags: NodeFlags) => list(io, flags)))
+    .addCommand(withNodeFlags(creating).action((name: string, flags: CreateFlags) => create(io, name, flags)))
+    .addCommand(withNodeFlags(revoking).action((name: string, flags: NodeFlags) => revoke(io, name, flags)));
 }
 
-async function list(flags: NodeFlags): Promise<void> {
-  const { tokens } = await requestOne(flags, (client) => client.call(listApiTokens));
-  if (flags.json) return printJson({ tokens });
+async function list(io: Io, flags: NodeFlags): Promise<void> {
+  const { tokens } = await requestOne(io, flags, (client) => client.call(listApiTokens));
+  if (flags.json) return printJson(io, { tokens });
   const rows = tokens.map(({ name, role, services = [], actions = [], source, status, expires_at = 'never', created_by = '' }) =>
     [name, role, [...actions, ...services].join(', '), source, status, expires_at, created_by].map(plain),
   );
   const head = ['name', 'role', 'limits', 'source', 'status', 'expires', 'created by'];
-  process.stdout.write(`${rows.length === 0 ? 'no tokens' : columns(head, rows)}\n`);
+  io.stdout.write(`${rows.length === 0 ? 'no tokens' : columns(head, rows)}\n`);
 }
 
-async function create(name: string, flags: CreateFlags): Promise<void> {
+async function create(io: Io, name: string, flags: CreateFlags): Promise<void> {
   const { role, kind, services, actions, ttl } = flags;
-  const secret = `opengslb_${randomBytes(32).toString('base64url')}`;
-  const request = { body: { name, role, kind, services, actions, ttl, secret }, key: randomUUID() };
-  const { change } = await requestOne(flags, (client) => client.call(createApiToken, request));
+  const secret = `opengslb_${io.randomness.bytes(32).toString('base64url')}`;
+  const request = { body: { name, role, kind, services, actions, ttl, secret }, key: io.randomness.uuid() };
+  const { change } = await requestOne(io, flags, (client) => client.call(createApiToken, request));
   const overwatches = change?.overwatches ?? [];
-  if (flags.json) printJson({ name, token: secret, change });
+  if (flags.json) printJson(io, { name, token: secret, change });
   else {
-    process.stdout.write(`${secret}\n`);
-    process.stderr.write(`${[`token ${name} is shown only now`, ...confirmationRows(overwatches)].join('\n')}\n`);
+    io.stdout.write(`${secret}\n`);
+    io.stderr.write(`${[`token ${name} is shown only now`, ...confirmationRows(overwatches)].join('\n')}\n`);
   }
   requireMember(overwatches, '');
   requireCurrentReleases(overwatches, '');
 }
 
-async function revoke(name: string, flags: NodeFlags): Promise<void> {
-  const request = { params: { name }, key: randomUUID() };
-  const { tokens, change } = await requestOne(flags, async (client) => ({
+async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
+  const request = { params: { name }, key: io.randomness.uuid() };
+  const { tokens, change } = await requestOne(io, flags, async (client) => ({
     ...(await client.call(listApiTokens)),
     ...(await client.call(revokeApiToken, request)),
   }));
   const overwatches = change?.overwatches ?? [];
-  if (flags.json) printJson({ name, change });
-  else process.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches)].join('\n')}\n`);
-  if (tokens.some((token) => token.name === name && token.source === 'file')) warn(`the token ${name} of api.tokens stays valid`);
+  if (flags.json) printJson(io, { name, change });
+  else io.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches)].join('\n')}\n`);
+  if (tokens.some((token) => token.name === name && token.source === 'file')) warn(io, `the token ${name} of api.tokens stays valid`);
   requireMember(overwatches, '');
   const lacking = overwatches.filter(({ status, cause }) => status !== 'applied' && status !== 'replaced' && cause !== 'earlier-release');
   if (lacking.length === 0) return requireCurrentReleases(overwatches, '');

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { fingerprintOfOverwatch } from '../../../cluster/identity/node-identity.ts';
+import { machine as realMachine } from '../../../platform/host/machine.ts';
 import type { Child } from '../child.ts';
 import { createDemoClient } from '../client.ts';
 import { createClientLog } from '../client-log.ts';
@@ -84,7 +85,7 @@ export async function openAgentEnvironment(options: AgentEnvironmentOptions): Pr
   const startOverwatch = (machine: Machine) => {
     const peers = (ports.peers === undefined ? [] : machines.overwatches).map(({ name, address }) => ({
       url: `https://${address}:${ports.peers}`,
-      fingerprint: fingerprintOfOverwatch(join(folder, name, 'secrets'), name, clock.now()),
+      fingerprint: fingerprintOfOverwatch(realMachine, join(folder, name, 'secrets'), name, clock.now()),
     }));
     const validates = !withoutHealthChecks.includes(machine.name);
     return startNode(machine, 'overwatch', machineOverwatchText(machine, { ...machines, ports, secrets, validates, peers }));

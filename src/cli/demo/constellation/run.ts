@@ -3,6 +3,7 @@
  * Arguments: the `opengslb` program, an empty folder, and `namespaces` or `loopback`.
  */
 import { systemClock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { DemoError } from '../demo-error.ts';
 import type { ConstellationMessage } from './messages.ts';
 import { runScenario } from './scenario.ts';
@@ -17,7 +18,7 @@ const hasNetworks = place === 'namespaces';
 try {
   const site = hasNetworks ? await namespaceSite() : await loopbackSite();
   const { signal } = interruption;
-  const summary = await runScenario({ program, folder, site, hasNetworks, clock: systemClock(), signal, report: send });
+  const summary = await runScenario({ program, folder, site, hasNetworks, clock: systemClock(machine.time), signal, report: send });
   send({ kind: 'ended', summary });
 } catch (error) {
   if (!(error instanceof DemoError)) throw error;

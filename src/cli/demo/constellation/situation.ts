@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { listLeases } from '../../../api/operations/leases.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { requestJson } from '../../../platform/http-request.ts';
 import { createResolver, type DnsServer } from '../resolver.ts';
 import { type Host, type HostName, type Site, services } from './hosts.ts';
@@ -63,7 +64,7 @@ export async function readSituation({ site, running, nameserver, clock }: Situat
 }
 
 async function fetchBody<T>(url: string, schema: z.ZodType<T>): Promise<T> {
-  const response = await requestJson(url, { timeoutMs: requestTimeoutMs, bytesMax: 1_048_576 });
+  const response = await requestJson(machine, url, { timeoutMs: requestTimeoutMs, bytesMax: 1_048_576 });
   return schema.parse(response.json());
 }
 

@@ -6,9 +6,11 @@ import { createEngine, type Listener } from '../../../engine/engine.ts';
 import { openMemoryLog } from '../../../engine/log/memory-log.ts';
 import { openReplaySource } from '../../../engine/log/offline-log.ts';
 import { virtualClock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { trusted } from '../../../projections/agents/trust.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
 import type { State } from '../../../projections/state.ts';
+import { machineIo } from '../../machine-io.ts';
 import { service } from '../servers.ts';
 import type { Observation } from './place-table.ts';
 import { type Place, places, type RegionName, regionNames } from './places.ts';
@@ -36,10 +38,10 @@ export async function replayObservations(path: string): Promise<readonly Observa
       observations.push({ kind: 'assigned', place: place.name, region, afterMs });
     }
   };
-  const { source, close } = await openReplaySource(path, { skipBad: false });
+  const { source, close } = await openReplaySource(machineIo, path, { skipBad: false });
   const world = { clock: virtualClock(0), random: () => 0, log: openMemoryLog({ node: source.node }) };
   try {
-    await createEngine(world, [onChange], () => {}).fold(source);
+    await createEngine(machine.time, world, [onChange], () => {}).fold(source);
   } finally {
     await close();
   }

@@ -4,9 +4,10 @@
  * requests and is reported once.
  */
 
-import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { splitHostPort } from '../../../base/values/host-port.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Network } from '../../../platform/host/network.ts';
 import { WatchedThread } from '../../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../../platform/worker-url.ts';
 import { type Address, normalizeMemberAddress } from '../swim/address.ts';
@@ -35,8 +36,8 @@ export interface GossipChannel {
   close(): Promise<void>;
 }
 
-export async function openLocalChannel(settings: MemberSettings, notify: Notify): Promise<GossipChannel> {
-  const member = await startMember(settings, notify);
+export async function openLocalChannel(host: Host, settings: MemberSettings, notify: Notify): Promise<GossipChannel> {
+  const member = await startMember(host, settings, notify);
   return { started: member.started, post: member.execute, close: async () => {} };
 }
 
@@ -94,6 +95,7 @@ interface PendingRequest {
 }
 
 export async function openGossipClient(
+  network: Network,
   openChannel: (notify: Notify) => Promise<GossipChannel>,
   listeners: GossipListeners,
 ): Promise<Gossip> {
@@ -151,7 +153,7 @@ export async function openGossipClient(
   }
 
   async function join(addresses: readonly string[], remember: boolean): Promise<readonly JoinOutcome[]> {
-    const targets = await Promise.all(addresses.map(resolveTarget));
+    const targets = await Promise.all(addresses.map((address) => resolveTarget(network, address)));
     const resolved = targets.flatMap((target) => ('failure' in target ? [] : target.addresses));
     const results = [...(await send({ type: 'join', addresses: resolved, remember }))];
     return targets.map((target, index) => {
@@ -210,9 +212,9 @@ function applyUpdate(members: Map<string, Member>, { change, member }: MemberUpd
   else members.set(member.name, member);
 }
 
-async function resolveTarget(address: string) {
+async function resolveTarget(network: Network, address: string) {
   try {
-    return { addresses: await resolveAddress(address) };
+    return { addresses: await resolveAddress(network, address) };
   } catch (error) {
     if (error instanceof GossipError) return { failure: `${error.message}; ${error.remedy}` };
     throw error;
@@ -228,14 +230,14 @@ export function outcomeOf(address: string, results: readonly JoinResult[]): Join
 const defaultPort = 7946;
 
 /** Resolves `host:port` or `host` to all its addresses. Throws a `GossipError`. */
-export async function resolveAddress(text: string, portIfOmitted = defaultPort): Promise<readonly Address[]> {
+export async function resolveAddress(network: Network, text: string, portIfOmitted = defaultPort): Promise<readonly Address[]> {
   const { host, port = portIfOmitted } = splitHostPort(text);
   const isHost = text.startsWith('[') ? isIP(host) === 6 : isIP(host) !== 0 || /^[^:[\]\s]+$/.test(host);
   if (!isHost || port > 65_535)
     throw new GossipError('gossip-address-invalid', `invalid member address "${text}"`, 'use host:port, such as 192.0.2.7:7946');
   if (isIP(host) !== 0) return [{ address: normalizeMemberAddress(host), port }];
   try {
-    const found = await lookup(host, { all: true });
+    const found = await network.lookup(host);
     return found.map(({ address }) => ({ address: normalizeMemberAddress(address), port }));
   } catch (cause) {
     throw new GossipError(

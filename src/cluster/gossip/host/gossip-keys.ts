@@ -7,8 +7,9 @@
  *     line 2       primary key, in base64
  *     others       decryption keys
  */
-import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+
+import type { Files } from '../../../platform/host/files.ts';
+import type { Randomness } from '../../../platform/host/randomness.ts';
 import { replaceSynced } from '../../../platform/synced-files.ts';
 import {
   addKey,
@@ -31,8 +32,8 @@ import type { KeyAction } from './gossip-commands.ts';
 type KeyTexts = readonly [string, ...string[]];
 
 /** Generates a key of 32 random bytes, in base64. */
-export function generateGossipKey(): string {
-  return keyText(randomBytes(keyBytes));
+export function generateGossipKey(randomness: Randomness): string {
+  return keyText(randomness.bytes(keyBytes));
 }
 
 /** Creates a key ring from validated keys. Throws if one is invalid. */
@@ -92,9 +93,9 @@ export interface StoredKeys {
  *
  * Throws a `GossipError` if the file is damaged or cannot be read. `startGossip` validates the configured key.
  */
-export function openStoredKeys(file: string, configured: string): StoredKeys {
+export function openStoredKeys(files: Files, file: string, configured: string): StoredKeys {
   const configuredFingerprint = fingerprintOf(configured);
-  let texts = selectKeys(readStored(file), configured, configuredFingerprint);
+  let texts = selectKeys(readStored(files, file), configured, configuredFingerprint);
 
   /** Synchronous up to the running member, so that changes reach it in the order in which they were stored. */
   async function change(running: GossipKeys, action: KeyAction, key: string): Promise<GossipKeyOutcome> {
@@ -103,7 +104,7 @@ export function openStoredKeys(file: string, configured: string): StoredKeys {
     if (outcome.changed) {
       const byFingerprint = new Map([...texts, key].map((text) => [fingerprintOf(text), text]));
       const next = ring.keys.map(({ fingerprint }) => byFingerprint.get(fingerprint) as string) as unknown as KeyTexts;
-      const error = store(file, [configuredFingerprint, ...next]);
+      const error = store(files, file, [configuredFingerprint, ...next]);
       if (error !== undefined) return { error };
       texts = next;
     }
@@ -145,10 +146,10 @@ function selectKeys(stored: StoredFile | undefined, configured: string, configur
   return [configured];
 }
 
-function readStored(file: string): StoredFile | undefined {
+function readStored(files: Files, file: string): StoredFile | undefined {
   let lines: readonly string[];
   try {
-    lines = readFileSync(file, 'utf8').trimEnd().split('\n');
+    lines = files.readFileSync(file, 'utf8').trimEnd().split('\n');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     const reason = error instanceof Error ? error.message : String(error);
@@ -169,9 +170,9 @@ function readStored(file: string): StoredFile | undefined {
   );
 }
 
-function store(file: string, lines: readonly string[]): KeyError | undefined {
+function store(files: Files, file: string, lines: readonly string[]): KeyError | undefined {
   try {
-    replaceSynced(file, `${lines.join('\n')}\n`, 0o600);
+    replaceSynced(files, file, `${lines.join('\n')}\n`, 0o600);
     return undefined;
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);

@@ -5,6 +5,8 @@
 import assert from 'node:assert/strict';
 import { assertNever } from '../../../base/assert-never.ts';
 import { type Clock, systemClock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import type { Address } from '../swim/address.ts';
 import { createSwim, swimSettings } from '../swim/swim.ts';
 import type { Input, Member, MemberState, Output, Swim } from '../swim/swim-interface.ts';
@@ -55,11 +57,15 @@ interface RunningMember extends MemberParts {
 }
 
 /** Throws a `ListenError` if a socket cannot be bound. `notify` is never called during `execute`. */
-export async function startMember(settings: MemberSettings, notify: (notification: MemberNotification) => void): Promise<GossipMember> {
+export async function startMember(
+  host: Host,
+  settings: MemberSettings,
+  notify: (notification: MemberNotification) => void,
+): Promise<GossipMember> {
   const parts: MemberParts = {
     settings,
     notify,
-    clock: systemClock(),
+    clock: systemClock(host.time),
     ring: ringOf(settings.keys),
     inbox: createInbox(settings.limits),
     roundTrips: createRoundTrips(),
@@ -69,6 +75,7 @@ export async function startMember(settings: MemberSettings, notify: (notificatio
   // Messages that arrive before the protocol has started are dropped; their senders retry.
   let member: RunningMember | undefined;
   const transport = await openTransport(
+    host,
     {
       bind: settings.bind,
       limits: settings.limits,
@@ -78,33 +85,35 @@ export async function startMember(settings: MemberSettings, notify: (notificatio
       isMember: (address) => member !== undefined && isMemberAddress(member, address),
       now: parts.clock.now,
     },
-    transportEvents(() => member),
+    transportEvents(host.time, () => member),
   );
-  const running = startProtocol(parts, transport);
+  const running = startProtocol(host, parts, transport);
   member = running;
   running.timer.set(running.swim.nextDeadline());
   const self = running.swim.members().find(({ name }) => name === settings.name);
   assert(self !== undefined, 'the member list contains the local member');
   const started = { advertised: { address: self.address, port: self.port }, port: transport.port, self: compact(self) };
-  return { started, execute: (command) => executeCommand(running, command) };
+  return { started, execute: (command) => executeCommand(host.time, running, command) };
 }
 
-function startProtocol(parts: MemberParts, transport: Transport): RunningMember {
+function startProtocol(host: Host, parts: MemberParts, transport: Transport): RunningMember {
   const { settings, clock } = parts;
   const { name, meta, vsn, timing, rejoinIntervalMs, advertise } = settings;
   const self = { name, address: advertise.address, port: advertise.port === 0 ? transport.port : advertise.port, meta, vsn };
-  const swim = createSwim({ ...swimSettings(timing), rejoinIntervalMs }, self, Math.random, clock.now());
+  const swim = createSwim({ ...swimSettings(timing), rejoinIntervalMs }, self, host.randomness.number, clock.now());
   const receivedCount = () => transport.counts.datagrams.received + transport.counts.streams.receivedBytes;
   const member: RunningMember = {
     ...parts,
     transport,
     swim,
-    timer: createTimer(clock, receivedCount, () => step(member, { type: 'tick' })),
+    timer: createTimer(clock, receivedCount, () => step(host.time, member, { type: 'tick' })),
     joins: new Map(),
     metaUpdates: [],
     leaves: [],
     left: undefined,
-    udpProbes: createUdpProbes(clock, (message, to) => sendDatagram(member, { type: 'send', messages: [message], to, crc: false })),
+    udpProbes: createUdpProbes(clock, (message, to) =>
+      sendDatagram(host.time, member, { type: 'send', messages: [message], to, crc: false }),
+    ),
     memberAddresses: undefined,
     isBatchScheduled: false,
     isClosed: false,
@@ -112,7 +121,7 @@ function startProtocol(parts: MemberParts, transport: Transport): RunningMember 
   return member;
 }
 
-function transportEvents(current: () => RunningMember | undefined): TransportEvents {
+function transportEvents(time: Time, current: () => RunningMember | undefined): TransportEvents {
   const withMember = (action: (member: RunningMember) => void) => {
     const member = current();
     if (member !== undefined) action(member);
@@ -122,23 +131,23 @@ function transportEvents(current: () => RunningMember | undefined): TransportEve
       withMember((member) => {
         for (const message of messages) {
           member.received[message.type] += 1;
-          if (message.type === 'ack') member.roundTrips.acknowledged(message.seqNo, from, performance.now());
+          if (message.type === 'ack') member.roundTrips.acknowledged(message.seqNo, from, time.monotonic());
         }
         const others = messages.filter((message) => message.type !== 'ack' || !member.udpProbes.acknowledged(message.seqNo));
-        step(member, { type: 'datagram', messages: others, from });
+        step(time, member, { type: 'datagram', messages: others, from });
       }),
-    sendFailed: (to, remote) => withMember((member) => step(member, { type: 'sendFailed', to, remote })),
+    sendFailed: (to, remote) => withMember((member) => step(time, member, { type: 'sendFailed', to, remote })),
     request: (stream, message, from) =>
       withMember((member) => {
         countStreamMessage(member, message);
-        step(member, { type: 'request', stream, message, from });
+        step(time, member, { type: 'request', stream, message, from });
       }),
     response: (stream, message) =>
       withMember((member) => {
         countStreamMessage(member, message);
-        step(member, { type: 'response', stream, message });
+        step(time, member, { type: 'response', stream, message });
       }),
-    failed: (stream, reason) => withMember((member) => step(member, { type: 'streamFailed', stream, reason })),
+    failed: (stream, reason) => withMember((member) => step(time, member, { type: 'streamFailed', stream, reason })),
     broken: (error) =>
       withMember(async (member) => {
         if (member.isClosed) return;
@@ -154,17 +163,17 @@ function countStreamMessage({ received, transport }: RunningMember, message: Mes
 }
 
 /** Applies one input, and executes the outputs in order. */
-function step(member: RunningMember, input: Input): void {
+function step(time: Time, member: RunningMember, input: Input): void {
   if (member.isClosed) return;
-  for (const output of member.swim.step(input, member.clock.now())) executeOutput(member, output);
+  for (const output of member.swim.step(input, member.clock.now())) executeOutput(time, member, output);
   member.timer.set(member.swim.nextDeadline());
 }
 
-function executeOutput(member: RunningMember, output: Output) {
+function executeOutput(time: Time, member: RunningMember, output: Output) {
   const { transport, sent, inbox } = member;
   switch (output.type) {
     case 'send':
-      return sendDatagram(member, output);
+      return sendDatagram(time, member, output);
     case 'open':
       sent[output.message.type] += 1;
       return transport.open({ ...output, timeoutMs: Math.max(0, output.deadline - member.clock.now()) });
@@ -197,10 +206,10 @@ function executeOutput(member: RunningMember, output: Output) {
   }
 }
 
-function sendDatagram({ sent, roundTrips, transport }: RunningMember, { messages, to, crc }: Output & { type: 'send' }): void {
+function sendDatagram(time: Time, { sent, roundTrips, transport }: RunningMember, { messages, to, crc }: Output & { type: 'send' }): void {
   for (const message of messages) sent[message.type] += 1;
   const [first] = messages;
-  if (first?.type === 'ping') roundTrips.pinged(first.seqNo, to, performance.now());
+  if (first?.type === 'ping') roundTrips.pinged(first.seqNo, to, time.monotonic());
   transport.send(messages, to, crc);
 }
 
@@ -214,24 +223,28 @@ function respondToJoin(member: RunningMember, results: MemberResponses['join']):
 }
 
 /** Executes a command of the owner. A closed member does not respond. */
-function executeCommand(member: RunningMember, command: MemberCommand) {
+function executeCommand(time: Time, member: RunningMember, command: MemberCommand) {
   if (member.isClosed) return;
   switch (command.type) {
     case 'sendUser':
     case 'answerUser':
     case 'authenticated':
-      return step(member, command);
+      return step(time, member, command);
     case 'broadcast':
-      return step(member, { type: 'broadcastUser', bytes: command.bytes, ...(command.key === undefined ? {} : { key: command.key }) });
+      return step(time, member, {
+        type: 'broadcastUser',
+        bytes: command.bytes,
+        ...(command.key === undefined ? {} : { key: command.key }),
+      });
     case 'acknowledge':
       member.inbox.acknowledge();
       return scheduleBatch(member);
     default:
-      return executeRequest(member, command, command.id);
+      return executeRequest(time, member, command, command.id);
   }
 }
 
-function executeRequest(member: RunningMember, request: MemberRequest, id: number) {
+function executeRequest(time: Time, member: RunningMember, request: MemberRequest, id: number) {
   switch (request.type) {
     case 'join': {
       // Copies, because each join is identified by its first address object.
@@ -239,15 +252,15 @@ function executeRequest(member: RunningMember, request: MemberRequest, id: numbe
       const [first] = addresses;
       if (first === undefined) return respond(member, id, 'join', []);
       member.joins.set(first, id);
-      return step(member, { type: 'join', addresses, remember: request.remember });
+      return step(time, member, { type: 'join', addresses, remember: request.remember });
     }
     case 'updateMeta':
       member.metaUpdates.push(id);
-      return step(member, { type: 'updateMeta', meta: request.meta });
+      return step(time, member, { type: 'updateMeta', meta: request.meta });
     case 'leave':
       if (member.left !== undefined) return respond(member, id, 'leave', member.left);
       member.leaves.push(id);
-      return step(member, { type: 'leave', timeoutMs: request.timeoutMs });
+      return step(time, member, { type: 'leave', timeoutMs: request.timeoutMs });
     case 'listKeys':
       return respond(member, id, 'listKeys', keyViews(member.ring));
     case 'changeKeys': {

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { parentPort, workerData } from 'node:worker_threads';
+import { machine } from '../../../platform/host/machine.ts';
 import { type MemberCommand, type MemberSettings, type StartResult, serializeError } from './gossip-commands.ts';
 import { startMember } from './gossip-member.ts';
 
@@ -13,7 +14,7 @@ const sendResult = (result: StartResult) => port.postMessage(result);
 
 async function runMember(): Promise<void> {
   try {
-    const member = await startMember(workerData as MemberSettings, (notification) => port.postMessage(notification));
+    const member = await startMember(machine, workerData as MemberSettings, (notification) => port.postMessage(notification));
     port.on('message', (command: MemberCommand) => member.execute(command));
     sendResult({ type: 'started', started: member.started });
   } catch (error) {

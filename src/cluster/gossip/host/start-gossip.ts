@@ -2,11 +2,11 @@
  * Starts the gossip of this node. It validates all options and determines the advertised address before it opens a socket, then
  * starts a member in a worker thread or in the current thread.
  */
-import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import ipaddr from 'ipaddr.js';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Network } from '../../../platform/host/network.ts';
 import { type ListenAddress, listenAddressInvalid, parseListenAddress } from '../../../platform/listen.ts';
 import { type Address, normalizeMemberAddress } from '../swim/address.ts';
 import { ownVsn } from '../swim/swim-interface.ts';
@@ -19,13 +19,17 @@ import { openGossipClient, openLocalChannel, openThreadChannel, resolveAddress }
 import type { MemberSettings } from './gossip-commands.ts';
 
 /** Throws a `GossipError` or a `ListenError`, each with its remedy. */
-export async function startGossip(options: GossipOptions): Promise<Gossip> {
-  const settings = await memberSettings(options);
-  const openChannel = options.thread === false ? openLocalChannel : openThreadChannel;
-  return openGossipClient((notify) => openChannel(settings, notify), options.listeners);
+export async function startGossip(host: Host, options: GossipOptions): Promise<Gossip> {
+  const settings = await memberSettings(host.network, options);
+  const isLocal = options.thread === false || !host.hasThreads;
+  return openGossipClient(
+    host.network,
+    (notify) => (isLocal ? openLocalChannel(host, settings, notify) : openThreadChannel(settings, notify)),
+    options.listeners,
+  );
 }
 
-async function memberSettings(options: GossipOptions): Promise<MemberSettings> {
+async function memberSettings(network: Network, options: GossipOptions): Promise<MemberSettings> {
   for (const key of [options.key, ...(options.otherKeys ?? [])]) validateKey(key);
   validateSelf(options);
   const bind = parseListenAddress(options.bind);
@@ -33,7 +37,7 @@ async function memberSettings(options: GossipOptions): Promise<MemberSettings> {
   return {
     name: options.name,
     bind,
-    advertise: await advertisedAddress(options, bind),
+    advertise: await advertisedAddress(network, options, bind),
     keys: [options.key, ...(options.otherKeys ?? [])],
     meta: new Uint8Array(options.meta ?? []),
     vsn: Uint8Array.from([...ownVsn.subarray(0, 3), ...(options.applicationVersions ?? [0, 0, 0])]),
@@ -79,16 +83,17 @@ function validateSelf({ name, meta = new Uint8Array() }: GossipOptions): void {
  * Members that authenticate each other do not depend on this address. Port 0 means the port of the sockets.
  */
 export async function advertisedAddress(
+  network: Network,
   { advertise, peers = [] }: Pick<GossipOptions, 'advertise' | 'peers'>,
   bind: ListenAddress,
-  interfaces: () => readonly string[] = interfaceAddresses,
+  interfaces?: () => readonly string[],
 ): Promise<Address> {
-  if (advertise !== undefined) return (await resolveAddress(advertise, 0))[0] ?? noAddress(bind);
-  const detected = detectedAddress(bind, interfaces);
+  if (advertise !== undefined) return (await resolveAddress(network, advertise, 0))[0] ?? noAddress(bind);
+  const detected = detectedAddress(network, bind, interfaces);
   if (!isWildcard(bind)) return detected;
   for (const peer of peers) {
-    for (const to of await resolveAddress(peer).catch(() => [])) {
-      const source = bind.host === '0.0.0.0' && isIP(to.address) === 6 ? undefined : await routeSource(to);
+    for (const to of await resolveAddress(network, peer).catch(() => [])) {
+      const source = bind.host === '0.0.0.0' && isIP(to.address) === 6 ? undefined : await routeSource(network, to);
       if (source !== undefined) return { address: source, port: 0 };
     }
   }
@@ -98,16 +103,16 @@ export async function advertisedAddress(
 const isWildcard = ({ host }: ListenAddress) => ['', '0.0.0.0', '::'].includes(host);
 
 /** The address without `advertise` and peers. Throws a `GossipError` if there is none. */
-export function detectedAddress(bind: ListenAddress, interfaces: () => readonly string[] = interfaceAddresses): Address {
+export function detectedAddress(network: Network, bind: ListenAddress, interfaces?: () => readonly string[]): Address {
   if (!isWildcard(bind)) return { address: normalizeMemberAddress(bind.host), port: 0 };
-  const usable = interfaces().filter((one) => bind.host !== '0.0.0.0' || isIP(one) === 4);
+  const usable = (interfaces?.() ?? interfaceAddresses(network)).filter((one) => bind.host !== '0.0.0.0' || isIP(one) === 4);
   const address = usable.find(isPrivate) ?? usable[0];
   return address === undefined ? noAddress(bind) : { address, port: 0 };
 }
 
 /** The address from which this machine sends to a peer; undefined: it has no route. Connecting a UDP socket sends nothing. */
-async function routeSource({ address, port }: Address): Promise<string | undefined> {
-  const socket = createSocket(isIP(address) === 6 ? 'udp6' : 'udp4');
+async function routeSource(network: Network, { address, port }: Address): Promise<string | undefined> {
+  const socket = network.createSocket({ type: isIP(address) === 6 ? 'udp6' : 'udp4' });
   try {
     socket.connect(port, address);
     await once(socket, 'connect');
@@ -128,8 +133,8 @@ function noAddress({ host }: ListenAddress): never {
   );
 }
 
-function interfaceAddresses(): readonly string[] {
-  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+function interfaceAddresses(network: Network): readonly string[] {
+  const all = Object.values(network.interfaces()).flatMap((addresses) => addresses ?? []);
   const external = all.filter(({ internal, address }) => !internal && !address.includes('%'));
   // IPv4 first, because all members of a mixed cluster can reach it.
   const ordered = [...external.filter(({ family }) => family === 'IPv4'), ...external.filter(({ family }) => family !== 'IPv4')];

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { errorCode } from '../../../platform/error-code.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { type KeyRing, nonceBytes } from '../wire/key-ring.ts';
 import type { Message } from '../wire/messages.ts';
 import { createStreamReader, encodeStream } from '../wire/wire.ts';
@@ -25,7 +26,7 @@ export interface StreamSockets {
   destroy(): void;
 }
 
-export function createStreamSockets(settings: FrameSettings): StreamSockets {
+export function createStreamSockets(time: Time, settings: FrameSettings): StreamSockets {
   const { limits, counts, compress } = settings;
   const sockets = new Set<Socket>();
   /** Received bytes of all unfinished streams. */
@@ -41,13 +42,13 @@ export function createStreamSockets(settings: FrameSettings): StreamSockets {
   function track(socket: Socket, timeoutMs: number, onTimeout: () => void): void {
     sockets.add(socket);
     socket.setNoDelay(true);
-    const timer = setTimeout(() => {
+    const timer = time.setTimeout(() => {
       counts.dropped['stream-late'] += 1;
       onTimeout();
       socket.destroy();
     }, timeoutMs);
     socket.once('close', () => {
-      clearTimeout(timer);
+      time.clear(timer);
       sockets.delete(socket);
     });
   }

@@ -6,8 +6,10 @@
  * firewalls and address translation, and whatever address the gossip has for the sender.
  */
 
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { clientNetwork } from '../../../platform/connection-limit.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Network } from '../../../platform/host/network.ts';
 import { type Address, normalizeMemberAddress } from '../swim/address.ts';
 import type { Message } from '../wire/messages.ts';
 import { createStreamAdmission } from './stream-admission.ts';
@@ -49,12 +51,12 @@ export interface Streams {
   close(): Promise<void>;
 }
 
-export function createStreams(settings: StreamSettings, events: StreamEvents): Streams {
-  const sockets = createStreamSockets(settings);
-  const { server, reply, drop } = createIncomingStreams(settings, sockets, events);
+export function createStreams(host: Host, settings: StreamSettings, events: StreamEvents): Streams {
+  const sockets = createStreamSockets(host.time, settings);
+  const { server, reply, drop } = createIncomingStreams(host.network, settings, sockets, events);
   return {
     server,
-    open: createOutgoingStreams(settings, sockets, events),
+    open: createOutgoingStreams(host.network, settings, sockets, events),
     reply,
     drop,
     async close() {
@@ -66,7 +68,12 @@ export function createStreams(settings: StreamSettings, events: StreamEvents): S
 
 type IncomingStreams = Pick<Streams, 'server' | 'reply' | 'drop'>;
 
-function createIncomingStreams(settings: StreamSettings, sockets: StreamSockets, events: Pick<StreamEvents, 'request'>): IncomingStreams {
+function createIncomingStreams(
+  network: Network,
+  settings: StreamSettings,
+  sockets: StreamSockets,
+  events: Pick<StreamEvents, 'request'>,
+): IncomingStreams {
   const { limits, counts } = settings;
   const admission = createStreamAdmission(limits, counts);
   const requests = new Map<number, Socket>();
@@ -109,7 +116,7 @@ function createIncomingStreams(settings: StreamSettings, sockets: StreamSockets,
   }
 
   return {
-    server: createServer({ allowHalfOpen: true }, acceptStream),
+    server: network.adopt(createServer({ allowHalfOpen: true }, acceptStream), 'gossip'),
     reply(stream, message) {
       requests.get(stream)?.end(sockets.encode(message));
     },
@@ -119,7 +126,12 @@ function createIncomingStreams(settings: StreamSettings, sockets: StreamSockets,
   };
 }
 
-function createOutgoingStreams(settings: StreamSettings, sockets: StreamSockets, events: Omit<StreamEvents, 'request'>): Streams['open'] {
+function createOutgoingStreams(
+  network: Network,
+  settings: StreamSettings,
+  sockets: StreamSockets,
+  events: Omit<StreamEvents, 'request'>,
+): Streams['open'] {
   const { limits, counts } = settings;
   let opened = 0;
 
@@ -133,7 +145,7 @@ function createOutgoingStreams(settings: StreamSettings, sockets: StreamSockets,
     }
     opened += 1;
     const { localAddress } = settings;
-    const socket = connect({ host: to.address, port: to.port, ...(localAddress === undefined ? {} : { localAddress }) });
+    const socket = network.connect({ host: to.address, port: to.port, ...(localAddress === undefined ? {} : { localAddress }) });
     let isReported = !expectsReply;
     const reportOnce = (report: () => void) => {
       if (isReported) return;

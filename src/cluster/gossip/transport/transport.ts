@@ -3,10 +3,13 @@
  * sends messages in encrypted packets and passes validated messages on; excess and invalid packets are counted and dropped. It
  * contains no membership rules. streams.ts has the TCP part.
  */
+
 import { randomBytes } from 'node:crypto';
-import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
+import type { RemoteInfo, Socket } from 'node:dgram';
 import { isIP } from 'node:net';
 import { errorCode } from '../../../platform/error-code.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Network } from '../../../platform/host/network.ts';
 import { type ListenAddress, listenError } from '../../../platform/listen.ts';
 import { type Address, normalizeMemberAddress, socketAddress } from '../swim/address.ts';
 import { type KeyRing, nonceBytes } from '../wire/key-ring.ts';
@@ -53,10 +56,10 @@ const receiveBufferBytes = 2 * 1024 * 1024;
 const localErrors = new Set(['ENOBUFS', 'ENOMEM', 'EAGAIN']);
 
 /** Throws a `ListenError` if a socket cannot be bound. */
-export async function openTransport(settings: TransportSettings, events: TransportEvents): Promise<Transport> {
+export async function openTransport(host: Host, settings: TransportSettings, events: TransportEvents): Promise<Transport> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await openSockets(settings, events);
+      return await openSockets(host, settings, events);
     } catch (error) {
       const mayRetry = settings.bind.port === 0 && errorCode(error) === 'EADDRINUSE' && attempt < bindAttempts;
       if (!mayRetry) throw listenError('gossip', settings.bind, error);
@@ -64,25 +67,25 @@ export async function openTransport(settings: TransportSettings, events: Transpo
   }
 }
 
-async function openSockets(settings: TransportSettings, events: TransportEvents): Promise<Transport> {
+async function openSockets(host: Host, settings: TransportSettings, events: TransportEvents): Promise<Transport> {
   const { bind, limits, compress, ring } = settings;
   const counts = createTransportCounts();
   const isAny = bind.host === '' || bind.host === '0.0.0.0' || bind.host === '::';
   // An empty host means all IPv4 and IPv6 addresses, or all IPv4 addresses if the machine has no IPv6.
-  for (const host of bind.host === '' ? ['::', '0.0.0.0'] : [bind.host]) {
-    const localAddress = isAny ? undefined : host;
-    const streams = createStreams({ ring, limits, counts, compress, timeoutMs: settings.streamTimeoutMs, localAddress }, events);
-    const datagrams = createDatagrams(settings, isIP(host) === 6 ? 6 : 4, counts, events);
+  for (const address of bind.host === '' ? ['::', '0.0.0.0'] : [bind.host]) {
+    const localAddress = isAny ? undefined : address;
+    const streams = createStreams(host, { ring, limits, counts, compress, timeoutMs: settings.streamTimeoutMs, localAddress }, events);
+    const datagrams = createDatagrams(host.network, settings, isIP(address) === 6 ? 6 : 4, counts, events);
     const close = async () => void (await Promise.all([streams.close(), datagrams.close()]));
     try {
-      const port = await bindSockets(streams, datagrams, host, bind.port);
+      const port = await bindSockets(streams, datagrams, address, bind.port);
       streams.server.on('error', events.broken);
       datagrams.socket.on('error', events.broken);
       return { port, counts, send: datagrams.send, open: streams.open, reply: streams.reply, drop: streams.drop, close };
     } catch (error) {
       await close();
       const lacksFamily = ['EAFNOSUPPORT', 'EADDRNOTAVAIL'].includes(errorCode(error) ?? '');
-      if (!(bind.host === '' && host === '::' && lacksFamily)) throw error;
+      if (!(bind.host === '' && address === '::' && lacksFamily)) throw error;
     }
   }
   throw new Error('this machine has neither IPv6 nor IPv4');
@@ -116,12 +119,18 @@ interface Datagrams {
   close(): Promise<void>;
 }
 
-function createDatagrams(settings: TransportSettings, family: 4 | 6, counts: TransportCounts, events: TransportEvents): Datagrams {
+function createDatagrams(
+  network: Network,
+  settings: TransportSettings,
+  family: 4 | 6,
+  counts: TransportCounts,
+  events: TransportEvents,
+): Datagrams {
   const limiter = createReceiveLimiter(settings.limits, settings.isMember);
   // Addresses are never host names, so no lookup is needed.
   const lookup = (name: string, _options: unknown, done: (error: null, address: string, family: number) => void) =>
     done(null, name, family);
-  const socket = createSocket({ type: family === 6 ? 'udp6' : 'udp4', lookup: lookup as never });
+  const socket = network.createSocket({ type: family === 6 ? 'udp6' : 'udp4', lookup: lookup as never });
   let isClosed = false;
 
   socket.on('message', (bytes: Buffer, remote: RemoteInfo) => {

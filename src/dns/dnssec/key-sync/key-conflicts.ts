@@ -6,6 +6,8 @@
  *     all servers have the DS of a key of the peer, and one has none of this node    the same
  *     any other, also no DS and no response                                          both stay, and a person decides
  */
+
+import type { Host } from '../../../platform/host/host.ts';
 import { activeKeyOf, keysOf } from '../../../projections/keys/key-rotation.ts';
 import type { State } from '../../../projections/state.ts';
 import { dsRecordsOf } from '../keys/key-records.ts';
@@ -21,13 +23,13 @@ export interface KeyConflicts {
   stop(): void;
 }
 
-export function createKeyConflicts(state: State, isConfirmed: () => boolean): KeyConflicts {
+export function createKeyConflicts(host: Host, state: State, isConfirmed: () => boolean): KeyConflicts {
   const stopping = new AbortController();
-  const resolver = systemResolver();
+  const resolver = systemResolver(host.network);
 
   function askParent(zone: string, keys: readonly Parameters<typeof dsRecordsOf>[0][]): Promise<ParentCheck> {
     const parents = state.configuration?.configuration.overwatch.dnssec.parents;
-    return checkParent({ zone, expected: keys.flatMap(dsRecordsOf), parents, resolver, signal: stopping.signal });
+    return checkParent(host, { zone, expected: keys.flatMap(dsRecordsOf), parents, resolver, signal: stopping.signal });
   }
 
   async function isContradicted(zone: string): Promise<boolean> {

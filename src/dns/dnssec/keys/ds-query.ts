@@ -1,5 +1,6 @@
 /** Queries one server of the parent for the DS records of a zone (RFC 4035 section 3.1.4.1). Only authoritative answers count. */
 
+import type { Host } from '../../../platform/host/host.ts';
 import { type DnsResponse, type QueryOptions, queryServer, type ServerAddress } from '../../resolution/query-server.ts';
 
 export interface DsRecord {
@@ -21,8 +22,8 @@ export interface DsSet {
 export type DsAnswer = DsSet | { readonly failure: string };
 
 /** Never rejects. */
-export async function queryDs(server: ServerAddress, zone: string, options: QueryOptions = {}): Promise<DsAnswer> {
-  const response = await queryServer(server, { type: 'DS', name: zone }, options);
+export async function queryDs(host: Host, server: ServerAddress, zone: string, options: QueryOptions = {}): Promise<DsAnswer> {
+  const response = await queryServer(host, server, { type: 'DS', name: zone }, options);
   return 'failure' in response ? response : dsAnswerOf(response, zone);
 }
 

@@ -3,11 +3,12 @@
  * before it is used or recorded. A missing, damaged or exposed key is never replaced by a new one, which would make
  * the zone bogus for resolvers that have the DS of the first.
  */
-import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
-import { lstatSync, readdirSync, rmSync } from 'node:fs';
+import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { basename, join } from 'node:path';
 import type { GeneratedKey } from '../../../commands/keys/key-commands.ts';
 import type { KeyAlgorithm } from '../../../events/keys/keys.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Curve, Randomness } from '../../../platform/host/randomness.ts';
 import { checkPermissions, readPrivateFile, SecretsError, withSecretsErrors } from '../../../platform/secrets-folder.ts';
 import { addAllSynced, keepDamaged, makeSyncedFolder, replaceSynced } from '../../../platform/synced-files.ts';
 import type { ZoneKey } from '../../../projections/keys/key-rotation.ts';
@@ -32,7 +33,7 @@ export interface KeyFiles {
 }
 
 const mode = 0o600;
-const curves: Readonly<Record<KeyAlgorithm, string>> = { 13: 'P-256', 14: 'P-384' };
+const curves: Readonly<Record<KeyAlgorithm, Curve>> = { 13: 'P-256', 14: 'P-384' };
 
 /** `example.com+12345`: no zone has a plus in its name. */
 const fileName = (zone: string, keyTag: number) => `${zone}+${keyTag}`;
@@ -40,14 +41,14 @@ const fileName = (zone: string, keyTag: number) => `${zone}+${keyTag}`;
 const keyTagMax = 65_535;
 
 /** Opens or creates the folder in the node's secrets. Throws `SecretsError`. */
-export function openKeyFiles(secrets: string): KeyFiles {
+export function openKeyFiles(host: Host, secrets: string): KeyFiles {
   const folder = join(secrets, 'dnssec');
   const tags = orUnavailable(folder, () => {
-    makeSyncedFolder(folder);
-    checkPermissions(folder, lstatSync(folder).mode, '700');
-    const names = readdirSync(folder);
+    makeSyncedFolder(host.files, folder);
+    checkPermissions(host.env, folder, host.files.lstatSync(folder).mode, '700');
+    const names = host.files.readdirSync(folder);
     // Incomplete files of a crash are not recorded in the log.
-    for (const name of names) if (name.endsWith('.new')) rmSync(join(folder, name));
+    for (const name of names) if (name.endsWith('.new')) host.files.rmSync(join(folder, name));
     return tagsIn(names);
   });
   /** New keys, which need not be read from disk. */
@@ -56,9 +57,9 @@ export function openKeyFiles(secrets: string): KeyFiles {
 
   return {
     create(zones, algorithm) {
-      const created = zones.map((zone) => ({ zone, ...generateFor(tags.get(zone), algorithm) }));
+      const created = zones.map((zone) => ({ zone, ...generateFor(host.randomness, tags.get(zone), algorithm) }));
       const contents = created.map(({ zone, key, privateKey }) => [fileName(zone, key.keyTag), pemOf(privateKey)] as const);
-      orUnavailable(folder, () => addAllSynced(folder, new Map(contents), mode));
+      orUnavailable(folder, () => addAllSynced(host.files, folder, new Map(contents), mode));
       for (const { zone, key } of created) {
         tags.set(zone, (tags.get(zone) ?? new Set()).add(key.keyTag));
         newKeys.set(fileName(zone, key.keyTag), key);
@@ -69,18 +70,18 @@ export function openKeyFiles(secrets: string): KeyFiles {
       const key = signingKey(privateKey);
       const path = pathOf(zone, key.keyTag);
       orUnavailable(path, () => {
-        const stored = read(path);
+        const stored = read(host, path);
         if (stored !== undefined && publicPart(stored).publicKey !== publicPart(key).publicKey)
           throw damaged(path, `contains another key than the imported key ${key.keyTag} of ${zone}`);
-        if (stored === undefined) keepDamaged(path);
-        replaceSynced(path, pemOf(privateKey), mode);
+        if (stored === undefined) keepDamaged(host.files, path);
+        replaceSynced(host.files, path, pemOf(privateKey), mode);
       });
       tags.set(zone, (tags.get(zone) ?? new Set()).add(key.keyTag));
       newKeys.set(fileName(zone, key.keyTag), key);
     },
     open({ zone, keyTag, publicKey }) {
       const path = pathOf(zone, keyTag);
-      const key = newKeys.get(fileName(zone, keyTag)) ?? orUnavailable(path, () => read(path));
+      const key = newKeys.get(fileName(zone, keyTag)) ?? orUnavailable(path, () => read(host, path));
       if (key === undefined) throw missing(path, zone, keyTag);
       if (publicPart(key).publicKey !== publicKey)
         throw damaged(path, `does not contain key ${keyTag} of ${zone}, which the log refers to`);
@@ -88,19 +89,19 @@ export function openKeyFiles(secrets: string): KeyFiles {
     },
     onlyOneOf(zone) {
       const longest = `${pathOf(zone, keyTagMax)}.new`;
-      orUnavailable(longest, () => lstatSync(longest, { throwIfNoEntry: false }));
+      orUnavailable(longest, () => host.files.lstatSync(longest, { throwIfNoEntry: false }));
       const [keyTag, ...others] = tags.get(zone) ?? [];
       if (keyTag === undefined) return null;
       if (others.length > 0) throw severalKeys(zone, [keyTag, ...others]);
       const path = pathOf(zone, keyTag);
-      const key = orUnavailable(path, () => read(path));
+      const key = orUnavailable(path, () => read(host, path));
       if (key === undefined) throw missing(path, zone, keyTag);
       if (key.keyTag !== keyTag) throw damaged(path, `contains a key with the tag ${key.keyTag}`);
       return publicPart(key);
     },
     remove(zone, keyTag) {
       const path = pathOf(zone, keyTag);
-      orUnavailable(path, () => rmSync(path, { force: true }));
+      orUnavailable(path, () => host.files.rmSync(path, { force: true }));
       tags.get(zone)?.delete(keyTag);
       newKeys.delete(fileName(zone, keyTag));
     },
@@ -116,14 +117,18 @@ function tagsIn(names: readonly string[]): Map<string, Set<number>> {
   return tags;
 }
 
-function generate(algorithm: KeyAlgorithm): { readonly privateKey: KeyObject; readonly key: SigningKey } {
-  const { privateKey } = generateKeyPairSync('ec', { namedCurve: curves[algorithm] });
+function generate(randomness: Randomness, algorithm: KeyAlgorithm): { readonly privateKey: KeyObject; readonly key: SigningKey } {
+  const privateKey = randomness.privateKey(curves[algorithm]);
   return { privateKey, key: signingKey(privateKey) };
 }
 
-function generateFor(usedTags: ReadonlySet<number> | undefined, algorithm: KeyAlgorithm): ReturnType<typeof generate> {
+function generateFor(
+  randomness: Randomness,
+  usedTags: ReadonlySet<number> | undefined,
+  algorithm: KeyAlgorithm,
+): ReturnType<typeof generate> {
   for (;;) {
-    const created = generate(algorithm);
+    const created = generate(randomness, algorithm);
     if (!usedTags?.has(created.key.keyTag)) return created;
   }
 }
@@ -140,8 +145,8 @@ function publicPart({ keyTag, algorithm, dnskey }: SigningKey): GeneratedKey {
 }
 
 /** The key in a file; undefined: missing, or not a private key. Other content is never reported. */
-function read(path: string): SigningKey | undefined {
-  const pem = readPrivateFile(path, keyLimits.fileBytesMax);
+function read(host: Host, path: string): SigningKey | undefined {
+  const pem = readPrivateFile(host, path, keyLimits.fileBytesMax);
   if (pem === undefined) return undefined;
   if (pem === 'not-valid') throw damaged(path, 'is not a key file');
   return parsed(pem);

@@ -2,11 +2,13 @@
  * Checks whether the parent of a zone publishes the DS of an announced key. Several checks in a row must succeed: a large
  * parent has many servers behind one address, and a single reply may be forged.
  */
-import { Resolver } from 'node:dns/promises';
+
 import { isIP } from 'node:net';
 import { splitHostPort } from '../../../base/values/host-port.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Network, Resolver } from '../../../platform/host/network.ts';
 import type { ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { resolutionLimits } from '../../resolution/limits.ts';
@@ -50,11 +52,11 @@ export function isConfirmed(parentCheck: LastParentCheck): parentCheck is LastPa
 
 const nameOf = ({ zone, keyTag }: Pick<ZoneKey, 'zone' | 'keyTag'>) => `${zone}+${keyTag}`;
 
-export function createParentMonitor({ clock, intervalMs, parents, resolver: given }: ParentMonitorOptions): ParentMonitor {
+export function createParentMonitor(host: Host, { clock, intervalMs, parents, resolver: given }: ParentMonitorOptions): ParentMonitor {
   const counts = { published: 0, waiting: 0, failed: 0 };
   const lastChecks = new Map<string, LastParentCheck>();
   const stopping = new AbortController();
-  const own = given === undefined ? systemResolver() : undefined;
+  const own = given === undefined ? systemResolver(host.network) : undefined;
   const resolver = given ?? (own as ParentResolver);
 
   return {
@@ -63,7 +65,7 @@ export function createParentMonitor({ clock, intervalMs, parents, resolver: give
       const before = lastChecks.get(nameOf(successor));
       if (before !== undefined && clock.now() - before.at < intervalMs()) return undefined;
       const { signal } = stopping;
-      const parentCheck = await checkParent({
+      const parentCheck = await checkParent(host, {
         zone: successor.zone,
         expected: dsRecordsOf(successor),
         parents: parents(),
@@ -119,10 +121,10 @@ export interface ParentCheckOptions {
 }
 
 /** Never rejects. */
-export async function checkParent({ zone, expected, parents, resolver, signal }: ParentCheckOptions): Promise<ParentCheck> {
+export async function checkParent(host: Host, { zone, expected, parents, resolver, signal }: ParentCheckOptions): Promise<ParentCheck> {
   try {
     const parent = await findParent(zone, parents, resolver);
-    const responses = await Promise.all(parent.servers.map((server) => queryNameserver(server, zone, signal)));
+    const responses = await Promise.all(parent.servers.map((server) => queryNameserver(host, server, zone, signal)));
     return parentCheckOf(parent.zone, expected, responses);
   } catch (error) {
     return { result: 'failed', ttlSeconds: 0, message: (error as Error).message };
@@ -136,13 +138,14 @@ export interface NameserverAnswers {
 }
 
 async function queryNameserver(
+  host: Host,
   { name, addresses }: ParentServer,
   zone: string,
   signal: AbortSignal | undefined,
 ): Promise<NameserverAnswers> {
   const answers = addresses.map(async (server) => ({
     from: endpointText(server.address, server.port),
-    ...(await queryDs(server, zone, { signal })),
+    ...(await queryDs(host, server, zone, { signal })),
   }));
   return { name, answers: await Promise.all(answers) };
 }
@@ -186,8 +189,8 @@ export interface ParentResolver {
   resolve6(name: string): Promise<string[]>;
 }
 
-export function systemResolver(): Resolver {
-  return new Resolver({ timeout: resolutionLimits.answerMs, tries: resolutionLimits.attempts });
+export function systemResolver(network: Network): Resolver {
+  return network.createResolver({ timeout: resolutionLimits.answerMs, tries: resolutionLimits.attempts });
 }
 
 /** One nameserver with all its addresses. */

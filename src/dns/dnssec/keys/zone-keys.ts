@@ -8,6 +8,7 @@ import { durationMs } from '../../../base/values/duration.ts';
 import type { Engine, Listener } from '../../../engine/engine.ts';
 import type { Event, EventOf } from '../../../events/event.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { SecretsError } from '../../../platform/secrets-folder.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
@@ -49,7 +50,7 @@ export interface Membership {
 const alone: Membership = { isMember: () => false, isConfirmed: () => true };
 
 /** Rejects with a `SecretsError` if a required key is missing; no other key replaces it. */
-export async function openKeys({ engine, clock, secrets, logger, onChange, resolver, ...parts }: KeysParts): Promise<Keys> {
+export async function openKeys(host: Host, { engine, clock, secrets, logger, onChange, resolver, ...parts }: KeysParts): Promise<Keys> {
   const { state } = engine;
   const { servedSince = (_zone: string, eventAt: number) => eventAt, membership = alone } = parts;
   const { isMember, isConfirmed } = membership;
@@ -59,8 +60,8 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
   const settings = () => state.configuration?.configuration.overwatch.dnssec;
   const intervalMs = (): number => durationMs(settings()?.parent_interval ?? '5m');
   const zonesWithoutKeys = (): readonly string[] => signedZones(state).filter((zone) => keysOf(state, zone).length === 0);
-  const files = openKeyFiles(secrets);
-  const parentMonitor = createParentMonitor({ clock, resolver, parents: () => settings()?.parents, intervalMs });
+  const files = openKeyFiles(host, secrets);
+  const parentMonitor = createParentMonitor(host, { clock, resolver, parents: () => settings()?.parents, intervalMs });
   const errors = createKeyErrors(logger);
   const { open, forget, reopen, ...signingKeys } = createSigningKeys(state, files, errors, isSuspended);
   const schedule: KeySchedule = createKeySchedule(clock, {

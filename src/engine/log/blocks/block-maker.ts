@@ -3,6 +3,7 @@
  * The records stay on the disk until the block replaces them, so a block that is not made loses nothing.
  */
 import type { Steps } from '../../../base/steps.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { StoredRecord } from '../hash-chain.ts';
 import { createPacker, unpack } from '../packed-records.ts';
@@ -25,14 +26,14 @@ export interface BlockMaker {
 }
 
 /** `onFailure` receives the position of records that stay as they are. */
-export function createBlockMaker(blockBytes: number, onFailure: (position: number, error: Error) => void): BlockMaker {
+export function createBlockMaker(time: Time, blockBytes: number, onFailure: (position: number, error: Error) => void): BlockMaker {
   const packer = createPacker(blockBytes);
   const ready: Replacement[] = [];
   let making: Promise<void> = Promise.resolve();
 
   async function make(replaced: readonly StoredRecord[]): Promise<void> {
     try {
-      const block = await runInSlices(blockInstead(replaced, blockBytes));
+      const block = await runInSlices(time, blockInstead(replaced, blockBytes));
       if (block !== undefined) ready.push({ block, replaced });
     } catch (error) {
       onFailure((replaced[0] as StoredRecord).first, error as Error);

@@ -4,6 +4,7 @@
  * lists and tokens from them.
  */
 import { Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
+import type { Host } from '../../../platform/host/host.ts';
 import { truncateWithEllipsis } from '../../../platform/truncate-text.ts';
 import { matchFiles } from '../glob.ts';
 import { configurationLimits } from '../limits.ts';
@@ -33,8 +34,8 @@ export interface Migration {
 }
 
 /** Throws a `ConfigurationError` if a file cannot be read. The result can still have problems that only the user can solve. */
-export function migrateConfiguration(file: string): Migration {
-  const document = readDocument(file);
+export function migrateConfiguration(host: Host, file: string): Migration {
+  const document = readDocument(host, file);
   const changes: Change[] = [];
   const apply = (rules: readonly ((settings: Settings) => Iterable<Edit>)[]) => {
     for (const rule of rules) {
@@ -44,7 +45,7 @@ export function migrateConfiguration(file: string): Migration {
       applyEdits(document, edits);
     }
   };
-  apply([(settings) => inclusions(settings, document, file, new Set([fileIdentity(file)]))]);
+  apply([(settings) => inclusions(host, settings, document, file, new Set([fileIdentity(host.files, file)]))]);
   apply(anyModeRules);
   apply(document.get('mode') === 'agent' ? agentRules : overwatchRules);
   return { text: document.toString({ lineWidth: 0 }), changes };
@@ -66,11 +67,11 @@ function changeOf({ path, action, value, reason, hidesValue }: Edit, settings: S
 }
 
 /** The original does not expand variables. Warnings follow when the result is validated. */
-function readDocument(file: string): Document {
+function readDocument(host: Host, file: string): Document {
   const { report, fail, failIfAny } = problemList();
   const { text } =
-    readArgumentFile(file, (message, remedy, line = 1) => report({ file, line, column: 1, path: '', message, remedy })) ?? fail();
-  yamlTree({ text, file, environment: undefined, report, warn: () => {} });
+    readArgumentFile(host, file, (message, remedy, line = 1) => report({ file, line, column: 1, path: '', message, remedy })) ?? fail();
+  yamlTree(host, { text, file, environment: undefined, report, warn: () => {} });
   failIfAny();
   const { document } = yamlDocument(text, file, report) ?? fail();
   if (isEmptyDocument(document)) return new Document({});
@@ -106,20 +107,20 @@ const mergedPaths: readonly Path[] = [
 ];
 
 /** Merges the included files into `document`. `seen`: the files that are merged already; each counts once, as for a node. */
-function* inclusions({ includes }: Settings, document: Document, file: string, seen: Set<string>): Iterable<Edit> {
+function* inclusions(host: Host, { includes }: Settings, document: Document, file: string, seen: Set<string>): Iterable<Edit> {
   if (includes === undefined) return;
   for (const pattern of [includes ?? []].flat().map(String)) {
-    const { files } = matchFiles(pattern, folderOf(file));
+    const { files } = matchFiles(host.files, pattern, folderOf(host.system, file));
     if (files.length === 0) yield { path: ['includes'], action: 'check', hidesValue: true, reason: `no file matches ${quoted(pattern)}` };
     for (const included of files) {
-      if (seen.has(fileIdentity(included))) continue;
-      if (seen.add(fileIdentity(included)).size > configurationLimits.filesMax + 1) {
+      if (seen.has(fileIdentity(host.files, included))) continue;
+      if (seen.add(fileIdentity(host.files, included)).size > configurationLimits.filesMax + 1) {
         const message = `exceeds the limit of ${configurationLimits.filesMax} included files`;
         throw new ConfigurationError([{ file: included, line: 1, column: 1, path: '', message, remedy: 'merge files' }]);
       }
-      const inner = readDocument(included);
+      const inner = readDocument(host, included);
       const settings = mapAt(inner.toJS());
-      for (const edit of inclusions(settings, inner, included, seen)) if (edit.action === 'check') yield edit;
+      for (const edit of inclusions(host, settings, inner, included, seen)) if (edit.action === 'check') yield edit;
       for (const path of ignoredPaths(settings, []))
         yield { path, action: 'check', hidesValue: true, reason: `the original ignores it in the included file ${printable(included)}` };
       for (const path of mergedPaths) {

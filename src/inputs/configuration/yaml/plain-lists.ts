@@ -3,6 +3,8 @@
  * maps, lists and simple values, none of which spans lines. Such a list is read here, many times as fast and without a syntax tree. A list
  * with anything else (a variable, an anchor, an escape, a duplicate key, a mistake) is left to the YAML parser, like the rest of the file.
  */
+
+import type { Host } from '../../../platform/host/host.ts';
 import type { MapTree } from '../tree.ts';
 import type { YamlSource } from './yaml-source.ts';
 import { treeOf, yamlTree } from './yaml-tree.ts';
@@ -11,7 +13,7 @@ import { treeOf, yamlTree } from './yaml-tree.ts';
 const placeholder = 'plain-list';
 
 /** The same as `yamlTree` without locations. */
-export function treeWithPlainLists(source: YamlSource): MapTree | undefined {
+export function treeWithPlainLists(host: Host, source: YamlSource): MapTree | undefined {
   let { text } = source;
   const lists = new Map<string, unknown>();
   // A directive may select another version of YAML.
@@ -25,13 +27,13 @@ export function treeWithPlainLists(source: YamlSource): MapTree | undefined {
     lists.set(key, list);
     text = `${text.slice(0, start)}${key}: ${placeholder}${text.slice(start + length)}`;
   }
-  const tree = yamlTree({ ...source, text });
+  const tree = yamlTree(host, { ...source, text });
   if (lists.size === 0) return tree;
   const entries = new Map(tree?.entries);
   for (const [key, list] of lists) {
     const { keyLocation, value } = entries.get(key) ?? {};
     // The lines only looked like a setting, or the file is invalid.
-    if (keyLocation === undefined || value?.kind !== 'scalar' || value.value !== placeholder) return yamlTree(source);
+    if (keyLocation === undefined || value?.kind !== 'scalar' || value.value !== placeholder) return yamlTree(host, source);
     entries.set(key, { keyLocation, value: treeOf(list, keyLocation) });
   }
   return tree && { ...tree, entries };

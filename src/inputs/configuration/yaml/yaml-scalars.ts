@@ -1,5 +1,6 @@
 /** Reads the keys and values of YAML: expands their variables, and reports characters and forms that are probably not meant. */
 import { isScalar, Scalar } from 'yaml';
+import type { Host } from '../../../platform/host/host.ts';
 import { type Expansion, expand } from '../environment.ts';
 import { continuedLineIn, invisibleCharacterIn, typographicQuotesIn } from '../misreadings.ts';
 import type { Location, Path } from '../problem.ts';
@@ -14,9 +15,9 @@ export interface ScalarReader {
   readonly buildScalar: (node: Scalar, path: Path) => ScalarTree;
 }
 
-export function createScalarReader(yaml: YamlSource, { locate, note }: NodeReporter): ScalarReader {
+export function createScalarReader(host: Host, yaml: YamlSource, { locate, note }: NodeReporter): ScalarReader {
   const { text: fileText, file, environment, variables: allVariables, report, warn, withLocations = true } = yaml;
-  const folder = folderOf(file);
+  const folder = folderOf(host.system, file);
   /** Without locations, equal scalars share one object. */
   const scalars = new Map<ScalarTree['value'], ScalarTree>();
 
@@ -39,7 +40,7 @@ export function createScalarReader(yaml: YamlSource, { locate, note }: NodeRepor
   /** Undefined: the text has no variable. */
   function expanded(node: Scalar, written: string, path: Path, isSecret: () => boolean): Expansion | undefined {
     if (environment === undefined || !written.includes('${')) return undefined;
-    const expansion = expand(written, environment, folder, isSecret);
+    const expansion = expand(host, written, environment, folder, isSecret);
     for (const variable of expansion.variables) allVariables?.add(variable);
     for (const problem of expansion.problems) note(report, node, path, problem);
     return expansion;

@@ -5,6 +5,7 @@
  */
 
 import { isAlias, isMap, isScalar, isSeq } from 'yaml';
+import type { Host } from '../../../platform/host/host.ts';
 import { configurationLimits } from '../limits.ts';
 import { invisibleCharacter } from '../misreadings.ts';
 import { type Location, type Path, printable } from '../problem.ts';
@@ -16,13 +17,13 @@ import { createScalarReader } from './yaml-scalars.ts';
 import { createNodeReporter, type YamlSource } from './yaml-source.ts';
 
 /** The tree of one file; undefined if its text is not YAML, not a map, or past a limit. Problems are reported. */
-export function yamlTree(source: YamlSource): MapTree | undefined {
+export function yamlTree(host: Host, source: YamlSource): MapTree | undefined {
   const { text, file, report } = source;
   const parsed = yamlDocument(text, file, report);
   if (parsed === undefined) return undefined;
   const start: Location = { file, line: 1, column: 1 };
   if (isEmptyDocument(parsed.document)) return { kind: 'map', location: start, entries: new Map() };
-  const tree = treeBuilder(source, source.withLocations === false ? () => start : parsed.locationOf)(parsed.document.contents);
+  const tree = treeBuilder(host, source, source.withLocations === false ? () => start : parsed.locationOf)(parsed.document.contents);
   if (tree === undefined) return undefined;
   if (tree.kind === 'map') return withoutExtensions(tree);
   report({ ...tree.location, path: '', message: 'expected a map of keys', remedy: 'begin with a key such as domains:' });
@@ -34,10 +35,10 @@ function withoutExtensions(tree: MapTree): MapTree {
 }
 
 /** Converts the nodes of one document to trees, in document order: an alias refers to the last anchor before it. Stops at a limit. */
-function treeBuilder(source: YamlSource, locationOf: (offset: number) => Location): (root: unknown) => Tree | undefined {
+function treeBuilder(host: Host, source: YamlSource, locationOf: (offset: number) => Location): (root: unknown) => Tree | undefined {
   const reporter = createNodeReporter(source.report, locationOf);
   const { locate, nothing, reject } = reporter;
-  const { nameOf, buildScalar } = createScalarReader(source, reporter);
+  const { nameOf, buildScalar } = createScalarReader(host, source, reporter);
   const buildEntries = createMapReader({ ...source, locate, reject, nameOf, build });
   const anchors = new Map<string, unknown>();
   /** An alias inside an anchored value keeps its target when the anchor's name is used again. */

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { parseEngineAddress } from '../../../base/values/engine-address.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { type HttpRequest, isTimeout, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { readLimited, readLines } from '../../../platform/read-limited.ts';
@@ -52,7 +53,7 @@ export interface EngineClient {
 }
 
 /** Opens no connection yet: each request has one of its own. */
-export function createEngineClient(socket: string): EngineClient {
+export function createEngineClient(host: Host, socket: string): EngineClient {
   const invalid = (path: string, reason: string) =>
     new EngineError(
       'engine-answer-invalid',
@@ -84,7 +85,7 @@ export function createEngineClient(socket: string): EngineClient {
   async function bytes({ timeoutMs = engineLimits.timeoutMs, ...request }: EngineRequest): Promise<Buffer> {
     try {
       const [origin, options] = httpRequestOf(request);
-      const answer = await requestJson(origin, { ...options, timeoutMs, bytesMax: engineLimits.answerBytesMax });
+      const answer = await requestJson(host, origin, { ...options, timeoutMs, bytesMax: engineLimits.answerBytesMax });
       if (answer.status >= 400) throw rejection(request.path, answer.status, answer.bytes);
       if (answer.bytes === undefined) throw invalid(request.path, 'it is too large');
       return answer.bytes;
@@ -103,13 +104,13 @@ export function createEngineClient(socket: string): EngineClient {
     },
     async *lines({ timeoutMs, ...request }, schema, opened) {
       const timeout = new AbortController();
-      const timer = timeoutMs === undefined ? undefined : setTimeout(() => timeout.abort(timeoutError()), timeoutMs);
+      const timer = timeoutMs === undefined ? undefined : host.time.setTimeout(() => timeout.abort(timeoutError()), timeoutMs);
       try {
         const signal = request.signal === undefined ? timeout.signal : AbortSignal.any([request.signal, timeout.signal]);
-        const answer = await openResponse(...httpRequestOf({ ...request, signal }));
+        const answer = await openResponse(host.network, ...httpRequestOf({ ...request, signal }));
         const { statusCode: status = 0 } = answer;
         if (status >= 400) throw rejection(request.path, status, await readLimited(answer, engineLimits.lineBytesMax));
-        clearTimeout(timer);
+        host.time.clear(timer);
         opened?.();
         for await (const line of readLines(answer, engineLimits.lineBytesMax)) {
           if (line === undefined) continue;
@@ -119,7 +120,7 @@ export function createEngineClient(socket: string): EngineClient {
       } catch (error) {
         if (request.signal?.aborted !== true) throw failure(timeout.signal.reason ?? error, request.path);
       } finally {
-        clearTimeout(timer);
+        host.time.clear(timer);
       }
     },
   };

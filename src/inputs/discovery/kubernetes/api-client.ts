@@ -8,6 +8,7 @@ import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { connectionErrorCode } from '../../../platform/error-code.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { type HttpRequest, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
 import { readLimited, readLines } from '../../../platform/read-limited.ts';
 import { apiServerConnectionError, apiServerRejection, KubernetesError } from './kubernetes-error.ts';
@@ -75,7 +76,7 @@ async function sendRequest<Schema extends z.ZodType>(
   const { path, timeoutMs = kubernetesLimits.timeoutMs } = request;
   try {
     const options = { ...httpRequestOf(access, request), timeoutMs, bytesMax: kubernetesLimits.answerBytesMax };
-    const { status, headers, bytes, json } = await requestJson(access.origin, options);
+    const { status, headers, bytes, json } = await requestJson(machine, access.origin, options);
     if (status >= 300) throw apiServerRejection(path, status, bytes, headers['retry-after']);
     if (bytes === undefined) throw invalidAnswer(path, 'it is too large');
     const parsed = schema.safeParse(json());
@@ -97,7 +98,7 @@ async function* watchLines(access: KubernetesAccess, request: KubernetesRequest,
   const acceptance = setTimeout(expire, kubernetesLimits.timeoutMs);
   const deadline = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
   try {
-    const answer = await openResponse(access.origin, httpRequestOf(access, { ...request, signal: ending.signal }));
+    const answer = await openResponse(machine.network, access.origin, httpRequestOf(access, { ...request, signal: ending.signal }));
     const { statusCode: status = 0, headers } = answer;
     if (status >= 300)
       throw apiServerRejection(path, status, await readLimited(answer, kubernetesLimits.lineBytesMax), headers['retry-after']);

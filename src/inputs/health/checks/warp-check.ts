@@ -30,7 +30,7 @@ export const checkWarp: Check = (target, signal) =>
     const command = ['sh', '-c', script, 'sh', String(Math.ceil(timeoutMs / 1_000)), warp.traceUrl];
     // The timeout of the attempt ends first, and has a better sentence.
     const execution = { container: warp.container, command, timeoutMs: timeoutMs + 1_000, signal: ended.signal };
-    executeInContainer(createEngineClient(warp.socket), execution).then(
+    executeInContainer(createEngineClient(attempt.host, warp.socket), execution).then(
       ({ exitCode, stdout, stderr }) => attempt.end(exitCode === 0 ? problemOf(stdout) : requestProblem(exitCode, stderr || stdout)),
       (error: Error) => attempt.end(error.message),
     );

@@ -5,11 +5,11 @@
  * never sent as TLS server name (RFC 6066 section 3).
  */
 
-import { connect, isIP, isIPv6, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import { isIP, isIPv6, type Socket } from 'node:net';
 import { checkTypes } from '../../../base/values/check-types.ts';
 import type { ProxyServer } from '../../../base/values/proxy-url.ts';
 import { isWithoutRoute } from '../../../events/health/health.ts';
+import type { Timer } from '../../../platform/host/time.ts';
 import type { Attempt } from '../attempt.ts';
 import { type CheckTarget, checkLimits } from '../check.ts';
 import { isWithoutResources, reasonOf } from '../failure-reasons.ts';
@@ -41,7 +41,7 @@ export function openTcp(attempt: Attempt, opened: Opened): void {
     if (proxyProtocol !== undefined) socket.write(proxyHeader(proxyProtocol, socket));
     opened(socket);
   };
-  const proxy = proxyOf(target);
+  const proxy = proxyOf(target, attempt.host.env);
   if (proxy === undefined) connectTo(attempt, connected);
   else if (proxy.protocol !== 'socks5' && canBeForwarded(target)) {
     const forwarding = { url: `http://${hostHeader(target)}${target.path}`, headers: proxyHeaders(proxy) };
@@ -70,7 +70,7 @@ function connectToProxy(attempt: Attempt, { protocol, host, port }: ProxyServer,
   const target = { ...attempt.target, address: host, port, resolvesName: true };
   connectTo({ ...attempt, target, fail }, (tcp) => {
     if (protocol !== 'https') return opened(tcp);
-    const socket = connectTls({ socket: tcp, host, ...(isIP(host) === 0 && { servername: host }) });
+    const socket = attempt.host.network.connectTls({ socket: tcp, host, ...(isIP(host) === 0 && { servername: host }) });
     socket.once('error', fail).once('secureConnect', () => {
       socket.off('error', fail);
       failOnError(attempt, () => opened(socket));
@@ -102,7 +102,7 @@ export function withAddresses(attempt: Attempt, resolved: (addresses: readonly s
   attempt.enter('dns');
   const canceller = new AbortController();
   attempt.atEnd(() => canceller.abort());
-  resolveName(address, canceller.signal, addressFamily)
+  resolveName(attempt.host, address, canceller.signal, addressFamily)
     .then((addresses) => {
       if (canceller.signal.aborted) return;
       const tried = addresses.slice(0, checkLimits.addressesMax);
@@ -114,25 +114,26 @@ export function withAddresses(attempt: Attempt, resolved: (addresses: readonly s
 
 /** The next address is tried after the head start of the previous one, or when that failed. The first connection is used. */
 function connectFirst(attempt: Attempt, addresses: readonly string[], opened: (socket: Socket) => void): void {
+  const { network, time } = attempt.host;
   const waiting = [...addresses];
   const connecting = new Set<Socket>();
   const errors: unknown[] = [];
-  let timer: NodeJS.Timeout | undefined;
+  let timer: Timer | undefined;
 
   const stop = () => {
-    clearTimeout(timer);
+    time.clear(timer);
     waiting.length = 0;
     for (const socket of connecting) socket.destroy();
   };
   const tryNext = () => {
-    clearTimeout(timer);
+    time.clear(timer);
     const address = waiting.shift();
     if (address === undefined) return;
     attempt.found({ address });
     // Without a delay of the request until the server has confirmed the TLS handshake.
-    const socket = connect({ host: address, port: attempt.target.port, noDelay: true });
+    const socket = network.connect({ host: address, port: attempt.target.port, noDelay: true });
     connecting.add(socket);
-    if (waiting.length > 0) timer = setTimeout(tryNext, headStartMs);
+    if (waiting.length > 0) timer = time.setTimeout(tryNext, headStartMs);
     const failed = (error: unknown) => {
       connecting.delete(socket);
       errors.push(error);
@@ -185,15 +186,16 @@ export function openConnection(
     openTcp(attempt, opened);
     return;
   }
-  const { secureContext, authorities } = tlsContexts.get(target);
+  const { secureContext, options, authorities } = tlsContexts.get(target);
   const { offeredSession } = target;
   // Monitors report the expiry, and a session must not outlive it.
   const trusted = target.monitor !== undefined || offeredSession !== undefined ? authorities() : undefined;
   const name = target.serverName ?? tlsServerName(target.host ?? target.address);
   const handshake = (tcp: Socket) => {
-    const { socket, certificate } = connectTlsClient(name, {
+    const { socket, certificate } = connectTlsClient(attempt.host.network, name, {
       socket: tcp,
       secureContext,
+      ca: options.ca,
       // Verified below instead: Node discards a rejected certificate, and the result contains its expiry.
       rejectUnauthorized: false,
       ...(protocols.length > 0 && { ALPNProtocols: [...protocols] }),

@@ -3,12 +3,13 @@
  * the C library itself (`dns.lookup`) blocks a thread for each name, and Node runs two of them at a time: a slow name would delay the checks
  * of all others. Other sources of `/etc/nsswitch.conf`, such as mDNS, are not used.
  */
-import { Resolver } from 'node:dns/promises';
-import { readFileSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { setTimeout as wait } from 'node:timers/promises';
 import { getOrCreate } from '../../../base/maps.ts';
 import { errorCode } from '../../../platform/error-code.ts';
+import type { Files } from '../../../platform/host/files.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Resolver } from '../../../platform/host/network.ts';
+import type { Time } from '../../../platform/host/time.ts';
 
 type Family = 'ipv4' | 'ipv6';
 
@@ -19,17 +20,17 @@ const resolutionDelayMs = 50;
  * Returns at least one address, in the order in which to try them: IPv6 first, alternating. Rejects with a code of `failure-reasons.ts`. Each
  * call has its own resolver, which reads `/etc/resolv.conf` again; `signal` cancels its queries. `family`: only such addresses.
  */
-export async function resolveName(name: string, signal: AbortSignal, family?: Family): Promise<readonly string[]> {
-  const local = hosts()
+export async function resolveName(host: Host, name: string, signal: AbortSignal, family?: Family): Promise<readonly string[]> {
+  const local = hosts(host.files)
     .get(name.toLowerCase().replace(/\.$/, ''))
     ?.filter((address) => family === undefined || family === `ipv${isIP(address)}`);
   if (local !== undefined && local.length > 0) return alternating(local);
   if (local !== undefined) throw Object.assign(new Error(`${name} has no address of ${family}`), { code: 'DNS_ENODATA' });
-  const resolver = new Resolver();
+  const resolver = host.network.createResolver();
   signal.addEventListener('abort', () => resolver.cancel(), { once: true });
   let failure: unknown;
-  for (const candidate of searchedNames(name, search())) {
-    const result = await query(resolver, candidate, family);
+  for (const candidate of searchedNames(name, search(host.files))) {
+    const result = await query(host.time, resolver, candidate, family);
     if (Array.isArray(result)) return result;
     failure ??= result;
     if (!isMissing(result)) break;
@@ -39,12 +40,12 @@ export async function resolveName(name: string, signal: AbortSignal, family?: Fa
 }
 
 /** The addresses, or the error. */
-async function query(resolver: Resolver, name: string, family: Family | undefined): Promise<readonly string[] | Error> {
+async function query(time: Time, resolver: Resolver, name: string, family: Family | undefined): Promise<readonly string[] | Error> {
   if (family !== undefined) return (family === 'ipv4' ? resolver.resolve4(name) : resolver.resolve6(name)).catch((error: Error) => error);
   const ipv4 = resolver.resolve4(name);
   const ipv6 = resolver.resolve6(name);
   const tooLate = ipv4.then(
-    () => wait(resolutionDelayMs, []),
+    () => time.sleep(resolutionDelayMs).then(() => []),
     () => ipv6,
   );
   const results = await Promise.allSettled([ipv4, Promise.race([ipv6, tooLate])]);
@@ -73,16 +74,16 @@ const hosts = fileContent('/etc/hosts', parseHosts);
 const search = fileContent('/etc/resolv.conf', parseSearch);
 
 /** Returns a function that reads the file when it has changed. A file that cannot be read is empty. */
-function fileContent<T>(path: string, parse: (text: string) => T): () => T {
+function fileContent<T>(path: string, parse: (text: string) => T): (files: Files) => T {
   let version = '';
   let content = parse('');
-  return () => {
-    const { mtimeMs = 0, size = 0, ino = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
+  return (files) => {
+    const { mtimeMs = 0, size = 0, ino = 0 } = files.statSync(path, { throwIfNoEntry: false }) ?? {};
     const current = `${mtimeMs} ${size} ${ino}`;
     if (current === version) return content;
     version = current;
     try {
-      content = parse(readFileSync(path, 'utf8'));
+      content = parse(files.readFileSync(path, 'utf8'));
     } catch {
       content = parse('');
     }

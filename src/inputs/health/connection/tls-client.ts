@@ -3,7 +3,8 @@
  * into plain objects, with three digests each: a fifth of the CPU time of a check. Here the same comparison receives only the names.
  */
 import type { X509Certificate } from 'node:crypto';
-import { type ConnectionOptions, checkServerIdentity, connect, type PeerCertificate, type TLSSocket } from 'node:tls';
+import { type ConnectionOptions, checkServerIdentity, type PeerCertificate, type TLSSocket } from 'node:tls';
+import type { Network } from '../../../platform/host/network.ts';
 
 export interface TlsClient {
   readonly socket: TLSSocket;
@@ -12,13 +13,13 @@ export interface TlsClient {
 }
 
 /** `socket.authorized` requires a trusted certificate for `name`. */
-export function connectTlsClient(name: string, options: ConnectionOptions): TlsClient {
+export function connectTlsClient(network: Network, name: string, options: ConnectionOptions): TlsClient {
   let known: X509Certificate | undefined;
   const certificate = () => {
     known ??= socket.getPeerX509Certificate();
     return known;
   };
-  const socket: TLSSocket = connect({ ...options, checkServerIdentity: () => identityError(name, certificate()) });
+  const socket: TLSSocket = network.connectTls({ ...options, checkServerIdentity: () => identityError(name, certificate()) });
   // Node calls it only for the argument of `checkServerIdentity`.
   Object.assign(socket, { getPeerCertificate: () => ({}) });
   return { socket, certificate };

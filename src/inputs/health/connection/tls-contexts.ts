@@ -4,6 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { rootCertificates } from 'node:tls';
+import type { Host } from '../../../platform/host/host.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { type ClientContext, readClientContext } from '../../../platform/tls-files.ts';
 import type { CheckTarget } from '../check.ts';
 import { type Authorities, parseAuthorities } from './certificate-path.ts';
@@ -23,7 +25,7 @@ export interface TlsContexts {
 }
 
 /** `readDefaults`: certificate authorities (PEM) instead of the built-in ones, for checks with neither `caPath` nor `systemCa`. */
-export function createTlsContexts(readDefaults?: () => readonly string[]): TlsContexts {
+export function createTlsContexts(readDefaults?: () => readonly string[], host: Host = machine): TlsContexts {
   let defaults = readDefaults?.();
   const contexts = new Map<string, TlsContext>();
   const outdated = new Set<string>();
@@ -32,7 +34,7 @@ export function createTlsContexts(readDefaults?: () => readonly string[]): TlsCo
     const { minTlsVersion: minVersion } = target;
     // OpenSSL allows the versions before 1.2 only at its lowest security level.
     const isOld = minVersion === 'TLSv1' || minVersion === 'TLSv1.1';
-    const context = readClientContext(target, {
+    const context = readClientContext(host, target, {
       ...(defaults !== undefined && target.systemCa === undefined && { ca: [...defaults] }),
       ...(minVersion !== undefined && { minVersion }),
       ...(isOld && { ciphers: 'DEFAULT@SECLEVEL=0' }),

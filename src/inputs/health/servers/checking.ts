@@ -5,19 +5,20 @@ import type { World } from '../../../engine/world.ts';
 import type { NewEventOf } from '../../../events/event.ts';
 import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import { healthOf } from '../../../projections/health/health.ts';
 import { serversIn } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
-import type { ActiveSecrets } from '../../configuration/reload.ts';
+import type { ActiveSecrets } from '../../configuration/reload/reload.ts';
+import type { Probes } from '../../probes.ts';
 import type { Check } from '../check.ts';
-import { type Checks, forAllTypes } from '../checks/check-kinds.ts';
+import { forAllTypes } from '../checks/check-kinds.ts';
 import { createTlsContexts } from '../connection/tls-contexts.ts';
 import { createHealthChecker, type HealthChecker } from '../health-checker.ts';
 import { countDiscardedResults } from '../scheduling/discarded-results.ts';
 import type { ScheduledCheck, ServerCheckResult } from '../shared-checks.ts';
-import { createThreadedChecks } from '../threaded/threaded-checks.ts';
 import { resumingSessions } from '../tls-resumption.ts';
 import { triedEvents } from './old-checks.ts';
 import { validationTargets } from './scheduled-checks.ts';
@@ -45,29 +46,29 @@ export interface CheckingParts {
   readonly logger: Logger;
   /** Called after each assignment, with one target for each check that runs. */
   readonly assigned?: (scheduled: readonly ScheduledCheck[]) => void;
-  /** Default: those that connect to the servers. */
-  readonly checks?: Checks;
+  readonly probes: Probes;
 }
 
 /** A thread takes about 10 MiB, which fewer plain checks do not repay. */
 const serversForThread = 100;
 
 export function prepareChecks(
+  host: Host,
   { engine, world }: { readonly engine: Engine; readonly world: World },
-  { maxConcurrent, secrets, logger, ...parts }: CheckingParts,
+  { maxConcurrent, secrets, logger, probes, ...parts }: CheckingParts,
 ): Checking {
   const discarded = countDiscardedResults(world.clock, logger);
   const tlsContexts = createTlsContexts();
-  const vantagePoints = createVantagePoints({
+  const vantagePoints = createVantagePoints(host, {
     clock: world.clock,
     logger,
     settings: vantagePointSettings(engine.state, secrets),
     record: ([first, ...others]) => first && engine.observe(first, ...others),
   });
-  const threads = createThreadedChecks({ tlsContexts, logger });
+  const threads = probes.threadedChecks({ tlsContexts, logger });
   const checker = createHealthChecker({
     clock: world.clock,
-    checks: parts.checks ?? forAllTypes(resumingSessions(threads.check, tlsContexts, world.clock)),
+    checks: forAllTypes(resumingSessions(threads.check, tlsContexts, world.clock)),
     maxConcurrent,
     record([first, ...others], target) {
       // At most half an interval, so that the times of results stay comparable (`failover-state.ts`) and current (`outdatedIntervals`).

@@ -6,11 +6,12 @@
 import { durationText } from '../../../base/values/duration.ts';
 import type { TryChecks } from '../../../engine/tried-commands.ts';
 import { noAnswer } from '../../../events/health/health.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
-import type { ActiveSecrets } from '../../configuration/reload.ts';
+import type { ActiveSecrets } from '../../configuration/reload/reload.ts';
 import { replacePathSecrets } from '../../configuration/secrets.ts';
 import type { CheckResult, CheckTarget } from '../check.ts';
-import { type Checks, createChecks } from '../checks/check-kinds.ts';
+import type { Checks } from '../checks/check-kinds.ts';
 import { runCheck } from '../checks/combined-check.ts';
 import { isWithoutResources } from '../failure-reasons.ts';
 import { discardedMax, slotOutcomeOf } from '../health-checker.ts';
@@ -36,7 +37,7 @@ interface TrialCheck {
 }
 
 /** `newChecks` is called for each trial, which therefore reads the current TLS files. */
-export function createTrialChecks(secrets: ActiveSecrets, newChecks: () => Checks = createChecks): TryChecks {
+export function createTrialChecks(time: Time, secrets: ActiveSecrets, newChecks: () => Checks): TryChecks {
   const slots = createSlots<TrialCheck>(limits.concurrentMax, ({ target }) => endpointText(target.address, target.port), 1);
 
   function dispatch(): void {
@@ -69,13 +70,13 @@ export function createTrialChecks(secrets: ActiveSecrets, newChecks: () => Check
       return { target: withShortTimeout(check), run, abort: new AbortController(), discarded: 0 };
     });
     const timeoutMs = Math.max(limits.timeoutMsMin, ...items.map(({ target }) => target.timeoutMs));
-    const timer = setTimeout(finish, timeoutMs + limits.graceMs);
+    const timer = time.setTimeout(finish, timeoutMs + limits.graceMs);
     signal.addEventListener('abort', finish);
     // Concurrent trials take turns.
     for (const [dueAt, item] of items.entries()) slots.wait({ item, lane: 'other', dueAt, isUrgent: false });
     dispatch();
     await finished;
-    clearTimeout(timer);
+    time.clear(timer);
     signal.removeEventListener('abort', finish);
     for (const item of items) slots.leave(item);
     for (const item of items) item.abort.abort('the trial has ended');

@@ -2,8 +2,9 @@
 import { z } from 'zod';
 import { durationText } from '../../../base/values/duration.ts';
 import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { isTimeout, type JsonResponse, requestJson } from '../../../platform/http-request.ts';
-import { createClientContext } from '../../../platform/tls-files.ts';
+import { readClientContext } from '../../../platform/tls-files.ts';
 import { publishCheckConnection } from '../connection/check-connections.ts';
 import { printableReason, reasonOf } from '../failure-reasons.ts';
 import { type Probe, type ProbeResult, probeConnection, probeLimits, probeResult } from '../probe.ts';
@@ -16,6 +17,7 @@ const errorShape = z.object({ error: z.string() });
 
 /** Returns the results, or why there are none as a short sentence. Never rejects. `timeoutMs`: of the slowest probe. */
 export async function sendProbes(
+  host: Host,
   { url, token, ca_path: caPath }: VantagePointSettings,
   probes: readonly Probe[],
   timeoutMs: number,
@@ -23,13 +25,14 @@ export async function sendProbes(
 ): Promise<readonly ProbeResult[] | string> {
   const limitMs = timeoutMs + transportMsMax;
   try {
-    const response = await requestJson(new URL('/api/v1/probes', url), {
+    const tls = caPath === undefined ? undefined : readClientContext(host, { caPath }, {});
+    const response = await requestJson(host, new URL('/api/v1/probes', url), {
       method: 'POST',
       headers: { authorization: `Bearer ${token}` },
       body: { probes },
       // A connection of its own: an older one may be broken by the fault that made the checks fail.
       agent: false,
-      ...(caPath !== undefined && { secureContext: createClientContext({ caPath }) }),
+      ...(tls && { secureContext: tls.secureContext, ca: tls.options.ca }),
       timeoutMs: limitMs,
       bytesMax: probeLimits.bytesMax,
       signal,

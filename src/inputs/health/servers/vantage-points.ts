@@ -11,6 +11,7 @@
 import type { NewEventOf, Vote } from '../../../events/event.ts';
 import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { publicHeader } from '../../../projections/health/check-settings.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
@@ -74,7 +75,7 @@ interface FailedCheck {
   readonly servers: readonly ServerOfService[];
 }
 
-export function createVantagePoints({ clock, logger, settings, record }: VantagePointsOptions): VantagePoints {
+export function createVantagePoints(host: Host, { clock, logger, settings, record }: VantagePointsOptions): VantagePoints {
   /** By check, so that a check that fails again while it waits is repeated once. */
   const waiting = new Map<CheckTarget, readonly ServerOfService[]>();
   const running = new Set<Promise<void>>();
@@ -97,7 +98,7 @@ export function createVantagePoints({ clock, logger, settings, record }: Vantage
     const { name } = connection.settings;
     // Tests run at an interval, so the duration of this one must not delay the next by another interval.
     const startedAt = clock.now();
-    const results = await sendProbes(connection.settings, probes, timeoutMs, abort.signal);
+    const results = await sendProbes(host, connection.settings, probes, timeoutMs, abort.signal);
     if (abort.signal.aborted) return undefined;
     const error = typeof results === 'string' ? results : null;
     if (error !== null && connection.error === null) logger.warn({ name, error }, 'vantage point unreachable');

@@ -14,6 +14,7 @@ import { createEngineClient } from '../../../inputs/discovery/docker/engine-clie
 import { createRestarter, mayRestart, type Restarter } from '../../../inputs/discovery/docker/restart-unhealthy.ts';
 import { onlyDefine } from '../../../inputs/labels/label-middlewares.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { AgentSettings } from '../agent-settings.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
@@ -63,7 +64,7 @@ interface Connection {
   readonly restarter: Restarter;
 }
 
-export function openAgentContainers(options: AgentContainersOptions): AgentContainers {
+export function openAgentContainers(host: Host, options: AgentContainersOptions): AgentContainers {
   const { settings: initial, contested = new Set<string>(), hostAddress, clock, logger, changed } = options;
   let settings = initial;
   let connection: Connection | undefined;
@@ -79,7 +80,7 @@ export function openAgentContainers(options: AgentContainersOptions): AgentConta
   function connect({ docker }: AgentSettings): Connection | undefined {
     if (docker === undefined) return undefined;
     const { socket } = docker;
-    const engine = createEngineClient(socket);
+    const engine = createEngineClient(host, socket);
     const limits = () => limitsOf(settings);
     const restarted = (id: string) => {
       restartsTotal += 1;

@@ -6,13 +6,14 @@
  *     drain file            every service              the file is removed             continues while the file exists
  *     control socket        one service, or all        `drain off` of the same         continues
  */
-import { constants, type FSWatcher, watch } from 'node:fs';
-import { lstat, open } from 'node:fs/promises';
-import { basename, dirname, resolve } from 'node:path';
+import { constants, type FSWatcher } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import { z } from 'zod';
 import { serviceName } from '../../../base/values/scalars.ts';
 import { printable } from '../../../inputs/configuration/problem.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Files } from '../../../platform/host/files.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { StateFolder } from '../state-folder.ts';
 
@@ -122,8 +123,8 @@ export interface DrainFile {
  * Watches the file that drains the host while it exists; its first line is the reason. The file is also polled every second, because
  * its folder may be missing, replaced, or on a file system without change notifications.
  */
-export function watchDrainFile({ path, clock, changed }: DrainFileOptions): DrainFile {
-  const file = resolve(path);
+export function watchDrainFile(host: Host, { path, clock, changed }: DrainFileOptions): DrainFile {
+  const file = host.system.resolve(path);
   let last: string | null = null;
   let isClosed = false;
   let watcher: FSWatcher | undefined;
@@ -138,7 +139,7 @@ export function watchDrainFile({ path, clock, changed }: DrainFileOptions): Drai
     isWaiting = true;
     checking = checking.then(async () => {
       isWaiting = false;
-      const reason = await readReason(file);
+      const reason = await readReason(host.files, file);
       if (isClosed || reason === last) return;
       last = reason;
       changed(reason);
@@ -148,7 +149,7 @@ export function watchDrainFile({ path, clock, changed }: DrainFileOptions): Drai
 
   const openWatcher = () => {
     try {
-      watcher = watch(dirname(file), { persistent: false }, (_event, name) => {
+      watcher = host.files.watch(dirname(file), { persistent: false }, (_event, name) => {
         if (name === null || name === basename(file)) void check();
       });
       watcher.on('error', closeWatcher);
@@ -183,11 +184,11 @@ export function watchDrainFile({ path, clock, changed }: DrainFileOptions): Drai
 }
 
 /** Null: the file does not exist. An unreadable file drains as well, because it was created on purpose. */
-async function readReason(file: string): Promise<string | null> {
+async function readReason(files: Files, file: string): Promise<string | null> {
   const defaultReason = reasonText(`${file} exists`);
   try {
     // Non-blocking: the file may be a pipe without a writer.
-    const handle = await open(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+    const handle = await files.promises.open(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
     try {
       const { bytesRead, buffer } = await handle.read(Buffer.alloc(4 * reasonCharactersMax), 0, 4 * reasonCharactersMax, 0);
       const [line = ''] = buffer.toString('utf8', 0, bytesRead).split('\n');
@@ -196,12 +197,12 @@ async function readReason(file: string): Promise<string | null> {
       await handle.close();
     }
   } catch {
-    return (await exists(file)) ? defaultReason : null;
+    return (await exists(files, file)) ? defaultReason : null;
   }
 }
 
-function exists(file: string): Promise<boolean> {
-  return lstat(file).then(
+function exists(files: Files, file: string): Promise<boolean> {
+  return files.promises.lstat(file).then(
     () => true,
     () => false,
   );

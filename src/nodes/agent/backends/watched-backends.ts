@@ -62,7 +62,7 @@ export interface WatchedBackendsOptions {
 }
 
 /** Checks all backends immediately, and then each at its own interval. */
-export function watchBackends(options: WatchedBackendsOptions): WatchedBackends {
+export function watchBackends(env: NodeJS.ProcessEnv, options: WatchedBackendsOptions): WatchedBackends {
   const { configuration, clock, checks, changed, failed, checked, discarded = () => {} } = options;
   const { agent } = configuration;
   assert(agent !== undefined, 'the configuration has no agent');
@@ -92,7 +92,7 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
     thresholds = new Map(backends.map((backend) => [watchedKeyOf(backend), thresholdsOf(undefined, asServer(backend))]));
     for (const backend of before)
       if (!thresholds.has(watchedKeyOf(backend))) forgetHealth(health, backend.service, backend.address, backend.port);
-    checker.setChecks(backends.map((backend, index) => scheduledCheckOf(settings, backend, index >= agent.backends.length)));
+    checker.setChecks(backends.map((backend, index) => scheduledCheckOf(env, settings, backend, index >= agent.backends.length)));
   };
   setDiscovered([]);
   return {
@@ -142,13 +142,18 @@ function watched(backend: BackendSettings, health: Health): WatchedBackend {
   };
 }
 
-function scheduledCheckOf(settings: ActiveConfiguration, backend: BackendSettings, isContainer: boolean): ScheduledCheck {
+function scheduledCheckOf(
+  env: NodeJS.ProcessEnv,
+  settings: ActiveConfiguration,
+  backend: BackendSettings,
+  isContainer: boolean,
+): ScheduledCheck {
   const { intervalMs, ...request } = checkSettingsOf(settings, asServer(backend));
   const { service, address, port } = backend;
   const check = targetOf(request, backend, ({ warpContainer: container = 'warp-nat-gateway', traceUrl = defaultTraceUrl, ...target }) => {
     if (target.type === 'tcp' && isContainer) return { ...target, holdMs };
     if (target.type !== 'warp') return target;
-    const socket = settings.configuration.agent?.docker?.socket ?? defaultEngineAddress(process.env);
+    const socket = settings.configuration.agent?.docker?.socket ?? defaultEngineAddress(env);
     return { ...target, warp: { container, traceUrl, socket } };
   });
   return { service, address, port, intervalMs, retries: retrySettingsOf(undefined, asServer(backend), intervalMs), check };

@@ -4,9 +4,8 @@
  * socket in use stops the second start. On Windows it is a named pipe with the same path.
  */
 
-import { lstatSync, rmSync } from 'node:fs';
-import { connect, createServer, type Server, type Socket } from 'node:net';
-import { join, resolve } from 'node:path';
+import { createServer, type Server, type Socket } from 'node:net';
+import { join } from 'node:path';
 import { type Translation, translate } from '../../../base/compatibility/translation.ts';
 import { CodedError, ProgramError } from '../../../base/program-error.ts';
 import { configuration } from '../../../events/settings/configuration.ts';
@@ -14,6 +13,10 @@ import type { Environment } from '../../../inputs/configuration/environment.ts';
 import { ConfigurationError, type Problem } from '../../../inputs/configuration/problem.ts';
 import { readSources } from '../../../inputs/configuration/read-sources.ts';
 import { typedValue } from '../../../inputs/configuration/typed-values.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Network } from '../../../platform/host/network.ts';
+import type { System } from '../../../platform/host/system.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { hostPath, withHostPaths } from '../../../platform/host-path.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import {
@@ -27,7 +30,7 @@ import {
 } from './control-messages.ts';
 
 /** Default of `agent.state_dir` in the schema, which the command line does not load. */
-export const defaultStateFolder = hostPath('/var/lib/opengslb/agent');
+export const defaultStateFolder = (env: NodeJS.ProcessEnv): string => hostPath('/var/lib/opengslb/agent', env);
 
 export interface ControlPathSettings {
   readonly control_socket?: string | undefined;
@@ -42,21 +45,28 @@ export function controlPath({ control_socket: socket, state_dir: folder }: Contr
  * Finds the path of the socket in a configuration file without validating the file, because `opengslb drain` must work without the
  * agent's secrets in the environment. Throws a `ConfigurationError` if the file, or one of the two settings, cannot be read.
  */
-export function controlPathIn(path: string, environment: Environment): string {
-  const agent = agentSectionIn(path, environment, ['agent.control_socket', 'agent.state_dir']);
+export function controlPathIn(host: Host, path: string, environment: Environment): string {
+  const agent = agentSectionIn(host, path, environment, ['agent.control_socket', 'agent.state_dir']);
   const setting = (name: string): string | undefined => {
     const value = agent[name];
     return typeof value === 'string' && value !== '' ? value : undefined;
   };
-  return controlPath(withHostPaths({ control_socket: setting('control_socket'), state_dir: setting('state_dir') ?? defaultStateFolder }));
+  return controlPath(
+    withHostPaths({ control_socket: setting('control_socket'), state_dir: setting('state_dir') ?? defaultStateFolder(host.env) }, host.env),
+  );
 }
 
 /** The section `agent`, not validated. Throws a `ConfigurationError` if the file, or one of the `needed` settings, cannot be read. */
-export function agentSectionIn(path: string, environment: Environment, needed: readonly string[]): Readonly<Record<string, unknown>> {
+export function agentSectionIn(
+  host: Host,
+  path: string,
+  environment: Environment,
+  needed: readonly string[],
+): Readonly<Record<string, unknown>> {
   const problems: Problem[] = [];
-  const { tree } = readSources({ path, environment, report: (problem) => problems.push(problem), warn: () => {} });
+  const { tree } = readSources(host, { path, environment, report: (problem) => problems.push(problem), warn: () => {} });
   const typing = { environment, folder: '.', report: () => {}, warn: () => {} };
-  const agent: unknown = Reflect.get(tree === undefined ? {} : typedValue(tree, configuration, typing), 'agent');
+  const agent: unknown = Reflect.get(tree === undefined ? {} : typedValue(host, tree, configuration, typing), 'agent');
   const relevant = problems.filter((problem) => needed.includes(problem.path));
   if (tree === undefined || relevant.length > 0) throw new ConfigurationError(tree === undefined ? problems : relevant);
   return Object(agent);
@@ -65,8 +75,8 @@ export function agentSectionIn(path: string, environment: Environment, needed: r
 const isWindows = process.platform === 'win32';
 
 /** The name under which the system knows the socket. By default, only administrators and the user of the agent can write to a pipe. */
-function addressOf(path: string): string {
-  return isWindows ? join('\\\\.\\pipe', resolve(path)) : path;
+function addressOf(system: System, path: string): string {
+  return isWindows ? join('\\\\.\\pipe', system.resolve(path)) : path;
 }
 
 type ControlSocketErrorCode = 'control-socket-in-use' | 'control-socket-unusable';
@@ -81,25 +91,30 @@ export interface ControlSocket {
 export type ControlHandler = (request: ControlRequest) => ControlReply | Promise<ControlReply>;
 
 /** Throws `ControlSocketError` if no socket can have this path. */
-export function checkControlPath(path: string): void {
-  const absolute = resolve(path);
+export function checkControlPath(system: System, path: string): void {
+  const absolute = system.resolve(path);
   if (Buffer.byteLength(absolute) > controlLimits.pathBytesMax) throw unusable(absolute, 'the path is too long for a socket');
 }
 
 /** `translation` applies to every reply. Throws `ControlSocketError`. */
-export async function openControlSocket(path: string, handler: ControlHandler, translation: Translation = {}): Promise<ControlSocket> {
-  const absolute = resolve(path);
-  checkControlPath(absolute);
+export async function openControlSocket(
+  host: Host,
+  path: string,
+  handler: ControlHandler,
+  translation: Translation = {},
+): Promise<ControlSocket> {
+  const absolute = host.system.resolve(path);
+  checkControlPath(host.system, absolute);
   const open = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     open.add(socket);
     socket.once('close', () => open.delete(socket));
     // A client that disconnects early needs no reply.
     socket.on('error', () => socket.destroy());
-    void serve(socket, handler, translation);
+    void serve(host.time, socket, handler, translation);
   });
   server.maxConnections = controlLimits.connectionsMax;
-  await listen(server, absolute);
+  await listen(host, host.network.adopt(server, 'control'), absolute);
   return {
     path: absolute,
     close: () =>
@@ -111,10 +126,10 @@ export async function openControlSocket(path: string, handler: ControlHandler, t
   };
 }
 
-async function serve(socket: Socket, handler: ControlHandler, translation: Translation): Promise<void> {
+async function serve(time: Time, socket: Socket, handler: ControlHandler, translation: Translation): Promise<void> {
   // The timeout includes the reply: clients that do not read it are disconnected.
-  const timeout = setTimeout(() => socket.destroy(), controlLimits.requestMs);
-  socket.once('close', () => clearTimeout(timeout));
+  const timeout = time.setTimeout(() => socket.destroy(), controlLimits.requestMs);
+  socket.once('close', () => time.clear(timeout));
   const line = await readLine(socket, controlLimits.requestBytesMax);
   if (line === undefined) socket.destroy();
   else socket.end(`${JSON.stringify(translate(await replyTo(line, handler), translation))}\n`, () => socket.destroySoon());
@@ -127,48 +142,43 @@ async function replyTo(line: string, handler: ControlHandler): Promise<ControlRe
   return rejectControl('malformed-request', `invalid request: ${reason}`, 'use the same release of opengslb as the agent');
 }
 
-async function listen(server: Server, path: string): Promise<void> {
+async function listen(host: Host, server: Server, path: string): Promise<void> {
   try {
-    await listenOnce(server, path);
+    await listenOnce(host, server, path);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw unusable(path, (error as Error).message, error);
-    await removeStaleSocket(path);
-    await listenOnce(server, path).catch((again: Error) => {
+    await removeStaleSocket(host, path);
+    await listenOnce(host, server, path).catch((again: Error) => {
       throw unusable(path, again.message, again);
     });
   }
 }
 
-function listenOnce(server: Server, path: string): Promise<void> {
+function listenOnce(host: Host, server: Server, path: string): Promise<void> {
   return new Promise<void>((listening, failed) => {
     server.once('error', failed);
-    // The socket must never have a wider mode, not even for a moment. It is created before `listen` returns.
-    const before = process.umask(0o177);
-    try {
-      server.listen(addressOf(path), () => {
-        server.off('error', failed);
-        listening();
-      });
-    } finally {
-      process.umask(before);
-    }
+    host.network.listenPrivately(server, addressOf(host.system, path), () => {
+      server.off('error', failed);
+      listening();
+    });
   });
 }
 
 /** Removes the socket of a killed agent; throws if the path is in use. */
-async function removeStaleSocket(path: string): Promise<void> {
+async function removeStaleSocket(host: Host, path: string): Promise<void> {
   // A pipe ends with its process.
-  if (!isWindows && !lstatSync(path).isSocket()) throw unusable(path, 'it exists and is not a socket; move it away');
-  if (isWindows || (await isListenedOn(path))) {
+  if (!isWindows && host.files.lstatSync(path, { throwIfNoEntry: false })?.isSocket() === false)
+    throw unusable(path, 'it exists and is not a socket; move it away');
+  if (isWindows || (await isListenedOn(host.network, path))) {
     const remedy = 'stop it, or set another agent.state_dir for this one';
     throw new ControlSocketError('control-socket-in-use', `another agent is running: it listens on ${path}`, remedy);
   }
-  rmSync(path, { force: true });
+  host.files.rmSync(path, { force: true });
 }
 
-function isListenedOn(path: string): Promise<boolean> {
+function isListenedOn(network: Network, path: string): Promise<boolean> {
   return new Promise((resolved) => {
-    const socket = connect(path);
+    const socket = network.connect({ path });
     const finish = (isInUse: boolean) => {
       socket.destroy();
       resolved(isInUse);
@@ -202,17 +212,17 @@ const replyTimeoutMs = 10_000;
 type SuccessReply = Extract<ControlReply, { ok: true }>;
 
 /** Returns the status after the request was executed. Rejects with an `AgentRequestError`. */
-export async function requestAgentStatus(path: string, request: ControlRequest): Promise<AgentStatus> {
-  return (await requestAgent(path, request)).status;
+export async function requestAgentStatus(host: Host, path: string, request: ControlRequest): Promise<AgentStatus> {
+  return (await requestAgent(host, path, request)).status;
 }
 
 /** Returns the gossip keys after the request was executed. Rejects with an `AgentRequestError`. */
-export async function requestAgentKeys(path: string, request: ControlRequest): Promise<NonNullable<SuccessReply['keys']>> {
-  return (await requestAgent(path, request)).keys ?? [];
+export async function requestAgentKeys(host: Host, path: string, request: ControlRequest): Promise<NonNullable<SuccessReply['keys']>> {
+  return (await requestAgent(host, path, request)).keys ?? [];
 }
 
-async function requestAgent(path: string, request: ControlRequest): Promise<SuccessReply> {
-  const line = await exchange(path, `${JSON.stringify(request)}\n`);
+async function requestAgent(host: Host, path: string, request: ControlRequest): Promise<SuccessReply> {
+  const line = await exchange(host, path, `${JSON.stringify(request)}\n`);
   const reply = controlReply.safeParse(line === undefined ? undefined : parseJson(line));
   if (!reply.success)
     throw unreachable(`invalid reply from ${path}`, 'use the same release of opengslb as the agent; restart the agent after an upgrade');
@@ -220,8 +230,8 @@ async function requestAgent(path: string, request: ControlRequest): Promise<Succ
   throw new AgentRequestError('refused', reply.data.error, reply.data.remedy, reply.data.code);
 }
 
-async function exchange(path: string, line: string): Promise<string | undefined> {
-  const socket = connect(addressOf(path));
+async function exchange(host: Host, path: string, line: string): Promise<string | undefined> {
+  const socket = host.network.connect({ path: addressOf(host.system, path) });
   socket.setTimeout(replyTimeoutMs, () => socket.destroy());
   try {
     await new Promise<void>((connected, failed) => {

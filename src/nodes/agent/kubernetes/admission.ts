@@ -15,6 +15,7 @@ import { newTokenRemedy } from '../../../cluster/identity/rejections.ts';
 import { type ClusterAdmission, forCluster, type JoinToken, parseJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { redeemClusterToken, TokenRejected } from '../../install/redeem-token.ts';
 import { fileText, type SecretFiles, textAsFile } from './identity-secret.ts';
@@ -104,7 +105,7 @@ export function openPodToken(variable: string | undefined, secret: string, clock
     async redeem() {
       if (rejection() !== undefined || token === undefined) throw last.error;
       try {
-        return await redeemClusterToken(token);
+        return await redeemClusterToken(machine, token);
       } catch (error) {
         if (!(error instanceof TokenRejected)) throw error;
         const until = clock.now() + backoffMs(rejectionRetries, rejections++);

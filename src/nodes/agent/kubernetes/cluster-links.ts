@@ -66,10 +66,9 @@ export function createClusterLinks(options: ClusterLinksOptions): { readonly lin
     nonce: () => new Uint8Array(randomBytes(16)),
     report(event) {
       logEvent(event);
-      if (event.kind === 'enrolled') {
-        known.enrolled(event.node, event.overwatch);
-        links.replaceNodes(known.addresses());
-      }
+      if (event.kind === 'enrolled') known.enrolled(event.node, event.overwatch);
+      if (event.kind === 'unreachable') known.unreachable(event.node);
+      if (event.kind === 'enrolled' || event.kind === 'unreachable') links.replaceNodes(known.addresses());
       options.report(event);
     },
   });

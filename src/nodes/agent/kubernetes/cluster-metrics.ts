@@ -2,6 +2,7 @@
 import { createExposition } from '../../../outputs/metrics/exposition.ts';
 import { gossipMetrics } from '../../../outputs/metrics/gossip.ts';
 import { processMetrics } from '../../../outputs/metrics/node.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { type AgentMetrics, linkMetrics } from '../agent-metrics.ts';
 import type { Replica } from './replica.ts';
 
@@ -15,7 +16,7 @@ export interface ClusterReadings {
 
 export function createClusterMetrics(readings: ClusterReadings): Pick<AgentMetrics, 'render' | 'contentType' | 'linkEvent'> {
   const { version, lostLines, replica, problems } = readings;
-  const exposition = createExposition();
+  const exposition = createExposition(machine);
   const admission = () => replica()?.admission() ?? { name: '', region: '' };
   const reporter = () => replica()?.reporter();
 

@@ -7,6 +7,7 @@ import { createKubernetesClient, type KubernetesAccess } from '../../../inputs/d
 import { serveMetrics } from '../../../outputs/metrics/listen.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import { type Closer, closeAll } from '../../../platform/close-all.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { logThreadHangs } from '../../../platform/threads/watched-thread.ts';
 import { executeKeyRequest, isKeyRequest } from '../control/control-commands.ts';
 import { type AgentStatus, type ControlReply, type ControlRequest, notReadyReason, rejectControl } from '../control/control-messages.ts';
@@ -44,7 +45,7 @@ export async function startKubernetesAgent(options: KubernetesAgentOptions): Pro
   const { pod, version, logger, lostLines } = options;
   const closers: Closer[] = [logThreadHangs(logger)];
   try {
-    const clock = systemClock();
+    const clock = systemClock(machine.time);
     const client = createKubernetesClient(options.access);
     const secret = openIdentitySecret(client, options.secretName);
     const lease = createLease({ client, name: options.leaseName, pod, clock });
@@ -53,7 +54,7 @@ export async function startKubernetesAgent(options: KubernetesAgentOptions): Pro
     let replica: Replica | undefined;
     const status = () => statusOf({ pod, version, replica, lease, problems });
 
-    const socket = await openControlSocket(controlPath({ state_dir: path }), (request) => execute(request, replica, status));
+    const socket = await openControlSocket(machine, controlPath({ state_dir: path }), (request) => execute(request, replica, status));
     closers.push(() => socket.close());
     const metrics = createClusterMetrics({
       version,
@@ -62,7 +63,7 @@ export async function startKubernetesAgent(options: KubernetesAgentOptions): Pro
       problems: () => problemsOf(problems, replica).length,
     });
     const probes = { '/healthz': () => undefined, '/readyz': () => notReadyReason(status()) };
-    const listener = await serveMetrics(metrics, { enabled: true, address: options.metricsAddress }, logger, probes);
+    const listener = await serveMetrics(machine.network, metrics, { enabled: true, address: options.metricsAddress }, logger, probes);
     closers.push(() => listener?.close());
     logger.info({ pod, secret: secret.label, metricsPort: listener?.port, socket: socket.path }, 'agent started');
 

@@ -13,6 +13,7 @@ import { newTokenRemedy } from '../../../cluster/identity/rejections.ts';
 import { gossipPreset } from '../../../events/settings/fields.ts';
 import { type Closer, closeAll } from '../../../platform/close-all.ts';
 import { errorCode } from '../../../platform/error-code.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
 import { gossipTransport, startAgentGossip } from '../links/agent-gossip.ts';
 import type { LinkEvent } from '../links/link.ts';
@@ -88,8 +89,9 @@ async function takeIdentity(
   const folder = restoreFolder(copyPath, files);
   const [certPath, keyPath] = [join(folder.path, certificateFile), join(folder.path, 'agent.key')];
   const paths: IdentityPaths = { role: 'agent', id: admission.name, certPath, keyPath };
-  if (hasEarlierCertificate(files, admission)) rotateIdentity(paths, openIdentity(paths, clock.systemNow()), clock.systemNow());
-  const identity = openAgentIdentity({ paths, clock, logger, renewed });
+  if (hasEarlierCertificate(files, admission))
+    rotateIdentity(machine, paths, openIdentity(machine, paths, clock.systemNow()), clock.systemNow());
+  const identity = openAgentIdentity(machine, { paths, clock, logger, renewed });
   closers.push(() => identity.stop());
   const written = identity.current();
   await secret.write(read, filesIn(folder));
@@ -104,7 +106,7 @@ async function startLinks(
 ): Promise<{ readonly reporter: Reporter; readonly changed: () => void }> {
   const { secret, clock, logger, problems, version, linkEvent } = options;
   const overwatches = options.overwatches.length > 0 ? options.overwatches : admission.gossip.overwatches;
-  const storedKeys = openStoredKeys(join(folder.path, gossipKeysFile), admission.gossip.key);
+  const storedKeys = openStoredKeys(machine.files, join(folder.path, gossipKeysFile), admission.gossip.key);
   let storedIdentity = written;
   let names: NameReports | undefined;
 
@@ -150,7 +152,7 @@ async function startLinks(
   });
   const { key, preset } = admission.gossip;
   const member = { bind_address: options.gossipAddress, encryption_key: key, preset: gossipPreset.catch('lan').parse(preset) };
-  const gossip: Gossip = await startAgentGossip({
+  const gossip: Gossip = await startAgentGossip(machine, {
     settings: { gossip: member, identity: admission },
     keys: storedKeys,
     agent: admission.name,

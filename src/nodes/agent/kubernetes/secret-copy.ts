@@ -7,6 +7,7 @@ import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import { machine } from '../../../platform/host/machine.ts';
 import { openStateFolder, type StateFolder } from '../state-folder.ts';
 import type { AgentProblems } from './agent-problems.ts';
 import { bootOf, type IdentitySecret, type SecretFiles } from './identity-secret.ts';
@@ -43,7 +44,7 @@ const verifyEveryMs = 60_000;
 /** Replaces the folder by the files. What an earlier process left there and not in the Secret was never used. Throws `StateFolderError`. */
 export function restoreFolder(path: string, files: SecretFiles): StateFolder {
   rmSync(path, { recursive: true, force: true });
-  const folder = openStateFolder(path);
+  const folder = openStateFolder(machine, path);
   for (const [name, content] of Object.entries(files)) writeFileSync(join(folder.path, name), content, { encoding: 'base64', mode: 0o600 });
   return folder;
 }
@@ -55,7 +56,7 @@ export function openPrivateFolder(path: string): StateFolder {
   } catch {
     // It is missing, or the next line names the fault.
   }
-  return openStateFolder(path);
+  return openStateFolder(machine, path);
 }
 
 export function filesIn({ path }: StateFolder): SecretFiles {

@@ -3,6 +3,7 @@ import type { Gossip } from '../../../cluster/gossip/host/gossip.ts';
 import { type StoredKeys, withStoredKeys } from '../../../cluster/gossip/host/gossip-keys.ts';
 import { startGossip } from '../../../cluster/gossip/host/start-gossip.ts';
 import { memberNameOf, writeMetadata } from '../../../cluster/identity/member-metadata.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { AgentSettings } from '../agent-settings.ts';
 import type { AgentTransport } from './link.ts';
 import type { OverwatchLinks } from './overwatch-links.ts';
@@ -19,15 +20,13 @@ export interface AgentGossipOptions {
   readonly links: Pick<OverwatchLinks, 'receive' | 'memberJoined' | 'memberLost'>;
   /** The gossip failed: no node receives messages of this agent. */
   readonly failed: (error: Error) => void;
-  /** Starts the gossip. Default: in a worker thread. */
-  readonly start?: typeof startGossip;
 }
 
 /** Rejects with an error that has a sentence and a remedy. */
-export function startAgentGossip(options: AgentGossipOptions): Promise<Gossip> {
+export function startAgentGossip(host: Host, options: AgentGossipOptions): Promise<Gossip> {
   const { settings, keys, agent, version, now, peers, links, failed } = options;
   const { bind_address: bind, advertise_address: advertise, encryption_key: key, preset } = settings.gossip;
-  const start = withStoredKeys(keys, options.start ?? startGossip);
+  const start = withStoredKeys(keys, (options) => startGossip(host, options));
   return start({
     name: memberNameOf(agent),
     bind,

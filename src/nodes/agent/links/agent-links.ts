@@ -1,9 +1,9 @@
 /** Connects the links with the report and the containers of this agent: what it proves at an enrollment, and when it enrolls again. */
 
-import { randomBytes } from 'node:crypto';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Claims } from '../../../cluster/identity/agent-messages.ts';
 import type { RenewingIdentity } from '../../../cluster/identity/node-identity.ts';
+import type { Randomness } from '../../../platform/host/randomness.ts';
 import type { AgentContainers } from '../backends/agent-containers.ts';
 import type { AgentReport } from '../reports/agent-report.ts';
 import type { ClaimPublisher } from '../reports/claim-publisher.ts';
@@ -39,7 +39,7 @@ export interface AgentLinks {
   readonly reportReplaced: (before: AgentReport, next: AgentReport) => void;
 }
 
-export function createAgentLinks(options: AgentLinksOptions): AgentLinks {
+export function createAgentLinks(randomness: Randomness, options: AgentLinksOptions): AgentLinks {
   const { clock, random, boot, pins, transport, name, version, identity, known, credentials, containers, publisher, report } = options;
   const { settings } = report();
   const tokens = createProvenTokens(settings);
@@ -72,7 +72,7 @@ export function createAgentLinks(options: AgentLinksOptions): AgentLinks {
     unserved: containers.setUnserved,
     checks: options.checks,
     reconnect: createReconnect({ addresses: known.addresses() }),
-    nonce: () => new Uint8Array(randomBytes(16)),
+    nonce: () => new Uint8Array(randomness.bytes(16)),
     report: options.onEvent,
   });
 

@@ -9,6 +9,8 @@
  */
 import { z } from 'zod';
 import { describeError } from '../../../base/program-error.ts';
+import { canonicalAddress } from '../../../base/values/addresses.ts';
+import { hostOf } from '../../../base/values/host-port.ts';
 import { type MessageOf, peerIdOf } from '../../../cluster/identity/agent-messages.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { Pins, StateFolder } from '../state-folder.ts';
@@ -19,6 +21,11 @@ export interface KnownOverwatches {
   /** The name that the overwatch at an announced address must have; undefined: the address is configured. */
   nameAt(address: string): string | undefined;
   enrolled(address: string, overwatch: string): void;
+  /**
+   * Until the next enrollment at this IP address, the announced address of its overwatch is used too: it may have moved before a peer first
+   * announced it. A host name follows a move by itself.
+   */
+  unreachable(address: string): void;
   /** Whether its announcements count. */
   isTrusted(overwatch: string): boolean;
   /** For an authentic message. Returns false if it cannot be stored. `onRemoved`: a replacement may have the same name and address. */
@@ -51,6 +58,7 @@ const itemsMax = 256;
 export function openKnownOverwatches({ folder, pins, configured, logger }: KnownOverwatchesOptions): KnownOverwatches {
   const nothing: Stored = { seeds: [], announced: [], removed: [] };
   let stored = folder.read(file, fileSchema) ?? nothing;
+  const silent = new Set<string>();
 
   const seeds = () => stored.seeds.filter(({ address }) => configured().includes(address));
   const direct = () => configured().filter((address) => !stored.seeds.some((seed) => seed.isRemoved && seed.address === address));
@@ -58,8 +66,8 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
   const announced = () => (seeds().length === 0 ? [] : stored.announced);
   const isSeed = (name: string) => seeds().some((seed) => seed.name === name && !seed.isRemoved);
   const isTrusted = (overwatch: string) => isSeed(overwatch) || announced().some(({ name }) => name === overwatch);
-  const hasMoved = (name: string) => seeds().some((seed) => seed.name === name && seed.hasMoved);
-  const indirect = () => announced().filter(({ name, address }) => (!isSeed(name) || hasMoved(name)) && !direct().includes(address));
+  const mayHaveMoved = (name: string) => seeds().some((seed) => seed.name === name && (seed.hasMoved || silent.has(seed.address)));
+  const indirect = () => announced().filter(({ name, address }) => (!isSeed(name) || mayHaveMoved(name)) && !direct().includes(address));
   const addresses = () => [...new Set([...direct(), ...indirect().map(({ address }) => address)])];
   const isPinRemoved = (name: string, removed: readonly string[]) => removed.includes(peerIdOf(pins.fingerprintOf(name) ?? ''));
 
@@ -116,7 +124,11 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
     addresses,
     isTrusted,
     nameAt: (address) => indirect().find((peer) => peer.address === address)?.name,
+    unreachable(address) {
+      if (canonicalAddress(hostOf(address)) !== undefined) silent.add(address);
+    },
     enrolled(address, name) {
+      silent.delete(address);
       if (!direct().includes(address) || stored.seeds.some((seed) => seed.address === address)) return;
       const isSameFleet = seeds().length > 0 || stored.announced.some((peer) => peer.name === name);
       const known = isSameFleet ? stored : { ...nothing, removed: stored.removed };

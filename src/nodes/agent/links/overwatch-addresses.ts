@@ -3,6 +3,7 @@
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { hostsMax, type TailscaleHosts, watchTailscaleHosts } from '../../../inputs/discovery/tailscale-hosts.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { parseListenAddress } from '../../../platform/listen.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
@@ -25,7 +26,10 @@ export interface OverwatchAddressOptions {
   readonly logger: Logger;
 }
 
-export async function openOverwatchAddresses({ configuration, clock, logger }: OverwatchAddressOptions): Promise<OverwatchAddresses> {
+export async function openOverwatchAddresses(
+  host: Host,
+  { configuration, clock, logger }: OverwatchAddressOptions,
+): Promise<OverwatchAddresses> {
   const { tailscale, agent } = configuration;
   const configured = agent?.gossip.overwatch_nodes;
   if (tailscale === undefined) {
@@ -34,7 +38,7 @@ export async function openOverwatchAddresses({ configuration, clock, logger }: O
   }
   const withSelf = (address: string) => !isOwnGossip(agent?.gossip.bind_address ?? '', address, tailscale.port);
   const selection = { tags: configured === undefined ? tailscale.tags : null, withSelf };
-  const hosts = await watchTailscaleHosts({ socket: tailscale.socket, ...selection, clock, logger });
+  const hosts = await watchTailscaleHosts(host, { socket: tailscale.socket, ...selection, clock, logger });
   return {
     current: () => configured ?? hosts.addresses().map((address) => endpointText(address, tailscale.port)),
     hostAddress: hosts.ownAddress,

@@ -1,11 +1,12 @@
 /** The report of the active configuration, with the checks and containers that outlive it. Each reload makes a new report. */
 
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import { type Checks, createChecks } from '../../../inputs/health/checks/check-kinds.ts';
 import { createTlsContexts } from '../../../inputs/health/connection/tls-contexts.ts';
 import { createCapacityWarning, loadOf } from '../../../inputs/health/scheduling/capacity.ts';
+import type { Probes } from '../../../inputs/probes.ts';
 import type { Closer } from '../../../platform/close-all.ts';
-import { concurrentChecksWithinFileLimit, openFilesLimit } from '../../../platform/file-limit.ts';
+import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { AgentSettings } from '../agent-settings.ts';
 import { type AgentContainers, openAgentContainers } from '../backends/agent-containers.ts';
@@ -19,8 +20,7 @@ export interface ActiveReportOptions
   readonly logger: Logger;
   readonly folder: StateFolder;
   readonly closers: Closer[];
-  /** Undefined: those that connect to the backends. */
-  readonly checks: Checks | undefined;
+  readonly probes: Probes;
   /** The Tailscale address of this host; undefined: none, or not known yet. */
   readonly hostAddress: () => string | undefined;
   readonly containersChanged: () => void;
@@ -33,21 +33,21 @@ export interface ActiveReport {
   replace(configuration: Configuration, replaced: (before: AgentReport, next: AgentReport) => void): Promise<AgentReport>;
 }
 
-export function openActiveReport(options: ActiveReportOptions): ActiveReport {
+export function openActiveReport(host: Host, options: ActiveReportOptions): ActiveReport {
   const { configuration, clock, logger, folder, closers, drains, hostAddress, changed, checked, discarded, containersChanged } = options;
   const settings = configuration.agent as AgentSettings;
   const tlsContexts = createTlsContexts();
-  const checks = options.checks ?? createChecks(tlsContexts);
+  const checks = options.probes.checks(tlsContexts);
   const contested = openContestedNames(folder, logger);
-  const containers = openAgentContainers({ settings, contested, hostAddress, clock, logger, changed: containersChanged });
+  const containers = openAgentContainers(host, { settings, contested, hostAddress, clock, logger, changed: containersChanged });
   closers.push(() => containers.stop());
   let report = reportFor(configuration);
   closers.push(() => report.stop());
 
   function reportFor(active: Configuration): AgentReport {
-    createCapacityWarning(active, openFilesLimit(), logger)(loadOf.agent(active));
-    const maxConcurrent = concurrentChecksWithinFileLimit(active.overwatch.validation.max_concurrent, logger);
-    return createAgentReport({
+    createCapacityWarning(active, host.system.openFilesLimit(), logger)(loadOf.agent(active));
+    const maxConcurrent = concurrentChecksWithinFileLimit(active.overwatch.validation.max_concurrent, host.system.openFilesLimit(), logger);
+    return createAgentReport(host, {
       configuration: active,
       clock,
       checks,

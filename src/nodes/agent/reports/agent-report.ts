@@ -11,6 +11,7 @@ import { claimOf } from '../../../inputs/discovery/docker/container-claim.ts';
 import type { Checks } from '../../../inputs/health/checks/check-kinds.ts';
 import type { DiscardCause } from '../../../inputs/health/scheduling/discarded-results.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { singleChecksOf } from '../../../projections/health/check-parts.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
@@ -73,7 +74,7 @@ export interface AgentReportOptions {
 }
 
 /** Starts checks and measurements. */
-export function createAgentReport(options: AgentReportOptions): AgentReport {
+export function createAgentReport(host: Host, options: AgentReportOptions): AgentReport {
   const { configuration, clock, checks, drains, containers, hostAddress, changed, checked, discarded } = options;
   const settings = configuration.agent as AgentSettings;
   const { predictive } = settings;
@@ -88,7 +89,7 @@ export function createAgentReport(options: AgentReportOptions): AgentReport {
     for (const resolve of completed) resolve();
     completed = [];
   };
-  const backends = watchBackends({
+  const backends = watchBackends(host.env, {
     configuration,
     clock,
     checks,
@@ -137,7 +138,7 @@ export function createAgentReport(options: AgentReportOptions): AgentReport {
     ? watchSignals({
         clock,
         intervalMs: durationMs(predictive.check_interval),
-        readLoad: loadReader(),
+        readLoad: loadReader(host),
         failuresPerMinute: (at) => failures.perMinute(at),
         measured(measured) {
           signals = signalsMessageOf(measured);

@@ -6,7 +6,7 @@ import { identityLimits } from '../../../cluster/identity/limits.ts';
 import type { Measurement } from '../../../events/agents/connections.ts';
 import { ownChecker } from '../../../inputs/connections/check-announcements.ts';
 import { type ConnectionCounterOptions, pollIntervals, startConnectionCounter } from '../../../inputs/connections/connection-counter.ts';
-import { subscribeToCheckConnections } from '../../../inputs/health/connection/check-connections.ts';
+import type { Probes } from '../../../inputs/probes.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { type Endpoint, endpointText } from '../../../projections/servers/endpoint.ts';
 import type { Drains } from '../backends/drains.ts';
@@ -23,7 +23,7 @@ export interface ConnectionReports {
   stop(): void;
 }
 
-export interface ConnectionReportOptions extends Pick<ConnectionCounterOptions, 'openWatch'> {
+export interface ConnectionReportOptions extends Pick<ConnectionCounterOptions, 'openWatch'>, Pick<Probes, 'onCheckConnection'> {
   readonly clock: Clock;
   readonly report: () => Pick<AgentReport, 'settings' | 'backends'>;
   readonly drains: Pick<Drains, 'reasonOf'>;
@@ -39,7 +39,8 @@ const disabled = {
   remedy: 'remove agent.connections.enabled, and restart the agent',
 } as const;
 
-export function startConnectionReports({ clock, openWatch, report, drains, links }: ConnectionReportOptions): ConnectionReports {
+export function startConnectionReports(options: ConnectionReportOptions): ConnectionReports {
+  const { clock, openWatch, onCheckConnection, report, drains, links } = options;
   const keyOf = ({ address, port }: Endpoint) => endpointText(address, port);
   /** Drains that overwatches know. */
   const drainingUntil = new Map<string, number>();
@@ -66,7 +67,7 @@ export function startConnectionReports({ clock, openWatch, report, drains, links
     ignoredNetworks: () => report().settings.connections?.ignored_networks ?? none,
     measured: send,
   });
-  const unsubscribe = subscribeToCheckConnections((check) => counter.announce(ownChecker, check, check.sourcePort));
+  const unsubscribe = onCheckConnection((check) => counter.announce(ownChecker, check, check.sourcePort));
 
   return {
     statusOf(backend) {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { durationMs } from '../../../base/values/duration.ts';
 import { startLatencyCollector } from '../../../inputs/latency/latency-collector.ts';
 import type { LatencyCounters } from '../../../inputs/latency/subnet-latencies.ts';
+import type { Probes } from '../../../inputs/probes.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { AgentSettings } from '../agent-settings.ts';
@@ -22,10 +23,19 @@ export interface LatencyReportOptions {
   readonly random: RandomSource;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly links: Pick<OverwatchLinks, 'reportLatencies'>;
+  readonly open: Probes['tcpInfo'];
   readonly counters: LatencyCounters;
 }
 
-export function startLatencyReports({ settings: initial, clock, random, logger, links, counters }: LatencyReportOptions): LatencyReports {
+export function startLatencyReports({
+  settings: initial,
+  clock,
+  random,
+  logger,
+  links,
+  open,
+  counters,
+}: LatencyReportOptions): LatencyReports {
   let running = start(initial);
 
   /** The settings of the measurement. */
@@ -41,6 +51,7 @@ export function startLatencyReports({ settings: initial, clock, random, logger, 
       ports,
       clock,
       random,
+      open,
       counters,
       onStatus({ state, ...problem }) {
         if ('reason' in problem) logger.warn({ state, ...problem }, 'cannot measure client latency');

@@ -6,7 +6,9 @@ import { cpus, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 import type { Claims, Signals as SignalsMessage } from '../../../cluster/identity/agent-messages.ts';
 import type { Clock } from '../../../platform/clock.ts';
-import { groupFolders, type ReadText, readControlFile } from '../../../platform/control-groups.ts';
+import { groupFolders, type ReadText } from '../../../platform/control-groups.ts';
+import type { Files } from '../../../platform/host/files.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { type CpuFolders, type CpuReading, cpuPercent, memoryPercent, readCpu } from './machine-load.ts';
 
 export interface Signals {
@@ -28,8 +30,9 @@ export interface LoadReaderOptions {
 /** Each call measures; CPU usage needs two calls. */
 export type ReadLoad = () => Omit<Signals, 'errorRate'>;
 
-export function loadReader({ root = '/', monotonic = () => performance.now() }: LoadReaderOptions = {}): ReadLoad {
-  const read: ReadText = process.platform === 'linux' ? (path) => readControlFile(join(root, path)) : systemText;
+export function loadReader(host: Host, options: LoadReaderOptions = {}): ReadLoad {
+  const { root = '/', monotonic = host.time.monotonic } = options;
+  const read: ReadText = process.platform === 'linux' ? (path) => textOrNone(host.files, join(root, path)) : systemText;
   let before: CpuReading | undefined;
   return () => {
     // Read each time: a process can be moved to another group.
@@ -41,6 +44,15 @@ export function loadReader({ root = '/', monotonic = () => performance.now() }: 
     const memory = memoryPercent(read, groupFolders('memory', groups, mounts));
     return { ...(cpu !== undefined && { cpu }), ...(memory !== undefined && { memory }) };
   };
+}
+
+/** A missing file is normal, because the kernel or the group does not provide it. */
+function textOrNone(files: Files, path: string): string | undefined {
+  try {
+    return files.readFileSync(path, 'utf8');
+  } catch {
+    return undefined;
+  }
 }
 
 /** The counters of the machine in the format of Linux, for systems without such files. */

@@ -24,7 +24,7 @@ const done = { install: 'installed', use: 'used', remove: 'removed' } as const;
 export function gossipKeyRoutes(api: Api, context: AgentContext): void {
   const { engine, agents, keySharing, generatedAt } = context;
   serve(api, createGossipKey, () => ({
-    key: generateGossipKey(),
+    key: generateGossipKey(context.host.randomness),
     algorithm: 'AES-256-GCM' as const,
     bits: 256 as const,
   }));

@@ -3,7 +3,6 @@
  * one change. Every overwatch applies it to its own keys (`inputs/agents/shared-keys.ts`), and sends it to the agents
  * (`inputs/agents/credential-sender.ts`).
  */
-import { randomBytes } from 'node:crypto';
 import type { FastifyRequest } from 'fastify';
 import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
@@ -51,8 +50,8 @@ export function rekeyRoutes(api: Api, context: RouteContext, available: RekeyPar
     const keys = gossipKeys().map(fingerprintOf);
     if (keys.length >= wireLimits.keysMax) throw rejected('the gossip key ring is full', 'remove a key with "opengslb gossip-key remove"');
     const services = [...(state.intent.get('agent-token')?.keys() ?? [])];
-    const tokens = new Map(services.map((service) => [service, secrets.add(randomBytes(32).toString('base64url'))]));
-    const key = generateGossipKey();
+    const tokens = new Map(services.map((service) => [service, secrets.add(context.host.randomness.bytes(32).toString('base64url'))]));
+    const key = generateGossipKey(context.host.randomness);
     const gossipKey = { fingerprint: fingerprintOf(key), secret: secrets.add(key) };
     await change(request, firstEntries(state, { tokens, gossipKey }, keys, Date.parse(request.body.enrolled_before)), parts);
     return progressOf(state, parts);

@@ -199,7 +199,7 @@ export function agentRoutes(api: Api, context: AgentContext): void {
 
   serve(api, getAgent, async ({ params: { id } }) => ({
     ...encodeAgentDetails(context, findPin(state, id)),
-    ...(await runInSlices(encodeCluster(state as Configured, id))),
+    ...(await runInSlices(context.host.time, encodeCluster(state as Configured, id))),
   }));
 
   for (const { operation, done, kind } of changes) {

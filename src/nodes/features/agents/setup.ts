@@ -34,7 +34,7 @@ interface NodeAgents {
 }
 
 export async function setupAgents(node: Node, peers: NodePeers, isUnconfirmed: () => boolean): Promise<NodeAgents> {
-  const keys = node.configuration.overwatch.gossip && openOverwatchKeys(node);
+  const keys = node.configuration.overwatch.gossip && openOverwatchKeys(node.host.files, node);
   const agents = keys && (await joinGossip(node, peers, keys));
   if (keys && agents) announcePeers(node, peers.channel, agents, () => keys.texts().map(fingerprintOf), isUnconfirmed);
   followClusters(node);
@@ -55,8 +55,8 @@ export async function setupAgents(node: Node, peers: NodePeers, isUnconfirmed: (
     facts: {
       unjoinedOverwatches: unjoined,
       rejectedAgents,
-      rejectedBackends: () => runInSlices(allRejectedBackends(node.engine.state)),
-      rejectedNames: () => runInSlices(allRejectedNames(node.engine.state as Configured)),
+      rejectedBackends: () => runInSlices(node.host.time, allRejectedBackends(node.engine.state)),
+      rejectedNames: () => runInSlices(node.host.time, allRejectedNames(node.engine.state as Configured)),
     },
   };
 }
@@ -82,10 +82,10 @@ function* allRejectedNames(state: Configured): Steps<Facts['rejectedNames']> {
 
 /** No message is processed before the node starts. */
 async function joinGossip(node: Node, peers: NodePeers, keys: StoredKeys): Promise<Agents> {
-  const { configuration, engine, world, folder, version, logger, secrets } = node;
+  const { configuration, engine, world, version, logger, secrets } = node;
   if (configuration.overwatch.gossip?.legacy_agents === 'accept')
     logger.warn({ setting: 'overwatch.gossip.legacy_agents' }, 'accepting unauthenticated legacy agents');
-  const tailscale = await openTailscaleMembers({ configuration, clock: world.clock, logger });
+  const tailscale = await openTailscaleMembers(node.host, { configuration, clock: world.clock, logger });
   node.onStop(() => tailscale?.stop());
   const settings = {
     configuration: tailscale?.configuration ?? configuration,
@@ -93,7 +93,7 @@ async function joinGossip(node: Node, peers: NodePeers, keys: StoredKeys): Promi
     sharedSecret: peers.secrets.get,
     provenToPeers: servePeerEnrollments(engine.state, peers.channel),
   };
-  const agents = await openAgents({ engine, world, ...settings, keys, identity: peers.channel.identity, folder, version, logger });
+  const agents = await openAgents(node.host, { engine, world, ...settings, keys, identity: peers.channel.identity, version, logger });
   node.onStop(() => agents.stop());
   tailscale?.begin(() => agents.gossip);
   node.onStart(() => agents.begin());

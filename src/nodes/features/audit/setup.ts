@@ -12,7 +12,10 @@ export function setupAudit(node: Node): void {
   node.onChange(attester.listener);
   node.onStart(() => attester.start(engine), attester.stop);
 
-  const securityEvents = createSecurityEvents({ folder: join(node.folder, 'security'), warn: (sentence) => logger.warn(sentence) });
+  const securityEvents = createSecurityEvents(node.host.files, {
+    folder: join(node.folder, 'security'),
+    warn: (sentence) => logger.warn(sentence),
+  });
   node.onChange(securityEvents.listener);
   node.afterStop(securityEvents.close);
 

@@ -5,7 +5,7 @@ import type { Node } from '../../node.ts';
 
 export function setupAvailability(node: Node, causes: () => Promise<Causes>): LiveAvailability {
   const { engine, world, logger } = node;
-  const availability = followAvailability({
+  const availability = followAvailability(node.host.time, {
     state: engine.state,
     clock: world.clock,
     causes,

@@ -5,8 +5,10 @@
 import { bytesOf } from '../../../base/values/byte-size.ts';
 import { durationMs, minuteMs } from '../../../base/values/duration.ts';
 import type { Databases } from '../../../dns/geography/databases.ts';
+import { storedChangeDifferences } from '../../../history/changes/change-differences.ts';
 import { followRoutine, type RoutineSpans, skippedEventsMin } from '../../../history/changes/routine-spans.ts';
-import { type ChangeSettings, type History, openHistory } from '../../../history/open-history.ts';
+import type { ChangeSettings } from '../../../history/history-request.ts';
+import { type History, openHistory } from '../../../history/open-history.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 
@@ -15,7 +17,7 @@ const intervalMs = 5 * minuteMs;
 const unrecordedEventsMax = 5 * skippedEventsMin;
 const defaults = { retention: '365d', bytesMax: '1GiB' };
 
-type ChangesNode = Pick<Node, 'engine' | 'world' | 'folder' | 'snapshots' | 'logger' | 'onChange' | 'onStart' | 'onStop'>;
+type ChangesNode = Pick<Node, 'host' | 'engine' | 'world' | 'folder' | 'snapshots' | 'logger' | 'onChange' | 'onStart' | 'onStop'>;
 
 export interface Changes {
   /** Records the changes before a position. Waits for `setup`, because retention starts earlier. Does not reject. */
@@ -36,7 +38,7 @@ export function prepareChanges(): Changes {
       const routine = followRoutine(engine.state);
       node.onChange(routine.listener);
       const current = (): ChangeSettings => ({ routine: routine.current(), ...limitsOf(node) });
-      const history = openHistory(world.log, { snapshots, countryDatabase, changes: { folder, current } });
+      const history = openHistory(node.host, world.log, { snapshots, countryDatabase, changes: { folder, current } });
       provide(recordRepeatedly(node, history, routine, (reason) => (failure = reason)));
       return history;
     },
@@ -61,12 +63,15 @@ function recordRepeatedly(
   const { clock, log } = node.world;
   let recorded = 0;
   let isStopped = false;
+  /** Counts the beginnings and the ends of recordings. */
+  const recordings = { begun: 0, ended: 0 };
   let cancel: (() => void) | undefined;
   const { recordChanges, verifyChanges } = history.queries(() =>
     isStopped ? Promise.reject(new Error('the node is stopping')) : undefined,
   );
 
   async function record(before: number, isLastChance = false): Promise<void> {
+    recordings.begun += 1;
     try {
       if (isLastChance) await verifyChanges(before);
       // One block at a time, so that questions are answered in between.
@@ -80,7 +85,20 @@ function recordRepeatedly(
       // The next run tries again, also without a change.
       recorded = 0;
       onResult(reason);
+    } finally {
+      recordings.ended += 1;
     }
+  }
+
+  /** A comparison counts only if nothing was recorded or deleted meanwhile. */
+  async function differences(): Promise<readonly string[] | undefined> {
+    const [ended, start] = [recordings.ended, log.stored().start.position];
+    const isUndisturbed = (): boolean => !isStopped && recordings.begun === ended && log.stored().start.position === start;
+    if (!isUndisturbed()) return undefined;
+    const found = await storedChangeDifferences(node.host.files, node.folder, log).catch((error: Error) => ({
+      differences: [error.message],
+    }));
+    return isUndisturbed() ? found.differences : undefined;
   }
 
   async function run(): Promise<void> {
@@ -95,6 +113,7 @@ function recordRepeatedly(
     if (!isStopped) cancel = clock.schedule(clock.now() + intervalMs, () => void run());
   }
 
+  node.host.addInvariant('the stored changes equal those of a replay', differences);
   node.onStart(schedule);
   node.onStop(() => {
     isStopped = true;

@@ -3,7 +3,7 @@
 import type { Check } from '../../../inputs/health/check.ts';
 import { createCapacityWarning, loadOfScheduled } from '../../../inputs/health/scheduling/capacity.ts';
 import { afterServersChanged, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
-import { concurrentChecksWithinFileLimit, openFilesLimit } from '../../../platform/file-limit.ts';
+import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
@@ -24,9 +24,10 @@ export interface ServerChecks {
 export function setupChecks(node: Node): ServerChecks {
   const { engine, world, logger, secrets } = node;
   const configured = node.configuration.overwatch.validation.max_concurrent;
-  const maxConcurrent = concurrentChecksWithinFileLimit(configured, logger);
-  const warnOfCapacity = createCapacityWarning(node.configuration, openFilesLimit(), logger);
-  const { checker, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check } = prepareChecks(node, {
+  const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
+  const warnOfCapacity = createCapacityWarning(node.configuration, node.host.system.openFilesLimit(), logger);
+  const { checker, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check } = prepareChecks(node.host, node, {
+    probes: node.host.probes,
     maxConcurrent,
     secrets,
     logger,
@@ -45,7 +46,7 @@ export function setupChecks(node: Node): ServerChecks {
   node.routes((api, context) => healthRoutes(api, context, vantagePoints.status));
   node.routes((api, context) => backendRoutes(api, { ...context, checkNow: checker.checkNow }));
   node.metrics((exposition) => checkMetrics(exposition, engine.state, discardedResults));
-  node.metrics((exposition) => serverHealthMetrics(exposition, engine.state));
+  node.metrics((exposition) => serverHealthMetrics(node.host.time, exposition, engine.state));
   node.metrics((exposition) => overrideMetrics(exposition, engine.state));
   const late = reportLateChecks(node, {
     delays: checker.delays,

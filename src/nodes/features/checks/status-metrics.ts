@@ -8,6 +8,7 @@ import type { Steps } from '../../../base/steps.ts';
 import { statusSources, tiers } from '../../../base/values/vocabulary.ts';
 import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { isOnlyTemplate } from '../../../projections/agents/cluster-terms.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
@@ -33,7 +34,7 @@ interface ServiceHealth {
 
 const tierLabels = [...tiers, 'out'] as const;
 
-export function serverHealthMetrics(exposition: Exposition, state: State): MetricHooks {
+export function serverHealthMetrics(time: Time, exposition: Exposition, state: State): MetricHooks {
   const healthByService = new Map<string, ServiceHealth>();
 
   function serviceHealthOf(service: string): ServiceHealth {
@@ -119,7 +120,7 @@ export function serverHealthMetrics(exposition: Exposition, state: State): Metri
       if ('event' in cause && changesConfiguration(cause.event)) healthByService.clear();
       else for (const service of services) healthByService.delete(service);
     },
-    beforeScrape: () => runInSlices(evaluate()),
+    beforeScrape: () => runInSlices(time, evaluate()),
   };
 }
 

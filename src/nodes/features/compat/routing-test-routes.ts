@@ -19,7 +19,7 @@ type Result = z.output<typeof resultSchema>;
 
 export function compatRoutingRoutes(api: Api, context: OverwatchContext): void {
   serve(api, testRouting, ({ body: { domain, client_ip, query_type: family, edns: subnet } }): Result => {
-    const startedAt = performance.now();
+    const startedAt = context.host.time.monotonic();
     const { state } = context.engine;
     const own = answerOf(state, state.configuration?.aliases.get(domain) ?? domain);
     const answer = own && dnsAnswerOf(state, own);
@@ -29,7 +29,7 @@ export function compatRoutingRoutes(api: Api, context: OverwatchContext): void {
       answer === undefined
         ? notFound
         : decide(answer, family, explainForClient({ state, geography: context.geography }, answer, { network: client }));
-    const decisionUs = Math.round(1_000 * (performance.now() - startedAt));
+    const decisionUs = Math.round(1_000 * (context.host.time.monotonic() - startedAt));
     return { domain, client_ip, ...decided, decision_time_us: decisionUs, timestamp: context.generatedAt() };
   });
 }

@@ -85,10 +85,10 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
       );
     }
     await nextTurn();
-    const notes = await runInSlices(localSettings({ ...command, file: redactSections(written, redactionKey) }, state));
+    const notes = await runInSlices(context.host.time, localSettings({ ...command, file: redactSections(written, redactionKey) }, state));
     if (isRejection(notes)) throw rejectionError(notes);
     await nextTurn();
-    const { fields, newSecrets, replacesSecrets } = prepareWebhooks(webhooks, state.intent, sharedSecrets);
+    const { fields, newSecrets, replacesSecrets } = prepareWebhooks(context.host.randomness, webhooks, state.intent, sharedSecrets);
     const isAsserted = sharing !== undefined && unconfirmed.length > 0 && !isDryRun;
     const assertion = isAsserted ? { node: sharing.origin.node, statement: statementOf({ ...command, ...fields }) } : undefined;
     const envelope = { ...permitted, command: { ...command, ...fields, ...(assertion && { assertion }) } };
@@ -116,7 +116,10 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     if (newSecrets.length > 0) await sharedSecrets.exchange();
     if (force) logger.warn({ actor: identity.actor, reason }, 'file applied with force');
     if (repeated) return { ...planned, ...encodeDifferences([], state), changes: [], repeated, change };
-    const changed = await runInSlices(mapInSteps(answers, (answer) => ({ ...answer, after: answerOf(state, answer.service) })));
+    const changed = await runInSlices(
+      context.host.time,
+      mapInSteps(answers, (answer) => ({ ...answer, after: answerOf(state, answer.service) })),
+    );
     return { ...planned, changes: encodeChanges(changed), repeated, change };
   });
 }

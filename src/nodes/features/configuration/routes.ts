@@ -115,7 +115,7 @@ export function domainAndRegionRoutes(api: Api, context: OverwatchContext): void
   domainRoutes(api, context);
   regionRoutes(api, context);
   serve(api, exportConfiguration, async ({ query: { changed } }) => {
-    const { regions, domains, dns, omitted } = await runInSlices(exportedConfiguration(context.engine.state, changed));
+    const { regions, domains, dns, omitted } = await runInSlices(context.host.time, exportedConfiguration(context.engine.state, changed));
     return { regions: [...regions], domains: [...domains], dns, omitted: [...omitted] };
   });
 }

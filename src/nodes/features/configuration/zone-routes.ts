@@ -8,11 +8,12 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { ownZoneReader } from '../../../dns/delegation/own-zones.ts';
 import { removalOf } from '../../../dns/delegation/withdrawals.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { State } from '../../../projections/state.ts';
 
 /** Returns warnings. Throws if the guard of delegations rejects the removal. */
-export async function guardRemoval(state: State, zone: string, force: boolean): Promise<string[]> {
-  const found = await removalOf(state, zone);
+export async function guardRemoval(host: Host, state: State, zone: string, force: boolean): Promise<string[]> {
+  const found = await removalOf(host, state, zone);
   if (found?.isGuarded && !force)
     throw new ApiError('configuration-inconsistent', found.message, `${found.remedy}; or use force with a reason`);
   return found === undefined ? [] : [found.message];
@@ -35,7 +36,7 @@ export function zoneRoutes(api: Api, context: RouteContext): void {
     });
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
-    const { nameservers, ttlSeconds, inside, isSigned } = ownZoneReader(state)(zone);
+    const { nameservers, ttlSeconds, inside, isSigned } = ownZoneReader(context.host.network, state)(zone);
     const records = nameservers.flatMap(({ name, addresses }) => [
       `${zone}. ${ttlSeconds} IN NS ${name}.`,
       ...(name.endsWith(`.${zone}`) ? addresses : []).map(
@@ -63,7 +64,7 @@ export function zoneRoutes(api: Api, context: RouteContext): void {
       isServed: false,
       force: query.force,
     });
-    const warnings = await guardRemoval(state, zone, query.force);
+    const warnings = await guardRemoval(context.host, state, zone, query.force);
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     return { repeated, change, warnings };

@@ -25,7 +25,7 @@ const searchDelayMs = 100;
 
 /** `agents` undefined: gossip is disabled. */
 export function setupConnections(
-  node: Pick<Node, 'engine' | 'world' | 'onChange' | 'onStop' | 'routes'>,
+  node: Pick<Node, 'host' | 'engine' | 'world' | 'onChange' | 'onStop' | 'routes'>,
   agents: Pick<Agents, 'connections' | 'isOutdated'> | undefined,
 ): Connections & { readonly read: ReadConnections } {
   const { state } = node.engine;
@@ -33,13 +33,17 @@ export function setupConnections(
   const reports = createReports(state, (agent) => agents?.isOutdated(agent) ?? false);
   const listeners: ConnectionsListener[] = [];
   const connections: ReturnType<typeof setupConnections> = {
-    read: (filter) => runInSlices(listServers(state, reports, filter, () => clock.now())),
+    read: (filter) =>
+      runInSlices(
+        node.host.time,
+        listServers(state, reports, filter, () => clock.now()),
+      ),
     onReport: (listener) => void listeners.push(listener),
   };
   node.routes((api, context) => connectionRoutes(api, context, connections.read));
   if (agents === undefined) return connections;
 
-  const announcer = createCheckAnnouncer(state, clock, agents.connections);
+  const announcer = createCheckAnnouncer(state, clock, agents.connections, node.host.probes.onCheckConnection);
   let cleanedAt = clock.now();
   agents.connections.onReport((message) => {
     const { agent } = message;
@@ -68,6 +72,7 @@ export function setupConnections(
       cancelWait = undefined;
       cancelSearch();
       cancelSearch = startInSlices(
+        node.host.time,
         announceAllDrains(),
         () => {},
         (error) => {

@@ -16,6 +16,7 @@ import { delegationResultOf, findingSeverities } from '../../../dns/delegation/f
 import { type OwnZone, ownZoneReader } from '../../../dns/delegation/own-zones.ts';
 import { namesAbove } from '../../../dns/dnssec/keys/parent-check.ts';
 import { currentAnswersOf, originsOf } from '../../../history/answer-origins.ts';
+import type { Network } from '../../../platform/host/network.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
 import type { State } from '../../../projections/state.ts';
@@ -29,7 +30,10 @@ export function delegationRoutes(api: Api, context: RouteContext, checker: Deleg
     generatedAt,
   } = context;
   zoneRoutes(api, context);
-  serve(api, listZones, async () => ({ zones: await runInSlices(zonesOf(state, checker)), generated_at: generatedAt() }));
+  serve(api, listZones, async () => ({
+    zones: await runInSlices(context.host.time, zonesOf(context.host.network, state, checker)),
+    generated_at: generatedAt(),
+  }));
 
   serve(api, checkDelegation, async ({ params }) => {
     const containing = zoneOf(state, params.zone);
@@ -55,14 +59,14 @@ export function delegationRoutes(api: Api, context: RouteContext, checker: Deleg
   });
 }
 
-export function originRoute(api: Api, { engine: { state }, log, clock, history, generatedAt }: OverwatchContext): void {
+export function originRoute(api: Api, { engine: { state }, log, clock, history, generatedAt, host }: OverwatchContext): void {
   serve(api, findOrigins, async (request) => {
     const { name } = request.params;
     const zone = zoneOf(state, name);
     if (zone === undefined) throw new ApiError('zone-not-served', `${name} is in no zone of this node`, listRemedy);
     const texts = request.query.answers.split(',').filter((text) => text !== '');
     const asked = texts.map((text) => canonicalAddress(text) ?? text.toLowerCase());
-    const current = currentAnswersOf(state, log.node, zone, name);
+    const current = currentAnswersOf(host.network, state, log.node, zone, name);
     const answers = await originsOf(asked, current, { oldest: log.oldest, now: clock.now() }, (...period) =>
       history(identityOf(request), request.socket, (past) => past.timeline(...period)),
     );
@@ -73,9 +77,9 @@ export function originRoute(api: Api, { engine: { state }, log, clock, history, 
 type ShownZone = ResponseOf<typeof listZones>['zones'][number];
 
 /** One name or zone per step. */
-function* zonesOf(state: State, checker: DelegationChecker): Steps<ShownZone[]> {
+function* zonesOf(network: Network, state: State, checker: DelegationChecker): Steps<ShownZone[]> {
   const { configuration } = state;
-  const read = ownZoneReader(state);
+  const read = ownZoneReader(network, state);
   const names = new Map<string | undefined, string[]>();
   for (const name of servicesOf(configuration)) {
     if (!name.startsWith('*.')) getOrCreate(names, zoneOf({ configuration }, name), () => []).push(name);

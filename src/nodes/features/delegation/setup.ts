@@ -18,7 +18,7 @@ export async function setupDelegation(
   const learnsNameservers = overwatch.nameserver_address !== undefined && peerSettings(overwatch).peers.length > 0;
   const isConfirmed = (): boolean => recovery.status() === 'complete' || (recovery.status() === 'new' && !learnsNameservers);
   const path = join(node.folder, 'delegated-zones.txt');
-  const checker = await openDelegationChecker({ state, clock: world.clock, logger, path, isConfirmed });
+  const checker = await openDelegationChecker(node.host, { state, clock: world.clock, logger, path, isConfirmed });
   const stopping = new AbortController();
   node.onStop(() => {
     stopping.abort();
@@ -27,9 +27,9 @@ export async function setupDelegation(
 
   node.guardReload(async (next) => {
     if (next.overwatch.delegation?.guard !== true) return undefined;
-    const withdrawals = withdrawalsOf(state, next);
+    const withdrawals = withdrawalsOf(node.host.network, state, next);
     const asked = withdrawals.listed.filter(({ isAsked }) => isAsked);
-    const [first, ...others] = await consequencesOf({ ...withdrawals, listed: asked }, stopping.signal);
+    const [first, ...others] = await consequencesOf(node.host, { ...withdrawals, listed: asked }, stopping.signal);
     if (first === undefined) return undefined;
     const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
     return { error: `${first.message}${more}`, remedy: `${first.remedy}; or use force with a reason` };
@@ -37,13 +37,13 @@ export async function setupDelegation(
 
   let pending: Withdrawals | undefined;
   node.beforeReload(async (next) => {
-    pending = withdrawalsOf(state, next);
+    pending = withdrawalsOf(node.host.network, state, next);
   });
   const warn = ({ message, remedy }: Consequence): void => logger.warn({ reason: message, remedy }, 'configuration may break a delegation');
   /** Neither a start nor a reload waits for the parent. */
   function applied(): void {
     if (pending !== undefined)
-      void consequencesOf(pending, stopping.signal).then((found) => stopping.signal.aborted || found.forEach(warn));
+      void consequencesOf(node.host, pending, stopping.signal).then((found) => stopping.signal.aborted || found.forEach(warn));
     pending = undefined;
     checker.restart();
   }

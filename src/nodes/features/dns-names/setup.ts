@@ -9,7 +9,8 @@ import { dnsNameMetrics } from './metrics.ts';
 
 /** `configure` applies the first configuration. */
 export async function setupDnsNames(node: Node, configure: () => Promise<void>): Promise<DnsNames> {
-  const dnsNames = resolveDnsNames({ engine: node.engine, ...node.world, logger: node.logger, secrets: node.secrets });
+  const { engine, world, logger, secrets } = node;
+  const dnsNames = resolveDnsNames(node.host, { engine, ...world, logger, secrets, probes: node.host.probes });
   node.onStop(dnsNames.stop);
   node.beforeReload(dnsNames.prepare);
   node.onReload(dnsNames.update);

@@ -5,16 +5,17 @@ import { hasOldWords } from '../../../base/compatibility/mode.ts';
 import { oldQueryLine } from '../../../base/compatibility/old-outputs.ts';
 import { translate } from '../../../base/compatibility/translation.ts';
 import type { IncompleteServices } from '../../../cluster/joining/joining.ts';
+import { inSlices } from '../../../dns/compiled/table-writer.ts';
 import { answerLog } from '../../../dns/publication/answer-log.ts';
 import { awaitFirstHeartbeats } from '../../../dns/publication/first-heartbeats.ts';
 import type { AnswerPublisher } from '../../../dns/publication/published-answers.ts';
 import { answerPublisher } from '../../../dns/publication/published-answers.ts';
 import type { Signing } from '../../../dns/publication/signing.ts';
 import { tableDifferences } from '../../../dns/publication/table-differences.ts';
-import type { SpareThreads } from '../../../dns/server/spare-threads.ts';
+import type { DnsWorkers } from '../../../dns/server/dns-workers.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { createTableReaders } from '../../../dns/server/table-readers.ts';
-import { startTableServer, threadsFor } from '../../../dns/server/table-server.ts';
+import { startTableServer } from '../../../dns/server/table-server.ts';
 import type { UpdateService } from '../../../dns/update/received-update.ts';
 import { cookieSecretsOf, rateLimitOf } from '../../../inputs/configuration/dns-settings.ts';
 import { openKeyFile } from '../../../platform/secrets-folder.ts';
@@ -27,8 +28,6 @@ import { trafficRoutes } from './routes.ts';
 export interface Answers {
   readonly readers: TableReaders;
   readonly publisher: AnswerPublisher;
-  /** How the table differs from one that is compiled from nothing: `table-differences.ts`. */
-  differences(): readonly string[] | undefined;
 }
 
 interface AnswerSources {
@@ -36,16 +35,20 @@ interface AnswerSources {
   readonly dnssec: Signing;
   readonly recovery: Recovery;
   readonly incomplete: IncompleteServices;
+  readonly workers: DnsWorkers;
 }
 
 const withheldWhile = { complete: undefined, new: undefined, restored: 'denials', recovering: 'everything' } as const;
 
 /** Opens the answer table with all records signed, and keeps it current. Changes in the meantime are published afterwards. */
-export async function setupAnswers(node: Node, { countries, dnssec, recovery, incomplete: ofJoining }: AnswerSources): Promise<Answers> {
+export async function setupAnswers(
+  node: Node,
+  { countries, dnssec, recovery, incomplete: ofJoining, workers }: AnswerSources,
+): Promise<Answers> {
   const { state } = node.engine;
   const incomplete = awaitFirstHeartbeats(state, node.world.clock, ofJoining);
   let withheld = withheldWhile[recovery.status()];
-  const publisher = answerPublisher(state, countries.geography, dnssec.presigner, () => withheld, incomplete);
+  const publisher = answerPublisher(node.host, state, countries.geography, dnssec.presigner, () => withheld, incomplete);
   recovery.onChange(() => {
     const before = withheld;
     withheld = withheldWhile[recovery.status()];
@@ -56,7 +59,7 @@ export async function setupAnswers(node: Node, { countries, dnssec, recovery, in
   node.onChange(dnssec.listener);
   const answers = publisher.firstTable(dnssec.signed);
   await dnssec.signAll(answers);
-  const readers = createTableReaders(answers, threadsFor(node.configuration.dns.workers));
+  const readers = createTableReaders(answers, workers.count, { runInBackground: inSlices(node.host.time) });
   node.onStop(() => {
     publisher.stop();
     readers.writer.stop();
@@ -66,30 +69,34 @@ export async function setupAnswers(node: Node, { countries, dnssec, recovery, in
   node.onStart(() => dnssec.begin(readers.writer));
   node.onStart(incomplete.begin, incomplete.stop);
 
-  const storedSecrets = openKeyFile(join(node.folder, 'secrets', 'dns-cookies.key'), 'delete it; clients then get new DNS cookies');
+  const storedSecrets = openKeyFile(
+    node.host,
+    join(node.folder, 'secrets', 'dns-cookies.key'),
+    'delete it; clients then get new DNS cookies',
+  );
   const applySettings = () => {
     readers.setCookieSecrets(cookieSecretsOf(state, node.secrets, storedSecrets));
     readers.setRateLimit(rateLimitOf(state));
   };
   applySettings();
   node.onReload(applySettings);
-  return { readers, publisher, differences: () => tableDifferences({ state, publisher, writer: readers.writer, signed: dnssec.signed }) };
+  let isStopped = false;
+  node.onStop(() => void (isStopped = true));
+  node.host.addInvariant('the answer table equals one that is compiled from nothing', () =>
+    isStopped ? undefined : tableDifferences({ state, publisher, writer: readers.writer, signed: dnssec.signed }),
+  );
+  return { readers, publisher };
 }
 
 /** Returns the port. */
-export async function setupDns(
-  node: Node,
-  { readers, publisher }: Answers,
-  threads: SpareThreads,
-  updates: UpdateService,
-): Promise<number> {
+export async function setupDns(node: Node, { readers, publisher }: Answers, workers: DnsWorkers, updates: UpdateService): Promise<number> {
   const { configuration, engine, world, logger, recentQueries } = node;
   const { listen_address: listenAddress, query_log: queryLog, dnstap } = configuration.dns;
   const formatters = { log: (fields: object) => translate(fields, oldQueryLine) as object };
-  const dns = await startTableServer({
+  const dns = await startTableServer(node.host.network, {
     listenAddress,
     readers,
-    threads,
+    workers,
     updates,
     onAddresses: publisher.replaceZones,
     clock: world.clock,
@@ -99,8 +106,6 @@ export async function setupDns(
     dnstap: dnstap && { ...dnstap, identity: world.log.node, version: `opengslb ${node.version}` },
   });
   node.onStop(() => dns.close());
-  // Sockets that cannot share a port have one worker.
-  await threads.close();
   node.onStop(recentQueries.follow(dns.numbers));
   node.readiness('dns', () => dns.pool.isAnswering());
   node.routes((api, context) => trafficRoutes(api, context, recentQueries.mix));

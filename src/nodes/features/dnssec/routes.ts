@@ -3,7 +3,6 @@
  * Responses contain public key data only.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { z } from 'zod';
 import { commandEnvelope, executeCommand, senderOf } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
@@ -29,6 +28,7 @@ import type { KeySync, SyncResult } from '../../../dns/dnssec/key-sync/key-sync.
 import { keySyncLimits } from '../../../dns/dnssec/key-sync/protocol.ts';
 import { dsRecordOf, dsText } from '../../../dns/dnssec/keys/key-records.ts';
 import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
 import { keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
@@ -195,15 +195,15 @@ function changeRoutes(api: Api, context: DnssecContext): void {
     const { keySync } = context;
     if (keySync.peers().length === 0) throw new ApiError('no-peers', 'key sync has no peers', 'configure overwatch.peers');
     const limit = new AbortController();
-    const round = await Promise.race([keySync.syncNow(), timeout(keySyncLimits.syncNowMsMax, limit.signal)]);
+    const round = await Promise.race([keySync.syncNow(), timeout(context.host.time, keySyncLimits.syncNowMsMax, limit.signal)]);
     limit.abort();
     return { success: true as const, message: describeRound(round), repeated: false };
   });
 }
 
 /** Resolves to nothing, so that the response tells the client to check the status later. */
-async function timeout(ms: number, signal: AbortSignal): Promise<undefined> {
-  await sleep(ms, undefined, { signal, ref: false }).catch(() => {});
+async function timeout(time: Time, ms: number, signal: AbortSignal): Promise<undefined> {
+  await time.sleep(ms, { signal, ref: false }).catch(() => {});
   return undefined;
 }
 

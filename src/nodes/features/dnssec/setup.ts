@@ -1,7 +1,6 @@
 /** The keys of the zones, and their exchange with peers. `dns/setup.ts` signs its table with the result. */
 
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import { needsConfirmation } from '../../../cluster/recovery/data-status.ts';
 import { chunksOf } from '../../../dns/dnssec/key-sync/import-keys.ts';
@@ -34,14 +33,14 @@ export async function setupDnssec(node: Node, channel: Channel, recovery: Recove
   const secrets = join(node.folder, 'secrets');
   const isConfirmed = (): boolean => !needsConfirmation(recovery.status());
   const membership = { isConfirmed, isMember: () => membersOf(engine.state).length > 0 };
-  const signing = await openSigning({ engine, ...world, secrets, logger, membership });
+  const signing = await openSigning(node.host, { engine, ...world, secrets, logger, membership });
   node.onStop(signing.stop);
   const { keys } = signing;
   const missing = await fetchMissingKeys({ engine, clock: world.clock, keys, channel, isConfirmed, logger });
   node.onStop(missing.stop);
   node.onChange(missing.listener);
   node.onReload((applied) => void (applied && missing.stopWaiting()));
-  const conflicts = createKeyConflicts(engine.state, isConfirmed);
+  const conflicts = createKeyConflicts(node.host, engine.state, isConfirmed);
   const keySync = await openKeySync({
     engine,
     ...world,
@@ -66,7 +65,7 @@ export async function setupDnssec(node: Node, channel: Channel, recovery: Recove
     const verified = Promise.all([keySync.syncNow(), suspendContradicted(node, keys, conflicts, isConfirmed).then(missing.check)]);
     // A key of the backup may have been retired since.
     if (recovery.status() === 'restored')
-      await Promise.race([verified, setTimeout(keySyncLimits.missingKeysMsMax, undefined, { ref: false })]);
+      await Promise.race([verified, node.host.time.sleep(keySyncLimits.missingKeysMsMax, { ref: false })]);
   }
 
   const mayGetKey = (zone: string): boolean => (keys.errorOf(zone)?.code ?? 'secrets-damaged') === 'secrets-damaged';

@@ -15,11 +15,11 @@ import { decayOf } from '../../../projections/traffic-moves/drain-decay.ts';
 
 type Decay = ResponseOf<typeof getDrainDecay>['services'][number];
 
-export function drainDecayRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {
+export function drainDecayRoutes(api: Api, { engine: { state }, generatedAt, host }: RouteContext): void {
   serve(api, getDrainDecay, async ({ query: { service, region } }) => {
     if (service !== undefined && !state.configuration?.domains.has(service)) throw rejectionError(unknownService(state, service));
     const names = service === undefined ? state.measuredDrains.keys() : [service];
-    return { services: await runInSlices(shownDecays(state, names, region)), generated_at: generatedAt() };
+    return { services: await runInSlices(host.time, shownDecays(state, names, region)), generated_at: generatedAt() };
   });
 }
 

@@ -16,7 +16,7 @@ export function setupDrainDecay(node: Node, connections: Connections): void {
     cancel = world.clock.schedule(world.clock.now() + collectEveryMs, () => void collect());
   };
   async function collect(): Promise<void> {
-    const results = await runInSlices(measurements.collect(world.clock.now()));
+    const results = await runInSlices(node.host.time, measurements.collect(world.clock.now()));
     if (cancel === undefined) return;
     for (const data of results) engine.observe({ type: 'drain.measured', data });
     schedule();

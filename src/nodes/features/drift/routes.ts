@@ -24,14 +24,14 @@ const changesMax = 5;
 
 export function driftRoutes(
   api: Api,
-  { engine: { state }, generatedAt }: RouteContext,
+  { engine: { state }, generatedAt, host }: RouteContext,
   drift: Drift,
   identityProblem: () => string | null,
 ): void {
   serve(api, getDrift, async () => {
-    await compareInTime(drift);
+    await compareInTime(host.time, drift);
     const suspended = await drift.suspended();
-    const emptied = await runInSlices(emptiedNames(state));
+    const emptied = await runInSlices(host.time, emptiedNames(state));
     return {
       peers: drift.peers().map(({ name, connection, error, hasRemovedThisNode, clockOffsetMs, differs, differsSince }) => ({
         name,
@@ -65,7 +65,7 @@ export function driftRoutes(
   let previous: Promise<unknown> = Promise.resolve();
   serve(api, listSectionItems, async ({ params, query }) => {
     const buckets = new Set(query.buckets ?? Array(bucketCount).keys());
-    const listing = previous.then(() => runInSlices(itemsIn(state, params.section, buckets)));
+    const listing = previous.then(() => runInSlices(host.time, itemsIn(state, params.section, buckets)));
     previous = listing.catch(() => {}).then(() => {});
     const items = await listing;
     return { items: items.slice(0, itemsMax), omitted: Math.max(0, items.length - itemsMax), generated_at: generatedAt() };

@@ -17,12 +17,12 @@ export function setupDrift(
   node: Node,
   { channel, exchange, identityProblem }: Pick<DriftParts, 'channel' | 'exchange'> & { readonly identityProblem: () => string | null },
 ): NodeDrift {
-  const drift = createDrift({ state: node.engine.state, clock: node.world.clock, channel, exchange });
+  const drift = createDrift(node.host.time, { state: node.engine.state, clock: node.world.clock, channel, exchange });
   node.onChange(drift.listener);
   node.onStart(drift.start, drift.stop);
   node.routes((api, context) => driftRoutes(api, context, drift, identityProblem));
   node.metrics((exposition) => driftMetrics(exposition, drift));
   const settledPeers = () => drift.peers().filter((peer) => !isJoining(peer, node.engine.state.intent, node.world.clock.now()));
   const facts = { peers: () => settledPeers().map(peerFactsOf), suspensions: drift.suspended, identityProblem };
-  return { facts, comparePeers: () => compareInTime(drift) };
+  return { facts, comparePeers: () => compareInTime(node.host.time, drift) };
 }

@@ -66,12 +66,12 @@ export function prepareExports(configuration: Configuration): Exports {
         tables.push(createHeartbeatsTable({ datacenter, lease, node, holder: holderName(running), isUndecided, partitions, logger }));
       }
       if (hasEvents) tables.push(createEventsTable(partitionsOf(eventsTable)));
-      const logId = openLogId(join(folder, 'log'));
+      const logId = openLogId(running.host, join(folder, 'log'));
       followers = tables.map((table) =>
         startLogExport({
           ...world,
           logger,
-          target: openPostgresTarget({ url: postgres.url, logId, node, table }),
+          target: openPostgresTarget(running.host.network, { url: postgres.url, logId, node, table }),
           onGap: (gap) => engine.observe({ type: 'export.gap', data: { exporter: table.name, ...gap } }),
         }),
       );

@@ -30,7 +30,7 @@ export function freezeRoutes(api: Api, context: RouteContext): void {
       encoded.push(encodeFreeze(context, freeze, yield* heldBackInSteps(state, freeze.service)));
     return encoded;
   }
-  const listed = () => runInSlices(encodeAll());
+  const listed = () => runInSlices(context.host.time, encodeAll());
 
   async function execute(request: FastifyRequest, command: FreezeCommand, isDryRun: boolean) {
     const envelope = commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);

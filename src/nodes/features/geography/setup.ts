@@ -21,7 +21,7 @@ export async function setupGeography(node: Node): Promise<Countries> {
   const onChange = () => {
     for (const listener of listeners) listener();
   };
-  const database = watchCountryDatabase({ engine, geography, folder: node.folder, clock: world.clock, logger, onChange });
+  const database = watchCountryDatabase(node.host, { engine, geography, folder: node.folder, clock: world.clock, logger, onChange });
   node.onStop(database.stop);
   node.onReload((applied) => {
     if (applied) void database.update();

@@ -1,5 +1,5 @@
 /** A part of the log as one file, for a post-mortem or another machine. */
-import { createGzip } from 'node:zlib';
+
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -8,6 +8,7 @@ import { downloadBundle } from '../../../api/operations/history/bundle.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { BundleError, bundleText } from '../../../history/write-bundle.ts';
+import { gzipStream } from '../../../platform/gzip-streams.ts';
 
 export function bundleRoutes(api: Api, context: OverwatchContext): void {
   const { log, scans, restore, version } = context;
@@ -17,11 +18,11 @@ export function bundleRoutes(api: Api, context: OverwatchContext): void {
     const first = from === undefined ? undefined : inOrder(readMoment(from, context), last)[0];
     const options = { from: first, to: last, redact, version, ...(restore !== undefined && { restore }) };
     const content = await scans
-      .stream(identityOf(request), request.socket, (pause) => bundleText(log, { ...options, pause }))
+      .stream(identityOf(request), request.socket, (pause) => bundleText(context.host.randomness, log, { ...options, pause }))
       .catch((error: unknown) => {
         throw error instanceof BundleError ? new ApiError('request-invalid', error.message, error.remedy) : error;
       });
-    const compressed = createGzip();
+    const compressed = gzipStream(context.host);
     content.on('error', (error) => compressed.destroy(error));
     compressed.on('close', () => content.destroy());
     void reply.type('application/gzip').header('content-disposition', 'attachment; filename="incident.bundle"');

@@ -30,7 +30,7 @@ export function historyRoutes(api: Api, context: OverwatchContext): void {
       return { ...overview, generated_at: generatedAt() };
     }
     const causes = await context.causes();
-    if (filter.service === undefined) await runInSlices(rankings.complete());
+    if (filter.service === undefined) await runInSlices(context.host.time, rankings.complete());
     return { ...lazyOverviewOf(engine.state, { ...options, rankings, causes }), generated_at: generatedAt() };
   });
 
@@ -38,7 +38,7 @@ export function historyRoutes(api: Api, context: OverwatchContext): void {
     const { at, hosts } = request.query;
     const summaries =
       at === undefined
-        ? await runInSlices(regionSummariesOf(engine.state, await context.causes(), hosts))
+        ? await runInSlices(context.host.time, regionSummariesOf(engine.state, await context.causes(), hosts))
         : await history(identityOf(request), request.socket, (past) => past.regions(readMoment(at, context), hosts));
     return { ...summaries, generated_at: generatedAt() };
   });

@@ -8,7 +8,7 @@ import { leaseMetrics } from './metrics.ts';
 import { leaseRoutes } from './routes.ts';
 
 export function setupLeases(node: Node): Pick<OverwatchLeases, 'permission' | 'isStandby'> & { readonly facts: FactSources<'leases'> } {
-  const { permission, isStandby, views, update } = holdOverwatchLeases(node);
+  const { permission, isStandby, views, update } = holdOverwatchLeases(node.host, node);
   node.onReload(update);
   node.routes((api, context) => leaseRoutes(api, context, views));
   node.metrics((exposition) => leaseMetrics(exposition, views));

@@ -20,7 +20,7 @@ export interface NotificationOptions extends Pick<NotifierOptions, 'isInMaintena
 export function sendNotifications(node: Node, { lease, shared, settings, isInMaintenance }: NotificationOptions): Notifier {
   const { engine, world, folder, logger, version } = node;
   const handed = shared.table('notified', z.string());
-  const notifier = startNotifier({
+  const notifier = startNotifier(node.host, {
     datacenter: settings.datacenter,
     isInMaintenance,
     logger,

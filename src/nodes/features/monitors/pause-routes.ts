@@ -1,5 +1,4 @@
 /** Routes that pause and resume a monitor. Any node of the datacenter takes them. */
-import { setTimeout } from 'node:timers/promises';
 import type { z } from 'zod';
 import { type Identity, identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -12,6 +11,7 @@ import type { LeaseStatus } from '../../../cluster/leases/lease-keeper.ts';
 import type { Pauses } from '../../../inputs/monitors/pauses.ts';
 import { pollMs } from '../../../inputs/monitors/shared-values.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { activePause, type MonitorState } from '../../../projections/monitors/monitors.ts';
 
 export function encodePause(monitor: Pick<MonitorState, 'pause'>, clock: Clock): z.output<typeof pauseSchema> {
@@ -24,13 +24,13 @@ export interface PauseAccess {
   readonly setPause: Pauses['set'];
 }
 
-export function pauseRoutes(api: Api, clock: Clock, access: PauseAccess, monitorOf: (id: string) => MonitorState): void {
+export function pauseRoutes(time: Time, api: Api, clock: Clock, access: PauseAccess, monitorOf: (id: string) => MonitorState): void {
   async function set(id: string, identity: Identity, pause?: Parameters<Pauses['set']>[2]) {
     rejectLimited(identity);
     monitorOf(id);
     await access.setPause(id, identity.actor, pause);
     // The client stops its service next, so the active node must have read the pause.
-    if (pause !== undefined && access.lease().state === 'standby') await setTimeout(1.5 * pollMs);
+    if (pause !== undefined && access.lease().state === 'standby') await time.sleep(1.5 * pollMs);
     return { id, pause: encodePause({ pause: pause && { ...pause, by: identity.actor.name } }, clock) };
   }
 

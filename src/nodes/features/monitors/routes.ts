@@ -97,7 +97,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
   webhookRoutes(api, { webhooks: access.webhooks, test: access.testWebhook });
   resultRoutes(api, context, monitorOf);
   pushRoutes(api, context, access);
-  pauseRoutes(api, context.clock, access, monitorOf);
+  pauseRoutes(context.host.time, api, context.clock, access, monitorOf);
 }
 
 function resultRoutes(api: Api, { log, scans, clock }: RouteContext, monitorOf: (id: string) => MonitorState): void {

@@ -59,8 +59,8 @@ export async function setupMonitors(
   node.onChange(logMonitors(engine.state.monitors, startedAt, logger));
 
   const secrets: Secrets = { get: (digest) => node.secrets.current.get(digest) ?? database?.secrets().get(digest) };
-  const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, logger);
-  const { runner, runNow, assign } = prepareMonitoring(node, { maxConcurrent, secrets, checkStarted });
+  const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, node.host.system.openFilesLimit(), logger);
+  const { runner, runNow, assign } = prepareMonitoring(node, { probes: node.host.probes, maxConcurrent, secrets, checkStarted });
   const late = reportLateChecks(node, {
     delays: runner.delays,
     setting: 'monitor.max_concurrent',
@@ -70,7 +70,7 @@ export async function setupMonitors(
   database = await openDatabaseMonitors(node, settings, assign);
   assign();
 
-  const store = openValueStore({ ...node.configuration, ...settings.lease }, node.folder);
+  const store = openValueStore(node.host, { ...node.configuration, ...settings.lease }, node.folder);
   const shared = shareValues(store, settings.datacenter, world.clock, logger);
   node.onStop(() => shared.stop());
   const pauses = sharePauses(shared, engine, world.clock);

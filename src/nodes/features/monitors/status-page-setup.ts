@@ -1,4 +1,5 @@
 /** Selects what the public status page shows of the chosen monitors. */
+
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Uptime } from '../../../history/uptime/monitor-uptime.ts';
 import type { PublicMonitor, PublicStatus } from '../../../outputs/status-page/render.ts';
@@ -43,8 +44,8 @@ export async function setupStatusPage(node: Node, settings: Settings, { lease, i
     throw error;
   }
 
-  const { listenStatusPage } = await import('../../../outputs/status-page/listen.ts');
-  const listener = await listenStatusPage(() => read().catch(logFailure), settings.address, world.clock);
+  const { listenStatusPage } = await node.host.time.waitFor(import('../../../outputs/status-page/listen.ts'));
+  const listener = await listenStatusPage(node.host.network, () => read().catch(logFailure), settings.address, world.clock);
   node.onStop(() => listener.close());
   node.onReload(listener.clearCache);
   logger.info({ port: listener.port }, 'status page listening');

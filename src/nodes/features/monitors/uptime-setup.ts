@@ -43,7 +43,7 @@ export function followDatacenterUptime(
   const warn: Warn = (details, message) => logger.warn(details, message);
   const [lease, self] = [datacenterLease(settings.datacenter), holderName(node)];
   const postgres = configuration.postgres?.heartbeats
-    ? openPostgres({ url: configuration.postgres.url, timeoutMs, connectionsMax: 1 })
+    ? openPostgres(node.host.network, { url: configuration.postgres.url, timeoutMs, connectionsMax: 1 })
     : undefined;
   const isAlone = postgres === undefined && leaseStoreOf({ ...configuration, ...settings.lease }) === 'local';
   let own: Pick<KnownTerm, 'token' | 'beganAt'> | undefined = engine.state.leases.get(lease);
@@ -78,10 +78,10 @@ export function followDatacenterUptime(
     return (terms ?? []).map((term) => (term.holder === self ? { ...term, holder: null } : term));
   }
 
-  const holders = openHolders(folder, warn, readTerms);
-  const history = followUptime({ ...world, folder, warn, holders });
+  const holders = openHolders(node.host.files, folder, warn, readTerms);
+  const history = followUptime(node.host, { ...world, folder, warn, holders });
   const source = postgres && exportedResults(postgres.query, settings.datacenter);
-  const others = source && openOthersHistory({ folder, holders, source, warn, isStopping: () => isStopping });
+  const others = source && openOthersHistory(node.host, { folder, holders, source, warn, isStopping: () => isStopping });
 
   async function catchUp(): Promise<void> {
     // The export may not have created the table of terms yet.

@@ -1,11 +1,11 @@
 /** The notifications of an overwatch: connects the notifier with state, peers and the file of what was sent. */
 
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationMs } from '../../../base/values/duration.ts';
 import { type CauseNotifierOptions, createCauseNotifier } from '../../../outputs/notifications/cause-notifier.ts';
 import { type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-records.ts';
 import { withSharedWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
+import type { Files } from '../../../platform/host/files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
 import type { FactSources } from '../../fact-sources.ts';
@@ -29,8 +29,8 @@ export function setupNotifications(
   const { clock, random, log } = world;
   const startedAt = clock.now();
   const ofFile = webhooksOf(node);
-  const notifier = createCauseNotifier({
-    ...openFile(join(node.folder, 'notifications.json'), logger),
+  const notifier = createCauseNotifier(node.host, {
+    ...openFile(node.host.files, join(node.folder, 'notifications.json'), logger),
     node: log.node,
     channel,
     clock,
@@ -57,14 +57,18 @@ export function setupNotifications(
 }
 
 /** A message that is repeated is better than none, so neither a damaged file nor a full disk stops the notifications. */
-function openFile(path: string, logger: Node['logger']): { stored: StoredCauses | undefined; store(stored: StoredCauses): void } {
+function openFile(
+  files: Files,
+  path: string,
+  logger: Node['logger'],
+): { stored: StoredCauses | undefined; store(stored: StoredCauses): void } {
   let canStore = true;
   function read(): StoredCauses | undefined {
     try {
-      return storedCauses.parse(parseJson(readFileSync(path, 'utf8')));
+      return storedCauses.parse(parseJson(files.readFileSync(path, 'utf8')));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      logger.warn({ kept: keepDamaged(path) }, 'stored notifications are damaged, some are repeated');
+      logger.warn({ kept: keepDamaged(files, path) }, 'stored notifications are damaged, some are repeated');
       return undefined;
     }
   }
@@ -72,7 +76,7 @@ function openFile(path: string, logger: Node['logger']): { stored: StoredCauses 
     stored: read(),
     store(stored) {
       try {
-        replaceSynced(path, JSON.stringify(stored), 0o600);
+        replaceSynced(files, path, JSON.stringify(stored), 0o600);
         canStore = true;
       } catch (error) {
         if (canStore) logger.warn({ reason: (error as Error).message }, 'notifications cannot be stored, some may be repeated');

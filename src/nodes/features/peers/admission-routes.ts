@@ -59,7 +59,7 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
   const limiter = createRateLimiter(node.world.clock);
   const { gossip } = node.configuration.overwatch;
   /** The key may have been rotated since the file was written. */
-  const gossipKey = () => openOverwatchKeys(node).texts()[0];
+  const gossipKey = () => openOverwatchKeys(node.host.files, node).texts()[0];
 
   function removalOf({ fingerprint }: Member): readonly IntentEntry[] {
     const peer = channel.peers().find((each) => each.fingerprint === fingerprint);

@@ -44,12 +44,12 @@ export function setupMembership(
     fingerprints: channel.fingerprints(),
     hasMerged: exchange.views().some(({ syncedAt }) => syncedAt !== null),
     isRemoved: exchange.isRemoved(),
-    api: ownApi(node.configuration.api, state.configuration.configuration.overwatch.nameserver_address),
+    api: ownApi(node.host.files, node.configuration.api, state.configuration.configuration.overwatch.nameserver_address),
   });
 
   const joining = openJoining(node, channel, exchange, self, isComplete);
   node.readiness('dns', () => !joining.isWithholding());
-  const parts = { ...peers, self, joining, invitations: openInvitations(join(node.folder, 'invitations.json'), clock) };
+  const parts = { ...peers, self, joining, invitations: openInvitations(node.host, join(node.folder, 'invitations.json'), clock) };
   serveAdmission(node, parts);
   node.routes((api, context) => invitationRoutes(api, context, parts));
   node.routes((api, context) => membershipRoutes(api, context, parts));

@@ -11,6 +11,7 @@ import type { Routes } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import { PeerError, type Peers } from '../../../cluster/peers/operation.ts';
+import type { Randomness } from '../../../platform/host/randomness.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { findPeer } from './routes.ts';
 
@@ -25,11 +26,11 @@ const read = {
 const timeoutMs = 30_000;
 
 /** Serves the reads of peers, and returns the route that sends them. */
-export function openRelay(channel: Peers, exchange: Exchange, hasApi: boolean): Routes {
+export function openRelay(randomness: Randomness, channel: Peers, exchange: Exchange, hasApi: boolean): Routes {
   let served: Api | undefined;
   channel.serve(read, async (message, peer) => {
     if (served === undefined) throw new PeerError(hasApi ? 'it is starting' : 'its API is disabled');
-    const { statusCode, body } = await readAsPeer(served, `/api/v1${message.path}`, peer.url);
+    const { statusCode, body } = await readAsPeer(randomness, served, `/api/v1${message.path}`, peer.url);
     return { status: statusCode, body: parseJson(body) ?? null };
   });
   return (api) => {

@@ -34,12 +34,12 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   const { engine, world, logger, origin } = node;
   const { state } = engine;
   const { clock } = world;
-  const channel = openChannel({ state, clock, secrets: join(node.folder, 'secrets'), node: origin.node, logger });
+  const channel = openChannel(node.host, { state, clock, secrets: join(node.folder, 'secrets'), node: origin.node, logger });
   node.onStop(channel.close);
   await recovery.meetPeers(channel);
   const actor = { kind: 'system', name: 'overwatch' } as const;
   const raiseSerials = () => engine.execute({ actor, origin, command: { kind: 'raiseSerials' } }, { mayBuffer: true });
-  const firstMerge = await openFirstMerge({ engine, log: world.log, clock, channel, origin, logger }, isUpgrade);
+  const firstMerge = await openFirstMerge(node.host.time, { engine, log: world.log, clock, channel, origin, logger }, isUpgrade);
   node.onStop(firstMerge.stop);
   const outdated = serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge: firstMerge.beforeMerge, raiseSerials });
   const upgrade = { beforeMerge: firstMerge.beforeMerge, fetchCommands: outdated.fetchCommands, isTooLarge: outdated.isTooLarge };
@@ -58,7 +58,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   node.onStop(exchange.stop);
 
   const ofFile = () => node.secrets.current;
-  const secrets = openSharedSecrets({ engine, clock, channel, origin, folder: join(node.folder, 'secrets'), ofFile, logger });
+  const secrets = openSharedSecrets(node.host, { engine, clock, channel, origin, folder: join(node.folder, 'secrets'), ofFile, logger });
   node.onChange(secrets.listener);
   secrets.start();
   node.onStop(secrets.stop);
@@ -70,7 +70,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   if (isRaiseDue(state)) await raiseSerials();
   node.onChange(({ cause }) => void ('event' in cause && cause.event.type === 'configuration.applied' && raiseSerials()));
 
-  const { caughtUp, hasPeerTime, mayAnswer } = startCatchUp(exchange, isUpgrade, clock.trust?.isPlausible() ?? true);
+  const { caughtUp, hasPeerTime, mayAnswer } = startCatchUp(node.host.time, exchange, isUpgrade, clock.trust?.isPlausible() ?? true);
   const { confirm, propagate, unconfirmedPeers, unrecorded } = exchange;
   const sharing = {
     origin,
@@ -99,6 +99,6 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   node.routes((api, context) => peerRoutes(api, context, peers));
   node.routes(changeRoutes);
   node.routes((api, context) => syncRoutes(api, context, { exchange, outdated }));
-  node.routes(openRelay(channel, exchange, node.configuration.api.enabled));
+  node.routes(openRelay(node.host.randomness, channel, exchange, node.configuration.api.enabled));
   return peers;
 }

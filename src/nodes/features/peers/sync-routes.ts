@@ -21,7 +21,7 @@ import { allEntries, changesOf } from '../../../projections/intent/intent.ts';
 
 export function syncRoutes(
   api: Api,
-  { engine, log, clock }: RouteContext,
+  { engine, log, clock, host }: RouteContext,
   { exchange, outdated }: { readonly exchange: Exchange; readonly outdated: OutdatedPeers },
 ): void {
   const state = engine.state as Configured;
@@ -48,7 +48,7 @@ export function syncRoutes(
 
   serve(api, getIntent, async () => {
     await outdated.newChanges(log.node, []);
-    const { suspended } = await runInSlices(effectsOf(state, [], subjectsOf(state.intent, sections)));
+    const { suspended } = await runInSlices(host.time, effectsOf(state, [], subjectsOf(state.intent, sections)));
     const entries = [...allEntries(state.intent)].filter(({ section }) => sections.includes(section));
     return {
       changes: toWire(changesOf(entries), clock.now()),

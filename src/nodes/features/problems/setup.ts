@@ -28,7 +28,7 @@ export interface NodeProblems {
 
 /** `causes`: omitted on a monitor node. */
 export function setupProblems(
-  node: Pick<Node, 'engine' | 'world' | 'logger' | 'onChange' | 'onReload' | 'metrics'>,
+  node: Pick<Node, 'host' | 'engine' | 'world' | 'logger' | 'onChange' | 'onReload' | 'metrics'>,
   facts: OverwatchFacts | (MonitorFacts & FactSources<'exports'>),
   causes?: () => Promise<Causes>,
 ): NodeProblems {
@@ -53,9 +53,9 @@ export function setupProblems(
   async function list(limit: number): Promise<Problems> {
     const known = await readFacts({ ...own, ...facts });
     // Causes last: if they are older than the rankings, they leave services unexplained.
-    await runInSlices(rankings.complete());
+    await runInSlices(node.host.time, rankings.complete());
     const kept = { rankings, causes: await causes?.() };
-    return runInSlices(problemsOf(engine.state, known, limit, kept));
+    return runInSlices(node.host.time, problemsOf(engine.state, known, limit, kept));
   }
   async function counts(): Promise<Problems['counts'] | undefined> {
     try {
@@ -68,7 +68,7 @@ export function setupProblems(
   node.metrics((exposition) => problemMetrics(exposition, counts));
   const found = new WeakMap<Causes, Promise<readonly NameWithoutAddress[]>>();
   function withoutAddress(current: Causes): Promise<readonly NameWithoutAddress[]> {
-    const names = found.get(current) ?? runInSlices(namesWithoutAddress(engine.state, rankings, current));
+    const names = found.get(current) ?? runInSlices(node.host.time, namesWithoutAddress(engine.state, rankings, current));
     found.set(current, names);
     return names;
   }

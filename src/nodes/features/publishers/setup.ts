@@ -8,6 +8,7 @@ import { watchRoutes } from '../../../outputs/publishers/traefik/route-watch.ts'
 import type { TraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { openTraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { systemClock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { publisherMetrics } from './metrics.ts';
@@ -24,14 +25,15 @@ export function setupPublishers(
   node: Node,
   { traefik, isStandby, ...sources }: PublisherSources,
 ): { readonly facts: FactSources<'publishers' | 'routeFailures'> } {
-  const { listener, configure, stop, status, reconcilers, statistics } = prepareRecordPublishers({ ...node, ...sources });
+  const { listener, configure, stop, status, reconcilers, statistics } = prepareRecordPublishers(node.host, { ...node, ...sources });
   node.onChange(listener);
   node.onStart(configure, stop);
   node.onReload((applied) => {
     if (applied) configure();
   });
   const { engine, world } = node;
-  const routes = traefik && watchRoutes({ state: engine.state, host: world.log.node, clock: world.clock, delivered: traefik.delivered });
+  const routes =
+    traefik && watchRoutes(node.host, { state: engine.state, host: world.log.node, clock: world.clock, delivered: traefik.delivered });
   node.onStop(() => routes?.stop());
   const withRoutes = (own: PublisherStatus): PublisherStatus => ({ ...own, problems: [...own.problems, ...(routes?.problems() ?? [])] });
   const publishers = () => [...(traefik ? [withRoutes(traefik.status(isStandby()))] : []), ...status()];
@@ -41,15 +43,18 @@ export function setupPublishers(
 }
 
 /** Serves the saved document until `setupTraefik`. Undefined: it is not configured. */
-export async function openTraefik({
-  configuration,
-  folder,
-  logger,
-  onStop,
-}: Pick<Node, 'configuration' | 'folder' | 'logger' | 'onStop'>): Promise<TraefikPublisher | undefined> {
+export async function openTraefik(
+  host: Host,
+  { configuration, folder, logger, onStop }: Pick<Node, 'configuration' | 'folder' | 'logger' | 'onStop'>,
+): Promise<TraefikPublisher | undefined> {
   const settings = configuration.publishers.traefik;
   if (settings === undefined) return undefined;
-  const traefik = await openTraefikPublisher({ settings, path: join(folder, 'publishers', 'traefik.json'), clock: systemClock(), logger });
+  const traefik = await openTraefikPublisher(host, {
+    settings,
+    path: join(folder, 'publishers', 'traefik.json'),
+    clock: systemClock(host.time),
+    logger,
+  });
   onStop(traefik.close);
   return traefik;
 }

@@ -20,7 +20,7 @@ interface NodeReadiness {
 export function setupReadiness(node: Node, traffic: RecordedTraffic): NodeReadiness {
   const { engine, logger } = node;
   const { clock } = node.world;
-  const assessor = createAssessor(engine.state, clock, traffic.busiestDemand);
+  const assessor = createAssessor(node.host.time, engine.state, clock, traffic.busiestDemand);
   node.routes((api, context) => readinessRoute(api, context, assessor));
 
   const stopped = new AbortController();

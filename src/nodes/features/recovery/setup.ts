@@ -55,12 +55,17 @@ const remedy = 'start a peer; if none is left, run "opengslb peers begin-alone"'
 export function setupRecovery(node: Node): Recovery {
   const { engine, folder, logger } = node;
   const { clock, log } = node.world;
-  const record = readMembership(folder, log.node, logger);
-  const files = record === undefined ? [] : restoreIdentity(folder, record);
+  const record = readMembership(node.host.files, folder, log.node, logger);
+  const files = record === undefined ? [] : restoreIdentity(node.host.files, folder, record);
   if (files.length > 0) logger.warn({ files }, 'identity restored from membership record');
   const isEmpty = engine.state.configuration === undefined;
-  let status = statusAtStart({ isEmpty, position: log.end.position, recordedPosition: record?.position, marked: readMark(folder) });
-  if (status === 'recovering') writeMark(folder, status);
+  let status = statusAtStart({
+    isEmpty,
+    position: log.end.position,
+    recordedPosition: record?.position,
+    marked: readMark(node.host.files, folder),
+  });
+  if (status === 'recovering') writeMark(node.host.files, folder, status);
   const listeners: Parameters<Recovery['onChange']>[0][] = [];
   const confirming = new Set<Peer>();
   let conditions: Conditions | undefined;
@@ -69,7 +74,7 @@ export function setupRecovery(node: Node): Recovery {
 
   function mark(): void {
     try {
-      writeMark(folder, needsConfirmation(status) ? status : undefined);
+      writeMark(node.host.files, folder, needsConfirmation(status) ? status : undefined);
     } catch (error) {
       logger.warn({ err: error, status }, 'cannot store data status');
     }

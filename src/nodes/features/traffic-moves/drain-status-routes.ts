@@ -9,10 +9,10 @@ import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { State } from '../../../projections/state.ts';
 import { type DrainQuery, readDrainStatus } from '../../../projections/waits/read-drain-status.ts';
 
-export function drainStatusRoutes(api: Api, { engine: { state }, clock, sharing }: RouteContext): void {
+export function drainStatusRoutes(api: Api, { engine: { state }, clock, sharing, host }: RouteContext): void {
   serve(api, getDrainStatus, async ({ query }) => {
     requireKnown(state, query);
-    const status = await runInSlices(readDrainStatus(state, query, clock.now()));
+    const status = await runInSlices(host.time, readDrainStatus(state, query, clock.now()));
     return { ...status, publishing: sharing?.isPublished?.() === false };
   });
 }

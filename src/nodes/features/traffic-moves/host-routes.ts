@@ -36,14 +36,14 @@ export function hostDrainRoutes(api: Api, context: RouteContext): void {
     }
     const { events, repeated, change } = await executeChange(context, request, envelope);
     const ended = command.kind === 'undrainHost' && { ended: events.flatMap(endedDrain).slice(0, listedNamesMax) };
-    return { ...(await runInSlices(describeHost(state, command.host, command.services))), ...ended, repeated, change };
+    return { ...(await runInSlices(context.host.time, describeHost(state, command.host, command.services))), ...ended, repeated, change };
   }
 
   serve(api, getHostDrain, ({ params, query }) => {
     const host = hostNamed(params.host);
     const rejection = unknownHost(host, state);
     if (rejection !== undefined) throw rejectionError(rejection);
-    return runInSlices(describeHost(state, host, query.services ?? null));
+    return runInSlices(context.host.time, describeHost(state, host, query.services ?? null));
   });
 
   serve(api, drainHost, (request) => {

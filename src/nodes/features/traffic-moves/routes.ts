@@ -70,7 +70,7 @@ export function trafficMoveRoutes(api: Api, context: RouteContext): void {
     commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);
   const secondsUntil = (at: number) => Math.max(0, at - context.clock.now()) / 1_000;
 
-  const reportOf = ({ region, services }: Scope) => runInSlices(drainReportInSteps(state, region, services));
+  const reportOf = ({ region, services }: Scope) => runInSlices(context.host.time, drainReportInSteps(state, region, services));
 
   function progressOf({ region, services: only }: Scope) {
     const drains = listedDrains(state).filter((drain) => drain.region === region);

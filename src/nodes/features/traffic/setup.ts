@@ -49,9 +49,9 @@ export function setupTraffic(
     yield* takeConnections(add);
   }
 
-  const recorder = createRecorder({ folder, clock, warn: (fields, message) => logger.warn(fields, message), take });
+  const recorder = createRecorder(node.host, { folder, clock, warn: (fields, message) => logger.warn(fields, message), take });
   node.onStart(recorder.start, recorder.stop);
-  const traffic = sumOverwatches({ node: world.log.node, recorder, clock, channel, peers: exchange.views });
+  const traffic = sumOverwatches(node.host.time, { node: world.log.node, recorder, clock, channel, peers: exchange.views });
   node.routes((api, context) => trafficHistoryRoutes(api, context, traffic));
   return traffic;
 }

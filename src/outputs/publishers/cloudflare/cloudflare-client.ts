@@ -4,6 +4,7 @@ import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
 import type { CloudflareSettings } from '../../../events/settings/publishers.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { connectionErrorCode } from '../../../platform/error-code.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { isTimeout, parseRetryAfter, requestJson } from '../../../platform/http-request.ts';
 import { CloudflareError, cloudflareErrorOf, tooManyRequests } from './cloudflare-error.ts';
 import type { RequestLimiter } from './request-limiter.ts';
@@ -55,7 +56,7 @@ export interface CloudflareClientOptions {
   readonly clock: Pick<Clock, 'now'>;
 }
 
-export function createCloudflareClient({ settings, limiter, clock }: CloudflareClientOptions): CloudflareClient {
+export function createCloudflareClient(host: Host, { settings, limiter, clock }: CloudflareClientOptions): CloudflareClient {
   const { zone, token, api_url: url } = settings;
   let requests = 0;
 
@@ -69,7 +70,14 @@ export function createCloudflareClient({ settings, limiter, clock }: CloudflareC
     requests += 1;
     const method = body === undefined ? 'GET' : 'POST';
     const headers = { authorization: `Bearer ${token}`, 'user-agent': 'node' };
-    return await requestJson(`${url.replace(/\/$/, '')}${path}`, { method, headers, body, timeoutMs, bytesMax: answerBytesMax, signal });
+    return await requestJson(host, `${url.replace(/\/$/, '')}${path}`, {
+      method,
+      headers,
+      body,
+      timeoutMs,
+      bytesMax: answerBytesMax,
+      signal,
+    });
   }
 
   return {

@@ -5,6 +5,7 @@ import { isServiceName } from '../../../base/values/dns-name.ts';
 import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
 import type { CloudflareSettings } from '../../../events/settings/publishers.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { ownedRecordSet, ownerIn } from '../records/ownership.ts';
 import type { FoundRecordSet, FoundRecords, RecordSet, RecordTarget } from '../records/record-target.ts';
 import { type Batch, batchOf, joined, operationsIn, type StoredSet } from './batch.ts';
@@ -36,13 +37,13 @@ const record = z.object({
 type StoredRecord = z.output<typeof record>;
 
 /** Returns a function that creates targets. Those with the same token share its limit of requests. */
-export function cloudflareTargets(clock: Clock): (settings: CloudflareSettings) => RecordTarget {
+export function cloudflareTargets(host: Host, clock: Clock): (settings: CloudflareSettings) => RecordTarget {
   const limiters = new Map<string, RequestLimiter>();
   return (settings) => {
     const key = `${settings.api_url} ${settings.token}`;
     const limiter = limiters.get(key) ?? createRequestLimiter(clock);
     limiters.set(key, limiter);
-    return createTarget(settings, createCloudflareClient({ settings, limiter, clock }), clock);
+    return createTarget(settings, createCloudflareClient(host, { settings, limiter, clock }), clock);
   };
 }
 

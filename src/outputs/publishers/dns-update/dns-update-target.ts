@@ -2,14 +2,13 @@
  * A zone on a nameserver with dynamic updates (RFC 2136), such as BIND, Knot DNS or PowerDNS. Reads it with a zone transfer; an update
  * changes nothing unless the records are as they were read and no newer writer has written (`writer-record.ts`).
  */
-import { randomBytes } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
 import { types } from '../../../dns/protocol/codes.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
 import { opcodes, rcodes } from '../../../dns/update/message.ts';
 import type { DnsUpdateSettings } from '../../../events/settings/publishers.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { RecordTarget } from '../records/record-target.ts';
 import { DnsUpdateError } from './dns-update-error.ts';
 import { type UpdateLimits, updateLimits } from './limits.ts';
@@ -25,11 +24,11 @@ export interface DnsUpdateOptions {
 
 type Settings = Pick<DnsUpdateSettings, 'zone' | 'owner' | 'server' | 'port' | 'tsig'>;
 
-export function createDnsUpdateTarget(settings: Settings, options: DnsUpdateOptions): RecordTarget {
+export function createDnsUpdateTarget(host: Host, settings: Settings, options: DnsUpdateOptions): RecordTarget {
   const { zone, owner, tsig } = settings;
   const limits = { ...updateLimits, ...options.limits };
   const key = { name: nameOf(tsig.name)!, algorithm: tsig.algorithm, secret: Buffer.from(tsig.secret, 'base64') };
-  const server = createNameserver({ address: settings.server, port: settings.port, key, clock: options.clock });
+  const server = createNameserver(host, { address: settings.server, port: settings.port, key, clock: options.clock });
   const zoneName = nameOf(zone)!;
   const writerRecord = writerRecordName(zone, owner);
   const closing = new AbortController();
@@ -87,7 +86,7 @@ export function createDnsUpdateTarget(settings: Settings, options: DnsUpdateOpti
      *     SERVFAIL, or none     unchanged        sent again, at most `attempts` times
      */
     async function update(names: readonly NameUpdate[]): Promise<'executed' | 'changed'> {
-      const next = token === null ? undefined : { token, write: randomBytes(8).toString('hex') };
+      const next = token === null ? undefined : { token, write: host.randomness.bytes(8).toString('hex') };
       for (let attempt = 1; ; attempt += 1) {
         const outcome = await send(names, next);
         if (next !== undefined) {
@@ -101,7 +100,7 @@ export function createDnsUpdateTarget(settings: Settings, options: DnsUpdateOpti
         if (!(outcome instanceof Error)) return outcome;
         // Without a writer record, a repeated update could not be distinguished from one that another program prevented.
         if (next === undefined || attempt >= limits.attempts) throw outcome;
-        await delay(limits.retryMs, undefined, { signal });
+        await host.time.sleep(limits.retryMs, { signal });
       }
     }
 

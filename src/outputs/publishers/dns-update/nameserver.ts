@@ -1,11 +1,11 @@
 /** Requests to a nameserver over TCP, signed with TSIG. Each has a connection of its own. */
 
-import { randomInt } from 'node:crypto';
-import { connect } from 'node:net';
 import { encodeRequest, parseResponse, type Request, type Response, rcodes } from '../../../dns/update/message.ts';
 import { responseVerifier, signRequest, type TsigKey, type Verification } from '../../../dns/update/tsig.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { deadlineSignal } from '../../../platform/deadline-signal.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Network } from '../../../platform/host/network.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { DnsUpdateError, invalidResponse } from './dns-update-error.ts';
 
@@ -43,18 +43,18 @@ export interface SignedResponse extends Response {
 /** Answers to the request. Other codes are errors, which a server may be unable to sign. */
 const answerCodes: ReadonlySet<number> = new Set([rcodes.NOERROR, rcodes.NXDOMAIN, rcodes.YXRRSET, rcodes.NXRRSET]);
 
-export function createNameserver({ address, port, key, clock }: NameserverOptions): Nameserver {
+export function createNameserver(host: Host, { address, port, key, clock }: NameserverOptions): Nameserver {
   const name = endpointText(address, port);
   let requests = 0;
   const nowSeconds = () => Math.floor(clock.systemNow() / 1_000);
 
   async function* send(fields: Omit<Request, 'id'>, { timeoutMs, signal }: RequestOptions): AsyncGenerator<SignedResponse, never> {
     requests += 1;
-    const request = { ...fields, id: randomInt(65_536) };
+    const request = { ...fields, id: host.randomness.integer(65_536) };
     const { bytes, mac } = signRequest(encodeRequest(request), key, nowSeconds());
     const verify = responseVerifier(key, mac);
-    const deadline = deadlineSignal(Math.ceil(timeoutMs), signal);
-    for await (const message of messagesOverTcp(address, port, bytes, deadline)) {
+    const deadline = deadlineSignal(host.time, Math.ceil(timeoutMs), signal);
+    for await (const message of messagesOverTcp(host.network, address, port, bytes, deadline)) {
       if (message instanceof Error) {
         signal.throwIfAborted();
         throw unreachable(name, deadline.aborted ? `no complete response within ${Math.ceil(timeoutMs)} ms` : message.message);
@@ -112,8 +112,14 @@ function requireAccepted(verification: Verification, server: string): void {
 }
 
 /** Ends when the server closes the connection. An error of the connection is the last item. */
-async function* messagesOverTcp(host: string, port: number, request: Buffer, signal: AbortSignal): AsyncGenerator<Buffer | Error> {
-  const socket = connect({ host, port, noDelay: true });
+async function* messagesOverTcp(
+  network: Network,
+  host: string,
+  port: number,
+  request: Buffer,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer | Error> {
+  const socket = network.connect({ host, port, noDelay: true });
   const abort = () => void socket.destroy(new Error('aborted'));
   signal.addEventListener('abort', abort, { once: true });
   if (signal.aborted) abort();

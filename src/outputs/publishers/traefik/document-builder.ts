@@ -8,6 +8,7 @@ import type { Listener } from '../../../engine/engine.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Domain } from '../../../events/settings/domains.ts';
 import type { TraefikSettings } from '../../../events/settings/traefik.ts';
+import type { Time } from '../../../platform/host/time.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { mayChangeHosts } from '../../../projections/agents/agent-host.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
@@ -33,7 +34,7 @@ interface Computed {
 }
 
 /** `started`: the settings at start, which apply if a reload removes them. */
-export function createDocumentBuilder(state: State, started: TraefikSettings): DocumentBuilder {
+export function createDocumentBuilder(time: Time, state: State, started: TraefikSettings): DocumentBuilder {
   let isCurrent = false;
   let last: PublishedDocument | undefined;
   let building: Promise<PublishedDocument> | undefined;
@@ -76,7 +77,7 @@ export function createDocumentBuilder(state: State, started: TraefikSettings): D
     // Before the first step: a change during the build is for the next one.
     isCurrent = true;
     try {
-      last = await runInSlices(build());
+      last = await runInSlices(time, build());
       return last;
     } catch (error) {
       isCurrent = false;

@@ -6,6 +6,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { BlockList, isIPv6 } from 'node:net';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { limitConnections } from '../../../platform/connection-limit.ts';
+import type { Network } from '../../../platform/host/network.ts';
 import { type HttpListener, openHttpListener } from '../../../platform/listen.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { PublishedDocument } from './published-document.ts';
@@ -36,13 +37,13 @@ export interface DocumentListenerOptions {
 }
 
 /** Rejects with a `ListenError`. */
-export function listenForTraefik(options: DocumentListenerOptions): Promise<HttpListener> {
+export function listenForTraefik(network: Network, options: DocumentListenerOptions): Promise<HttpListener> {
   const { requestMsMax } = limits;
   const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
   const server = createServer(timeouts, (request, response) => void respond(options, request, response));
   server.setTimeout(limits.idleMsMax);
   limitConnections(server, limits.connectionsMax);
-  return openHttpListener(server, 'traefik', options.address);
+  return openHttpListener(network, server, 'traefik', options.address);
 }
 
 async function respond(options: DocumentListenerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {

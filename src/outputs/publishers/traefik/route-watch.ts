@@ -4,6 +4,7 @@
  */
 import { describeError } from '../../../base/program-error.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import type { RouteFailure } from '../../../projections/problems/facts.ts';
 import type { State } from '../../../projections/state.ts';
 import type { PublisherProblem } from '../publisher-status.ts';
@@ -35,7 +36,7 @@ const pauseMsMax = 120_000;
 /** After this time without a request for the document, Traefik counts as stopped. */
 const silentMs = 60_000;
 
-export function watchRoutes({ state, host, clock, delivered }: RouteWatchOptions): RouteWatch {
+export function watchRoutes(host: Host, { state, host: hostName, clock, delivered }: RouteWatchOptions): RouteWatch {
   const stopping = new AbortController();
   let failures: readonly RouteFailure[] = [];
   let problems: readonly PublisherProblem[] = [];
@@ -49,11 +50,11 @@ export function watchRoutes({ state, host, clock, delivered }: RouteWatchOptions
     const routers = Object.values(document).flatMap((section) => Object.values(section.routers ?? {}));
     const services = new Set(routers.map(serviceOfRouter).filter(isConfigured));
     const expected = new Set([...services].filter((service) => servicesBefore.has(service)));
-    const loaded = await readRouters(apiUrl, stopping.signal);
+    const loaded = await readRouters(host, apiUrl, stopping.signal);
     servicesBefore = services;
     const certificateOf = async (address: string, name: string) =>
-      stopping.signal.aborted ? undefined : certificateAt(apiUrl, address, name);
-    return routeFailures({ ...loaded, expected, isConfigured, host, certificateAt: certificateOf });
+      stopping.signal.aborted ? undefined : certificateAt(host.network, apiUrl, address, name);
+    return routeFailures({ ...loaded, expected, isConfigured, host: hostName, certificateAt: certificateOf });
   }
 
   async function check(): Promise<void> {

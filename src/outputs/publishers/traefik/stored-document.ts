@@ -3,8 +3,8 @@
  * answers every request with 404 until it receives a document. One with containers has the key `containers`, and only says which
  * services to wait for: their addresses may belong to others by now.
  */
-import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import type { Files } from '../../../platform/host/files.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { keepDamaged } from '../../../platform/synced-files.ts';
 import type { TraefikDocument } from './document.ts';
@@ -15,30 +15,30 @@ export interface StoredDocument extends PublishedDocument {
 }
 
 /** Undefined: there is none, or it cannot be read. */
-export async function readStoredDocument(path: string, logger: Pick<Logger, 'warn'>): Promise<StoredDocument | undefined> {
+export async function readStoredDocument(files: Files, path: string, logger: Pick<Logger, 'warn'>): Promise<StoredDocument | undefined> {
   try {
-    const document: unknown = JSON.parse(await readFile(path, 'utf8'));
+    const document: unknown = JSON.parse(await files.promises.readFile(path, 'utf8'));
     if (typeof document !== 'object' || document === null || Array.isArray(document)) throw new Error('not a document');
     const { containers, ...sections } = document as TraefikDocument & { readonly containers?: true };
     return { ...publishedDocument(sections, []), hasContainers: containers === true };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
-      logger.warn({ path, copy: keepDamaged(path), err: error }, 'stored Traefik document ignored');
+      logger.warn({ path, copy: keepDamaged(files, path), err: error }, 'stored Traefik document ignored');
     return undefined;
   }
 }
 
 /** Replaces the file. After a crash it has either the old or the new content. Unlike `platform/synced-files.ts`, does not wait for the disk. */
-export async function storeDocument(path: string, { text, document, hasContainers }: StoredDocument): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+export async function storeDocument(files: Files, path: string, { text, document, hasContainers }: StoredDocument): Promise<void> {
+  await files.promises.mkdir(dirname(path), { recursive: true, mode: 0o700 });
   const written = `${path}.new`;
-  await rm(written, { force: true });
-  const file = await open(written, 'wx', 0o600);
+  await files.promises.rm(written, { force: true });
+  const file = await files.promises.open(written, 'wx', 0o600);
   try {
     await file.writeFile(hasContainers ? JSON.stringify({ ...document, containers: true }) : text);
     await file.sync();
   } finally {
     await file.close();
   }
-  await rename(written, path);
+  await files.promises.rename(written, path);
 }

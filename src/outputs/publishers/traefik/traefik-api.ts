@@ -1,8 +1,10 @@
 /** Asks a running Traefik: its API for routers and entry points, and an entry point for its certificate. */
+
 import type { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { connect } from 'node:tls';
 import { z } from 'zod';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Network } from '../../../platform/host/network.ts';
 import { requestJson, timeoutError } from '../../../platform/http-request.ts';
 
 const timeoutMs = 10_000;
@@ -34,10 +36,10 @@ export interface LoadedRouters {
 }
 
 /** Rejects with the reason. */
-export async function readRouters(apiUrl: string, signal: AbortSignal): Promise<LoadedRouters> {
+export async function readRouters(host: Host, apiUrl: string, signal: AbortSignal): Promise<LoadedRouters> {
   async function list<Item>(path: string, item: z.ZodType<Item>): Promise<Item[]> {
     const url = `${apiUrl.replace(/\/$/, '')}/api/${path}?per_page=1000000`;
-    const { status, json } = await requestJson(url, { timeoutMs, bytesMax, signal, agent: false });
+    const { status, json } = await requestJson(host, url, { timeoutMs, bytesMax, signal, agent: false });
     const { data } = z.array(item).safeParse(json());
     if (status !== 200 || data === undefined) throw new Error(`/api/${path} returns status ${status}, and no list`);
     return data;
@@ -51,11 +53,16 @@ export async function readRouters(apiUrl: string, signal: AbortSignal): Promise<
  * The certificate for a name, unverified. `listenAddress`: of an entry point; if it is that of all interfaces, the host of the API stands
  * for it. Undefined: the handshake failed, as it does if the entry point requires PROXY headers or client certificates.
  */
-export async function certificateAt(apiUrl: string, listenAddress: string, servername: string): Promise<X509Certificate | undefined> {
+export async function certificateAt(
+  network: Network,
+  apiUrl: string,
+  listenAddress: string,
+  servername: string,
+): Promise<X509Certificate | undefined> {
   const [, own = '', port] = /^(.*):(\d+)(?:\/tcp)?$/.exec(listenAddress) ?? [];
   if (port === undefined) return undefined;
   const host = (['', '0.0.0.0', '[::]'].includes(own) ? new URL(apiUrl).hostname : own).replace(/^\[|\]$/g, '');
-  const socket = connect({ host, port: Number(port), servername, rejectUnauthorized: false });
+  const socket = network.connectTls({ host, port: Number(port), servername, rejectUnauthorized: false });
   socket.unref().setTimeout(timeoutMs, () => socket.destroy(timeoutError()));
   try {
     await once(socket, 'secureConnect');

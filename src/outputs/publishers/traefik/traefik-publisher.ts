@@ -5,6 +5,8 @@
 import type { Listener } from '../../../engine/engine.ts';
 import type { TraefikSettings } from '../../../events/settings/traefik.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import type { Host } from '../../../platform/host/host.ts';
+import type { Timer } from '../../../platform/host/time.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { State } from '../../../projections/state.ts';
 import type { PublisherStatus } from '../publisher-status.ts';
@@ -60,15 +62,18 @@ const storeAfterMs = 2_000;
 const storeAgainMs = 30_000;
 
 /** Rejects with a `ListenError`. */
-export async function openTraefikPublisher({ settings, path, clock, logger }: TraefikPublisherOptions): Promise<TraefikPublisher> {
-  const stored = await readStoredDocument(path, logger);
+export async function openTraefikPublisher(
+  host: Host,
+  { settings, path, clock, logger }: TraefikPublisherOptions,
+): Promise<TraefikPublisher> {
+  const stored = await readStoredDocument(host.files, path, logger);
   const atStart = stored?.hasContainers ? undefined : stored;
   const startedAt = clock.now();
   const requests = createRequests(clock);
   let published: Published | undefined;
   let isKnown = false;
   let storedVersion = stored?.version;
-  let storeTimer: NodeJS.Timeout | undefined;
+  let storeTimer: Timer | undefined;
   let storing = Promise.resolve();
   let isDiskFailing = false;
   let delivered: PublishedDocument | undefined;
@@ -98,7 +103,10 @@ export async function openTraefikPublisher({ settings, path, clock, logger }: Tr
     try {
       const found = await document();
       if (found === undefined || found.version === storedVersion) return;
-      await storeDocument(path, { ...found, hasContainers: published !== undefined && routesContainers(published.state, settingsNow()) });
+      await storeDocument(host.files, path, {
+        ...found,
+        hasContainers: published !== undefined && routesContainers(published.state, settingsNow()),
+      });
       storedVersion = found.version;
       isDiskFailing = false;
     } catch (error) {
@@ -117,10 +125,10 @@ export async function openTraefikPublisher({ settings, path, clock, logger }: Tr
   }
 
   function storeAfter(delayMs: number): void {
-    storeTimer ??= setTimeout(() => void store(), delayMs).unref();
+    storeTimer ??= host.time.setTimeout(() => void store(), delayMs).unref();
   }
 
-  const listener = await listenForTraefik({
+  const listener = await listenForTraefik(host.network, {
     address: settings.address,
     allowedNetworks: () => settingsNow().allowed_networks,
     document: deliveredDocument,
@@ -132,7 +140,7 @@ export async function openTraefikPublisher({ settings, path, clock, logger }: Tr
   return {
     port: listener.port,
     begin(state) {
-      const builder = createDocumentBuilder(state, settings);
+      const builder = createDocumentBuilder(host.time, state, settings);
       const [recovered, recoveredAt] = [state.position, clock.now()];
       const awaitsAgents = () => awaitsHeartbeat(state, recovered, clock.now() - recoveredAt);
       published = { state, builder, awaitsAgents, continues: state.configuration !== undefined };
@@ -154,9 +162,9 @@ export async function openTraefikPublisher({ settings, path, clock, logger }: Tr
     },
     async close() {
       await listener.close();
-      clearTimeout(storeTimer);
+      host.time.clear(storeTimer);
       await store();
-      clearTimeout(storeTimer);
+      host.time.clear(storeTimer);
     },
   };
 }

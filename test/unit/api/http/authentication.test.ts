@@ -6,6 +6,7 @@ import { pino } from 'pino';
 import { authenticateRequests } from '../../../../src/api/http/authentication.ts';
 import type { Api } from '../../../../src/api/http/server.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { a, app, b, oneDomain, unchecked } from '../../../support/given.ts';
 import { type AskOptions, assertError, runApi } from '../../../support/running-api.ts';
 
@@ -54,7 +55,7 @@ it('requires the admin role for a route without a role', async (test) => {
   const roles = ['viewer', 'operator', 'admin'] as const;
   const tokens = roles.map((role) => ({ name: role, role, kind: 'human', token: `${role}-0123456789` }) as const);
   const access = { allowed_networks: ['127.0.0.1/32'], trust_proxy_headers: false, tokens };
-  authenticateRequests(api, () => access, virtualClock(0), pino({ level: 'silent' }));
+  authenticateRequests(machine, api, () => access, virtualClock(0), pino({ level: 'silent' }));
   api.get('/', () => 'secret');
   const statuses = await Promise.all(
     tokens.map(async ({ token }) => (await api.inject({ url: '/', headers: { authorization: `Bearer ${token}` } })).statusCode),

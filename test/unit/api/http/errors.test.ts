@@ -18,6 +18,7 @@ import {
 import { apiLimits } from '../../../../src/api/http/limits.ts';
 import { listenApi } from '../../../../src/api/http/server.ts';
 import { type RejectionReason, rejectionReasons } from '../../../../src/commands/rejection-reasons.ts';
+import { machineNodeHost } from '../../../../src/nodes/machine-node-host.ts';
 import { ListenError } from '../../../../src/platform/listen.ts';
 import { a, app, oneDomain, unchecked } from '../../../support/given.ts';
 import { ask, assertError, type RunningApi, runApi, sendRaw, start, withoutFeatures } from '../../../support/running-api.ts';
@@ -298,6 +299,7 @@ describe('an API that cannot listen', () => {
     const { engine, log } = running;
     const access = { allowed_networks: ['127.0.0.0/8'], trust_proxy_headers: false, tokens: [] };
     const api = createApi({
+      host: machineNodeHost,
       ...withoutFeatures,
       engine,
       log,

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { encodeLongLists, type Rows } from '../../../../src/api/http/long-lists.ts';
 import type { Api } from '../../../../src/api/http/server.ts';
 import { type Translation, translateText } from '../../../../src/base/compatibility/translation.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const row = z.strictObject({ name: z.string(), size: z.int().optional() });
 const list = z.strictObject({ first: z.string(), rows: z.array(row), absent: z.string().optional(), last: z.int() });
@@ -18,7 +19,7 @@ function serving(
   translation?: Translation,
 ): () => Promise<{ statusCode: number; body: string }> {
   const api = fastify().setValidatorCompiler(validatorCompiler).setSerializerCompiler(serializerCompiler);
-  encodeLongLists(api as unknown as Api, () => translation);
+  encodeLongLists(machine.time, api as unknown as Api, () => translation);
   api.get('/', { schema: { response: { 200: schema } } }, async () => ({ last: 1, absent: undefined, rows: rows(), first: 'a' }));
   return () => api.inject('/');
 }

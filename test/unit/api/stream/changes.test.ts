@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createRecentChanges } from '../../../../src/api/stream/changes.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { a, app, at, b, checked, configured, events, oneDomain, stateOf } from '../../../support/given.ts';
 
 function known(bytesMax?: number) {
   const state = stateOf(at(0, ...configured(oneDomain([a, b]))));
-  const recent = createRecentChanges(state, { bytesMax });
+  const recent = createRecentChanges(machine.time, state, { bytesMax });
   /** The first check of the server, which sets its status. */
   const check = (address: string, afterMs = 1) => {
     for (const event of events(at(state.at + afterMs, checked(address, 'ok')))) {

@@ -6,6 +6,7 @@ import type { Identity } from '../../../../src/api/http/authentication.ts';
 import { apiLimits } from '../../../../src/api/http/limits.ts';
 import { createLogScans } from '../../../../src/api/stream/log-scans.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { a, checked, oneDomain, times, unchecked } from '../../../support/given.ts';
 import { ask, assertError, bearer, start } from '../../../support/running-api.ts';
 import { runStream } from '../../../support/running-stream.ts';
@@ -61,7 +62,7 @@ test('a client with too many reads is rejected without effect on others, and its
 test('a single read ends when its client has disconnected', async () => {
   const identity = { actor: { kind: 'human', name: 'ada', address: '127.0.0.1' }, byToken: true } as Identity;
   const socket = new Socket();
-  await createLogScans().run(identity, socket, async (pause) => {
+  await createLogScans(machine.time).run(identity, socket, async (pause) => {
     await pause();
     socket.destroy();
     await assert.rejects(async () => pause(), /disconnected/);

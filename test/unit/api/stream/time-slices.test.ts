@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createTimeSlices } from '../../../../src/api/stream/time-slices.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 test('runs one slice per turn of the event loop, however many streams are reading', async () => {
-  const timeSlices = createTimeSlices(1);
+  const timeSlices = createTimeSlices(machine.time, 1);
   let looks = 0;
   let working = true;
   const outside = () => {
@@ -34,13 +35,13 @@ test('runs one slice per turn of the event loop, however many streams are readin
 });
 
 test('continues without a pause within its time slice', async () => {
-  const turns = createTimeSlices(1_000).join();
+  const turns = createTimeSlices(machine.time, 1_000).join();
   await turns.pause();
   assert.equal(turns.pause(), undefined);
 });
 
 test('pauses after a step that outlasts both its slice and the pause', async () => {
-  const turns = createTimeSlices(1).join();
+  const turns = createTimeSlices(machine.time, 1).join();
   await turns.pause();
   const until = performance.now() + 3;
   while (performance.now() < until);

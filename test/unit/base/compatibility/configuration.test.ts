@@ -4,9 +4,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Command } from 'commander';
 import { deployCommand } from '../../../../src/cli/commands/run/deploy.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { addCompatibility } from '../../../../src/cli/terminal/compatibility.ts';
 import { serverNetworkProblem } from '../../../../src/commands/servers/server-networks.ts';
 import { monitorConfiguration } from '../../../../src/inputs/configuration/monitor-environment.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import type { ActiveConfiguration } from '../../../../src/projections/configuration/configuration.ts';
 import { at, configured, stateOf } from '../../../support/given.ts';
 import { complaintsOf, readText, valid } from '../../inputs/configuration/folder.ts';
@@ -97,7 +99,7 @@ monitor:
   assert.deepEqual(read({}), [0, undefined, [',,', 'environment,,', ',1m,', ',,'], []]);
   assert.deepEqual(read(second), [2_500, 'none', ['none,600000ms,origin.test', 'environment,366d,', ',1m,', ',,'], []]);
   const withoutFile = (more: object) =>
-    monitorConfiguration({ DB_CONN_STRING: 'postgres://db.test/monitors', DATACENTER_ID: '1', ...more });
+    monitorConfiguration(machine, { DB_CONN_STRING: 'postgres://db.test/monitors', DATACENTER_ID: '1', ...more });
   assert.deepEqual([withoutFile({})?.monitor?.max_concurrent, withoutFile(second)?.monitor?.max_concurrent], [0, 2_500]);
 });
 
@@ -119,7 +121,7 @@ agent:
     // Without its action, it connects to no engine.
     const deploy = deployCommand().action(() => {});
     const root = new Command().addCommand(deploy);
-    addCompatibility(root, [root, deploy]);
+    addCompatibility({ ...machineIo, env: process.env }, root, [root, deploy]);
     await root.parseAsync(['deploy', 'services.ts', ...flags], { from: 'user' });
     return deploy.opts().socket;
   }

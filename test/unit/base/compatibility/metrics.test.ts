@@ -5,9 +5,10 @@ import { test } from 'node:test';
 import { oldMetrics } from '../../../../src/base/compatibility/old-outputs.ts';
 import { createExposition } from '../../../../src/outputs/metrics/exposition.ts';
 import { withOldMetrics } from '../../../../src/outputs/metrics/old-metrics.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 test('exposes old names beside current ones, and old values in their labels only', async () => {
-  const exposition = withOldMetrics(createExposition());
+  const exposition = withOldMetrics(createExposition(machine));
   exposition.counter({ name: 'dns_worker_batches_total', help: '', labels: ['worker'] }, () => [[1, '0']]);
   exposition.counter({ name: 'health_check_results_total', help: '', labels: ['region', 'result'] }, () => [[2, 'healthy', 'healthy']]);
   exposition.counter({ name: 'overwatch_agent_messages_received_total', help: '', labels: ['type'], known: ['leave'] }, () => [

@@ -6,6 +6,7 @@ import { oldBehaviors } from '../../../../src/base/compatibility/old-behavior.ts
 import { oldFlags, oldParameters, oldSettings } from '../../../../src/base/compatibility/old-inputs.ts';
 import * as outputs from '../../../../src/base/compatibility/old-outputs.ts';
 import { type Translation, translate } from '../../../../src/base/compatibility/translation.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { program, withAllBelow } from '../../../../src/cli/program.ts';
 import { pathOf } from '../../../../src/cli/terminal/compatibility.ts';
 import { eventToLine, readLine } from '../../../../src/events/ndjson.ts';
@@ -54,7 +55,7 @@ test('a saved event with old words reads back as the same event', () => {
 });
 
 test('every command and metric of the tables exists', async () => {
-  const commands = withAllBelow(await program()).map(pathOf);
+  const commands = withAllBelow(await program(machineIo)).map(pathOf);
   for (const command of [...Object.keys(oldJson), ...Object.keys(oldFlags), ...Object.values(oldBehaviors).flat()])
     assert(commands.includes(command), command);
   for (const name of Object.keys(oldMetrics)) assert(document('metrics.md').includes(`\`opengslb_${name}\``), name);

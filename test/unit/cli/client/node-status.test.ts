@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 import { fetchAnswerTexts } from '../../../../src/cli/client/node-status.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { a, app, b, c } from '../../../support/given.ts';
 import { runApi } from '../../../support/running-api.ts';
 import { other, threeRegions } from '../../../support/traffic-moves.ts';
@@ -19,6 +20,6 @@ test('reads the answers of all names in one request, and one by one from an earl
   });
   const expected = new Map([app, other].map((name) => [name, `${a} ${b} ${c}`]));
   for (const node of [current, earlier])
-    assert.deepEqual(await fetchAnswerTexts(node, [{ name: app }, { name: other }] as never), expected);
+    assert.deepEqual(await fetchAnswerTexts(machine.time, node, [{ name: app }, { name: other }] as never), expected);
   assert.equal(current.asked.length, 1);
 });

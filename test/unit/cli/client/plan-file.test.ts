@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { applyConfiguration } from '../../../../src/api/operations/configuration/apply.ts';
 import { readPlan, savePlan } from '../../../../src/cli/client/plan-file.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-plan-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -15,7 +17,7 @@ const secret = '0123456789abcdef';
 
 function saved(written) {
   const body = applyConfiguration.body.parse(written);
-  savePlan(path, { body, prune: true, pruneNames: ['*.example.com'] }, { source: 'names.yaml', plan, differences: [] });
+  savePlan(machineIo, path, { body, prune: true, pruneNames: ['*.example.com'] }, { source: 'names.yaml', plan, differences: [] });
   assert.ok(!readFileSync(path, 'utf8').includes(secret));
   return body;
 }
@@ -25,7 +27,7 @@ it('runs without its file, if the only secrets are those of health checks', () =
   saved({
     regions: [{ name: 'eu', health_check: check, servers: [{ service: 'a.example.com', address: '192.0.2.1', health_check: check }] }],
   });
-  const { body, ...pruning } = readPlan(path, undefined, assert.fail);
+  const { body, ...pruning } = readPlan(machine.files, path, undefined, assert.fail);
   assert.deepEqual(
     [body.regions[0].health_check, body.plan, pruning],
     [{ interval: '5s' }, plan, { prune: true, pruneNames: ['*.example.com'] }],
@@ -37,8 +39,11 @@ it('reads the secrets of webhooks again, and rejects others', () => {
   assert.doesNotMatch(readFileSync(path, 'utf8'), /short/);
   const readBody = (file, withWebhooks) =>
     file === 'names.yaml' && withWebhooks ? body : { webhooks: [{ ...body.webhooks[0], url: 'https://example.com/' }] };
-  assert.deepEqual(readPlan(path, undefined, readBody).body.webhooks, body.webhooks);
-  assert.throws(() => readPlan(path, 'other.yaml', readBody), /other.yaml or one of its variables has changed since the plan/);
+  assert.deepEqual(readPlan(machine.files, path, undefined, readBody).body.webhooks, body.webhooks);
+  assert.throws(
+    () => readPlan(machine.files, path, 'other.yaml', readBody),
+    /other.yaml or one of its variables has changed since the plan/,
+  );
 });
 
 it('names what is wrong with a file', () => {
@@ -50,7 +55,7 @@ it('names what is wrong with a file', () => {
     [JSON.stringify({ ...good, plan: undefined }), /is damaged: plan: /],
   ]) {
     writeFileSync(path, text);
-    assert.throws(() => readPlan(path, undefined, assert.fail), error);
+    assert.throws(() => readPlan(machine.files, path, undefined, assert.fail), error);
   }
-  assert.throws(() => readPlan(join(folder, 'none'), undefined, assert.fail), /cannot read the plan/);
+  assert.throws(() => readPlan(machine.files, join(folder, 'none'), undefined, assert.fail), /cannot read the plan/);
 });

@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { completionScript } from '../../../../src/cli/commands/completion.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { program, withAllBelow } from '../../../../src/cli/program.ts';
 
-const tree = await program();
+const tree = await program(machineIo);
 const bash = completionScript('bash', tree);
 
 /** The completions of bash for the last of these words. */
@@ -67,7 +68,7 @@ for (const shell of ['zsh', 'fish'] as const) {
 }
 
 test('escapes quotes in descriptions', async () => {
-  const root = await program();
+  const root = await program(machineIo);
   root.commands[0]?.description("It's this; echo $(id)");
   for (const shell of ['zsh', 'fish'] as const) assert(completionScript(shell, root).includes("It'\\''s this; echo $(id)"), shell);
 });

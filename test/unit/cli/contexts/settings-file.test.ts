@@ -3,14 +3,16 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { readSettingsFile, readTokenFile } from '../../../../src/cli/contexts/settings-file.ts';
 import { settingsPath } from '../../../../src/cli/contexts/settings-path.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { ConfigurationError } from '../../../../src/inputs/configuration/problem.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { settingsFolder } from './settings-folder.ts';
 
 const secret = 'c2VjcmV0LXRva2Vu';
 
 test('returns no contexts if the file does not exist', (context) => {
   const { path, environment } = settingsFolder(context);
-  assert.equal(readSettingsFile(path, environment).contexts.size, 0);
+  assert.equal(readSettingsFile(machineIo, path, environment).contexts.size, 0);
 });
 
 test('reads contexts with tokens, token files and timeouts', (context) => {
@@ -26,7 +28,7 @@ contexts:
   three: { endpoints: [http://192.0.2.3], token_file: ~/three.token }
   four: { endpoints: [http://192.0.2.3], token: "\${NOT_SET:-}" }
 `);
-  const { current, contexts } = readSettingsFile(folder.path, folder.environment);
+  const { current, contexts } = readSettingsFile(machineIo, folder.path, folder.environment);
   assert.equal(current, 'one');
   assert.deepEqual(Object.fromEntries(contexts), {
     one: { endpoints: ['http://192.0.2.1:8080', 'http://192.0.2.2:8080'], token: secret, timeout: '3s' },
@@ -61,7 +63,7 @@ for (const [name, text, complaint] of wrong) {
     const folder = settingsFolder(context);
     folder.write(text);
     assert.throws(
-      () => readSettingsFile(folder.path, folder.environment),
+      () => readSettingsFile(machineIo, folder.path, folder.environment),
       (error) => {
         assert(error instanceof ConfigurationError);
         assert.match(error.message, complaint);
@@ -77,26 +79,26 @@ test('rejects a literal token in a file that all users can read', (context) => {
   const withToken = (token: string) => `contexts:\n  a: { endpoints: [x:1], token: "${token}" }\n`;
   folder.write(withToken(secret), { mode: 0o644 });
   assert.throws(
-    () => readSettingsFile(folder.path, folder.environment),
+    () => readSettingsFile(machineIo, folder.path, folder.environment),
     /cli\.yaml:2:.*contexts\.a\.token: contains a token, but all users can read the file.*chmod 600/,
   );
   folder.write(withToken(secret), { mode: 0o640 });
-  assert.equal(readSettingsFile(folder.path, folder.environment).contexts.get('a')?.token, secret);
+  assert.equal(readSettingsFile(machineIo, folder.path, folder.environment).contexts.get('a')?.token, secret);
   folder.write(withToken(`\${TOKEN}`), { mode: 0o644 });
-  assert.equal(readSettingsFile(folder.path, folder.environment).contexts.get('a')?.token, secret);
+  assert.equal(readSettingsFile(machineIo, folder.path, folder.environment).contexts.get('a')?.token, secret);
 });
 
 test('requires a token file with one token that only its owner can read', (context) => {
   const folder = settingsFolder(context);
   const file = folder.write(`${secret}\n`, { name: 'a.token' });
-  assert.equal(readTokenFile(file), secret);
+  assert.equal(readTokenFile(machineIo, file), secret);
   folder.write(`${secret}\n`, { name: 'a.token', mode: 0o644 });
-  assert.throws(() => readTokenFile(file), /a\.token:1:1: contains a token, but all users can read the file; run chmod 600/);
+  assert.throws(() => readTokenFile(machineIo, file), /a\.token:1:1: contains a token, but all users can read the file; run chmod 600/);
   for (const text of ['', '\n', 'two words', 'two\nlines']) {
     folder.write(text, { name: 'a.token' });
-    assert.throws(() => readTokenFile(file), /contains no valid token/);
+    assert.throws(() => readTokenFile(machineIo, file), /contains no valid token/);
   }
-  assert.throws(() => readTokenFile(`${file}.gone`), /file not found/);
+  assert.throws(() => readTokenFile(machineIo, `${file}.gone`), /file not found/);
 });
 
 const paths: readonly (readonly [configured: string | undefined, path: string])[] = [
@@ -107,6 +109,6 @@ const paths: readonly (readonly [configured: string | undefined, path: string])[
 ];
 for (const [configured, path] of paths) {
   test(`uses ${path} with XDG_CONFIG_HOME ${configured ?? 'unset'}`, () => {
-    assert.equal(settingsPath({ HOME: '/home/a', XDG_CONFIG_HOME: configured }), path);
+    assert.equal(settingsPath(machine.system, { HOME: '/home/a', XDG_CONFIG_HOME: configured }), path);
   });
 }

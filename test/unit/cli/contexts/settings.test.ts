@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type ClientFlags, type ClientSettings, clientSettings } from '../../../../src/cli/contexts/settings.ts';
+import type { ClientSettings } from '../../../../src/cli/contexts/client-settings.ts';
+import { type ClientFlags, clientSettings } from '../../../../src/cli/contexts/settings.ts';
 import { SettingsError } from '../../../../src/cli/contexts/settings-error.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import type { Environment } from '../../../../src/inputs/configuration/environment.ts';
 import { settingsFolder } from './settings-folder.ts';
 
@@ -40,7 +42,7 @@ describe('precedence', () => {
     test(name, async (context) => {
       const folder = settingsFolder(context, variables);
       folder.write(file);
-      const { source, ...settings } = await clientSettings(flags, folder.environment);
+      const { source, ...settings } = await clientSettings(machineIo, flags, folder.environment);
       assert.notEqual(source, '');
       assert.deepEqual(settings, expected);
     });
@@ -49,28 +51,28 @@ describe('precedence', () => {
 
 test('uses the local node without a file', async (context) => {
   const { environment } = settingsFolder(context);
-  assert.deepEqual((await clientSettings({}, environment)).endpoints, ['http://127.0.0.1:8080']);
+  assert.deepEqual((await clientSettings(machineIo, {}, environment)).endpoints, ['http://127.0.0.1:8080']);
 });
 
 test('uses the only context', async (context) => {
   const folder = settingsFolder(context);
   folder.write('contexts:\n  only: { endpoints: [http://only] }\n');
-  assert.deepEqual((await clientSettings({}, folder.environment)).endpoints, ['http://only']);
+  assert.deepEqual((await clientSettings(machineIo, {}, folder.environment)).endpoints, ['http://only']);
 });
 
 test('does not read the file if URLs are given', async (context) => {
   const folder = settingsFolder(context);
   folder.write('contexts: [');
-  assert.deepEqual((await clientSettings({ api: ['x:1'] }, folder.environment)).endpoints, ['http://x:1']);
-  await assert.rejects(() => clientSettings({}, folder.environment), /is not valid YAML/);
+  assert.deepEqual((await clientSettings(machineIo, { api: ['x:1'] }, folder.environment)).endpoints, ['http://x:1']);
+  await assert.rejects(() => clientSettings(machineIo, {}, folder.environment), /is not valid YAML/);
 });
 
 test('reads only the token file of the selected context', async (context) => {
   const folder = settingsFolder(context);
   folder.write('contexts:\n  a: { endpoints: [http://a], token_file: a.token }\n  b: { endpoints: [http://b], token_file: gone.token }\n');
   folder.write('from-the-file\n', { name: 'a.token' });
-  assert.equal((await clientSettings({ context: 'a' }, folder.environment)).token, 'from-the-file');
-  await assert.rejects(() => clientSettings({ context: 'b' }, folder.environment), /gone\.token:1:1: file not found/);
+  assert.equal((await clientSettings(machineIo, { context: 'a' }, folder.environment)).token, 'from-the-file');
+  await assert.rejects(() => clientSettings(machineIo, { context: 'b' }, folder.environment), /gone\.token:1:1: file not found/);
 });
 
 const wrong: readonly (readonly [name: string, flags: ClientFlags, variables: Environment, message: RegExp, remedy: RegExp])[] = [
@@ -91,7 +93,7 @@ describe('reports invalid settings without their values', () => {
       const folder = settingsFolder(context, variables);
       folder.write(file);
       await assert.rejects(
-        () => clientSettings(flags, folder.environment),
+        () => clientSettings(machineIo, flags, folder.environment),
         (error) => {
           assert(error instanceof SettingsError);
           assert.match(error.message, message);
@@ -105,6 +107,9 @@ describe('reports invalid settings without their values', () => {
   test('several contexts without a default', async (context) => {
     const folder = settingsFolder(context);
     folder.write(file.replace('context: one', ''));
-    await assert.rejects(() => clientSettings({}, folder.environment), { name: 'SettingsError', remedy: /context use NAME.*one, two/ });
+    await assert.rejects(() => clientSettings(machineIo, {}, folder.environment), {
+      name: 'SettingsError',
+      remedy: /context use NAME.*one, two/,
+    });
   });
 });

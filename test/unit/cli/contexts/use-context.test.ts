@@ -3,6 +3,7 @@ import { lstatSync, readdirSync, readFileSync, renameSync, statSync, symlinkSync
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { useContext } from '../../../../src/cli/contexts/use-context.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { settingsFolder } from './settings-folder.ts';
 
 const contexts =
@@ -18,7 +19,7 @@ for (const [before, name, after] of cases) {
   test(`sets ${name} in ${JSON.stringify(before.split('\n').slice(0, 2))} by changing one line`, (context) => {
     const { write, path, environment } = settingsFolder(context);
     write(before, { mode: 0o640 });
-    useContext(path, name, environment);
+    useContext(machineIo, path, name, environment);
     assert.equal(readFileSync(path, 'utf8'), after);
     assert.equal(statSync(path).mode & 0o777, 0o640, 'the mode is kept');
     assert.deepEqual(readdirSync(dirname(path)), ['cli.yaml'], 'no temporary file is left');
@@ -31,7 +32,7 @@ test('keeps a symbolic link', (context) => {
   write(contexts);
   renameSync(path, target);
   symlinkSync(target, path);
-  useContext(path, 'two', environment);
+  useContext(machineIo, path, 'two', environment);
   assert(lstatSync(path).isSymbolicLink());
   assert.match(readFileSync(target, 'utf8'), /^context: two\n/);
 });
@@ -44,7 +45,7 @@ for (const [name, text, error] of refused) {
   test(`rejects ${name} without a change`, (context) => {
     const { write, path, environment } = settingsFolder(context);
     write(text);
-    assert.throws(() => useContext(path, 'three', environment), error);
+    assert.throws(() => useContext(machineIo, path, 'three', environment), error);
     assert.equal(readFileSync(path, 'utf8'), text);
   });
 }

@@ -4,6 +4,8 @@ import { type TestContext, test } from 'node:test';
 import { createClient, type NodeClient } from '../../../../src/cli/client/client.ts';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 import { drainReports } from '../../../../src/cli/drains/drain-reports.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { type Wait, waitResultOf } from '../../../../src/projections/waits/wait-result.ts';
 import { a, app, b, configurationOf, unchecked } from '../../../support/given.ts';
 import { runApi } from '../../../support/running-api.ts';
@@ -17,11 +19,11 @@ const configuration = configurationOf({
 
 async function running(context: TestContext) {
   const { ask, port } = await runApi(context, { configuration, intent: true });
-  return { ask, client: createClient({ endpoint: `http://127.0.0.1:${port}`, timeoutMs: 60_000 }) };
+  return { ask, client: createClient(machineIo, { endpoint: `http://127.0.0.1:${port}`, timeoutMs: 60_000 }) };
 }
 
 async function said(client: NodeClient, scope: Wait['scope'], direction: Wait['direction'] = 'drain'): Promise<string> {
-  const { reports, errors } = await drainReports([client], { direction, scope });
+  const { reports, errors } = await drainReports(machine.time, [client], { direction, scope });
   const result = waitResultOf({ direction, scope }, reports, errors.length);
   if ('obstacle' in result) return result.obstacle.text;
   return 'claim' in result ? result.claim.text : `${result.state}: ${errors[0]?.message}`;

@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { readScenario } from '../../../../src/cli/simulation/read-scenario.ts';
 import { readConfiguration } from '../../../../src/inputs/configuration/read.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
-const { configuration } = readConfiguration({ path: 'config/minimal.yaml', environment: {} });
+const { configuration } = readConfiguration(machine, { path: 'config/minimal.yaml', environment: {} });
 let folder: string;
 before(() => {
   folder = mkdtempSync(join(tmpdir(), 'opengslb-scenario-'));

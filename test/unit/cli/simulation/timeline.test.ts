@@ -35,3 +35,11 @@ test('a change after another one of the same overwatch is a separate entry', () 
   const changes = [changed(0, 'ow-2', one), changed(1_000, 'ow-1', null), changed(2_000, 'ow-1', one)];
   assert.deepEqual(merged(...changes), [[['ow-2', 0]], [['ow-1', 0]], [['ow-1', 0]]]);
 });
+
+test('the order of the addresses makes no other change', () => {
+  const inOrder = (...hosts: readonly number[]): ShownAnswer => ({
+    A: { tier: 'healthy', addresses: hosts.map((host) => ({ address: `192.0.2.${host}`, share: 0.5 })) },
+  });
+  assert.equal(merged(changed(0, 'ow-1', inOrder(1, 2)), changed(0, 'ow-2', inOrder(2, 1))).length, 1);
+  assert.equal(merged(changed(0, 'ow-1', inOrder(1, 2)), changed(0, 'ow-2', inOrder(3, 1))).length, 2);
+});

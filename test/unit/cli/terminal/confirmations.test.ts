@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mergeReports } from '../../../../src/cli/comparison/confirmations.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { requireApplied, requireCurrentReleases, waitForAll } from '../../../../src/cli/terminal/confirmations.ts';
 
 const on = (node: string, status: string) => ({ node, status });
@@ -21,7 +22,7 @@ test('identifies overwatches by fingerprint, and prefers their own report', () =
 for (const status of ['replaced', 'suspended', 'of a later release']) {
   test(`fails without waiting for a change that is ${status}`, async () => {
     let reads = 0;
-    const overwatches = await waitForAll(async () => [on('a', 'missing'), on('b', reads++ === 0 ? status : 'applied')], 1_000);
+    const overwatches = await waitForAll(machineIo, async () => [on('a', 'missing'), on('b', reads++ === 0 ? status : 'applied')], 1_000);
     assert.throws(() => requireApplied(overwatches, ''), { exitCode: 1, message: `the change is missing on a, ${status} on b` });
   });
 }
@@ -30,7 +31,11 @@ const tooOld = { ...on('old', 'missing'), cause: 'earlier-release' };
 
 test('waits for the other overwatches only, and then names those of an earlier release', async () => {
   let reads = 0;
-  const overwatches = await waitForAll(async () => [on('a', 'applied'), tooOld, on('b', reads++ === 0 ? 'missing' : 'applied')], 60_000);
+  const overwatches = await waitForAll(
+    machineIo,
+    async () => [on('a', 'applied'), tooOld, on('b', reads++ === 0 ? 'missing' : 'applied')],
+    60_000,
+  );
   assert.equal(reads, 2);
   assert.throws(() => requireCurrentReleases(overwatches, ''), { exitCode: 3, message: /earlier release: old$/ });
   requireCurrentReleases([on('a', 'applied'), on('b', 'missing')], '');

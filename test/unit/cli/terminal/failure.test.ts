@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 import { SettingsError } from '../../../../src/cli/contexts/settings-error.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { CommandFailure, reportFailure } from '../../../../src/cli/terminal/failure.ts';
 import { ConfigurationError } from '../../../../src/inputs/configuration/problem.ts';
 
 /** The exit code and the output on stderr. */
 function report(test: TestContext, error: unknown): { readonly code: number; readonly text: string } {
   const write = test.mock.method(process.stderr, 'write', () => true);
-  const code = reportFailure(error);
+  const code = reportFailure(machineIo, error);
   const text = write.mock.calls.map(({ arguments: [written] }) => String(written)).join('');
   write.mock.restore();
   return { code, text };

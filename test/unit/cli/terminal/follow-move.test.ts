@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 import { allOverwatches } from '../../../../src/cli/client/peers.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { completionWords, drainOf, followMove, type MoveView } from '../../../../src/cli/terminal/follow-move.ts';
 import { scriptedNode, unreachableNode } from '../client/scripted-node.ts';
 
@@ -17,11 +18,11 @@ const failing = (reason: string, other: unknown) =>
 test('does not call a server safe to stop if the list of peers cannot be read', async () => {
   const node = failing('internal', { services: 1 });
   const drain = drainOf({ address: '192.0.2.1', services: ['a.example'] }, '');
-  await assert.rejects(followMove([node], drain, true), { message: /^not safe to stop: no list/ });
+  await assert.rejects(followMove(machineIo, [node], drain, true), { message: /^not safe to stop: no list/ });
 });
 
 test('doubts the list if a peer has a peer that no selected node knows', async () => {
-  const { doubts } = await allOverwatches([{ ...listing('a', 'b'), through: () => listing('b', 'a', 'c') }]);
+  const { doubts } = await allOverwatches(machineIo, [{ ...listing('a', 'b'), through: () => listing('b', 'a', 'c') }]);
   assert.deepEqual(
     doubts.map(({ message }) => message),
     ['cannot read c, a peer of b only'],
@@ -30,7 +31,7 @@ test('doubts the list if a peer has a peer that no selected node knows', async (
 
 test('reads a selected node of an earlier release directly', async () => {
   const clients = [listing('b', 'old'), failing('unknown-route', { sync: { fingerprint: 'old' } })];
-  assert.deepEqual(await allOverwatches(clients), { overwatches: clients, doubts: [] });
+  assert.deepEqual(await allOverwatches(machineIo, clients), { overwatches: clients, doubts: [] });
 });
 
 test('follows the steps of a move, and fails for a problem that has not passed at its end', async (t) => {
@@ -38,7 +39,7 @@ test('follows the steps of a move, and fails for a problem that has not passed a
   const moving = (percent: number) => ({ seconds: 0.001, percent, text: 'moved' });
   const follow = (...views: Omit<MoveView, 'ttlSeconds'>[]) => {
     const viewOf = async () => ({ ttlSeconds: 0, ...views.shift() });
-    return followMove([listing('a')], { words: completionWords('shift', 'done'), viewOf }, true);
+    return followMove(machineIo, [listing('a')], { words: completionWords('shift', 'done'), viewOf }, true);
   };
   const steps: string[] = [];
   const write = process.stdout.write.bind(process.stdout);
@@ -54,7 +55,7 @@ test('follows the steps of a move, and fails for a problem that has not passed a
 
 test('says that the move continues if a peer is unreachable', async () => {
   const move = { words: completionWords('shift', 'done', 'end'), viewOf: async () => ({ ttlSeconds: 0 }) };
-  await assert.rejects(followMove([listing('a'), unreachableNode('b')], move, true), {
+  await assert.rejects(followMove(machineIo, [listing('a'), unreachableNode('b')], move, true), {
     exitCode: 3,
     remedy: /the shift continues. End it with "end"/,
   });

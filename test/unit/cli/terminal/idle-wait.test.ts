@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 import type { ServerConnections } from '../../../../src/cli/drains/drained-connections.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { CommandFailure } from '../../../../src/cli/terminal/failure.ts';
 import { drainOf, followMove } from '../../../../src/cli/terminal/follow-move.ts';
 import { createIdleWait, type IdleFlags } from '../../../../src/cli/terminal/idle-wait.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import type { WaitScope } from '../../../../src/projections/waits/drain-status.ts';
 import { a, app, b } from '../../../support/given.ts';
 import { scriptedNode } from '../client/scripted-node.ts';
@@ -58,7 +60,7 @@ async function follow(t: TestContext, { overwatches, flags = {}, scope, isAnswer
       (operation.path === '/connections' ? node : explaining).call(operation, ...request);
     return { ...node, call };
   });
-  const idle = createIdleWait(scope ?? { address: a, services: [app] }, flags, {
+  const idle = createIdleWait(machine.time, scope ?? { address: a, services: [app] }, flags, {
     print: (_step, _details, text) => lines.push(text),
     note: (text) => lines.push(text),
     isLive: false,
@@ -154,6 +156,6 @@ test('warns of slow past drains, and notices a drain that ends after the TTL', a
   const notes = t.mock.method(process.stderr, 'write', () => true);
   const write = process.stdout.write.bind(process.stdout);
   t.mock.method(process.stdout, 'write', (text: string) => String(text).startsWith('{"step"') || write(text));
-  await assert.rejects(followMove([node], move, true, { idle: true }), { message: 'not safe to stop: it is healthy, at a' });
+  await assert.rejects(followMove(machineIo, [node], move, true, { idle: true }), { message: 'not safe to stop: it is healthy, at a' });
   assert.match(String(notes.mock.calls[0]?.arguments[0]), /slowest of 2 measured drains: 50 % after 4 s, 95 % after 25 s; the TTL is 5 s/);
 });

@@ -4,12 +4,13 @@ import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { isDueForRotation, makeCertificate, mayBePinned, readCertificate } from '../../../../src/cluster/identity/certificate.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { agentCertificate, agentCertificateFingerprint, agentPublicKey, certificateOnAnotherCurve } from './vectors.ts';
 
 const now = Date.UTC(2027, 0, 31, 12);
 const hour = 3_600_000;
 const day = 24 * hour;
-const own = makeCertificate({ role: 'agent', id: 'web-1', now });
+const own = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now });
 
 describe('readCertificate', () => {
   it('leaves TLS usable in a thread that has not loaded it before', async () => {
@@ -40,8 +41,8 @@ describe('readCertificate', () => {
   for (const [what, bytes] of Object.entries(invalid)) it(`rejects ${what}`, () => assert.equal(readCertificate(bytes), undefined));
 
   it('limits the length', () => {
-    assert.ok(makeCertificate({ role: 'agent', id: 'x'.repeat(800), now }).der.length < 2_048);
-    assert.throws(() => makeCertificate({ role: 'agent', id: 'x'.repeat(900), now }), /cannot create a certificate/);
+    assert.ok(makeCertificate(machine.randomness, { role: 'agent', id: 'x'.repeat(800), now }).der.length < 2_048);
+    assert.throws(() => makeCertificate(machine.randomness, { role: 'agent', id: 'x'.repeat(900), now }), /cannot create a certificate/);
   });
 
   it('rejects a flipped bit in any byte', () => {
@@ -66,15 +67,15 @@ describe('makeCertificate', () => {
     assert.equal(certificate.issuer, certificate.subject);
   });
   it('creates a new key and serial number each time', () => {
-    const other = makeCertificate({ role: 'agent', id: 'web-1', now });
+    const other = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now });
     assert.ok(!other.publicKey.equals(own.publicKey));
-    const again = makeCertificate({ role: 'agent', id: 'web-1', now, privateKey: own.privateKey });
+    const again = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now, privateKey: own.privateKey });
     assert.ok(again.publicKey.equals(own.publicKey));
     assert.notEqual(new X509Certificate(again.der).serialNumber, new X509Certificate(own.der).serialNumber);
   });
   it('accepts names with special characters', () => {
     for (const id of ['a', 'web-1.example.com', 'Zürich, Süd', 'a=b/CN=c+d "e"', 'ö'.repeat(127)])
-      assert.equal(makeCertificate({ role: 'overwatch', id, now }).commonName, `opengslb-overwatch-${id}`);
+      assert.equal(makeCertificate(machine.randomness, { role: 'overwatch', id, now }).commonName, `opengslb-overwatch-${id}`);
   });
 });
 

@@ -22,6 +22,7 @@ import {
   verifyEnrollment,
 } from '../../../../src/cluster/identity/handshake.ts';
 import { agentProof, deriveSharedKey, nonceBytes, signRotation } from '../../../../src/cluster/identity/proofs.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const now = Date.UTC(2027, 0, 31, 12);
 const day = 86_400_000;
@@ -29,13 +30,13 @@ const [app, api] = ['app.example.com', 'api.example.com'];
 const [appToken, apiToken] = ['a token for app, long', 'a token for api, long'];
 
 const certificates = {
-  agent: makeCertificate({ role: 'agent', id: 'web-1', now }),
-  next: makeCertificate({ role: 'agent', id: 'web-1', now }),
-  old: makeCertificate({ role: 'agent', id: 'web-1', now: now - 400 * day }),
-  overwatch: makeCertificate({ role: 'overwatch', id: 'ow-1', now }),
-  nextOverwatch: makeCertificate({ role: 'overwatch', id: 'ow-1', now }),
-  oldOverwatch: makeCertificate({ role: 'overwatch', id: 'ow-1', now: now - 400 * day }),
-  otherOverwatch: makeCertificate({ role: 'overwatch', id: 'ow-2', now }),
+  agent: makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now }),
+  next: makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now }),
+  old: makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: now - 400 * day }),
+  overwatch: makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow-1', now }),
+  nextOverwatch: makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow-1', now }),
+  oldOverwatch: makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow-1', now: now - 400 * day }),
+  otherOverwatch: makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow-2', now }),
 };
 const { agent, next, overwatch, nextOverwatch } = certificates;
 
@@ -273,7 +274,7 @@ describe('verifyEnrollment', () => {
 
   it('tolerates a clock that is an hour off', () => {
     for (const off of [-3_600_000, 3_600_000]) {
-      const self = { ...agentSelf, certificate: makeCertificate({ role: 'agent', id: 'web-1', now: now + off }) };
+      const self = { ...agentSelf, certificate: makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: now + off }) };
       const result = verifyEnrollment(overwatchSelf, from(self, { now: now + off }), unknown, now);
       assert.equal('as' in result && result.as, 'first-use');
     }
@@ -361,7 +362,7 @@ describe('a false overwatch with the gossip key', () => {
   it('cannot reuse a proof at the real overwatch', () => {
     const given = decodeAs(enrollmentOf(agentSelf, falseSelf).bytes, 'enroll').message;
     // It sends the proof to the real overwatch, with its own certificate under the name of the agent.
-    const impostor = makeCertificate({ role: 'agent', id: 'web-1', now });
+    const impostor = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now });
     const key = deriveSharedKey(impostor.privateKey, overwatch.publicKey, [impostor.fingerprint, overwatch.fingerprint]);
     const { overwatchNonce } = challengeOf(overwatchSelf);
     const relayed = encodeAuthenticated({ ...given, certificate: impostor.der, overwatchNonce }, key);

@@ -14,6 +14,7 @@ import {
 import { openIdentity } from '../../../../src/cluster/identity/own-certificate.ts';
 import { verifyRotation } from '../../../../src/cluster/identity/proofs.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const now = Date.UTC(2027, 0, 31);
 const day = 86_400_000;
@@ -29,7 +30,7 @@ function overwatchIn(context: TestContext) {
   const secrets = temporaryFolder(context);
   const messages: string[] = [];
   const logger = { info: (_fields: unknown, message?: string) => void messages.push(message ?? '') };
-  return { secrets, messages, start: (at: number) => openOverwatchIdentity({ secrets, node: 'ow-1', now: at, logger }) };
+  return { secrets, messages, start: (at: number) => openOverwatchIdentity(machine, { secrets, node: 'ow-1', now: at, logger }) };
 }
 
 test('an overwatch renews its certificate once, when it is due, and signs the new one with the old key', (context) => {
@@ -45,18 +46,19 @@ test('an overwatch renews its certificate once, when it is due, and signs the ne
 
 test('the fingerprint of an overwatch does not depend on the host name once the certificate exists', (context) => {
   const { secrets, start } = overwatchIn(context);
-  const created = fingerprintOfOverwatch(secrets, 'ow-1', now);
+  const created = fingerprintOfOverwatch(machine, secrets, 'ow-1', now);
   assert.equal(start(now).certificate.fingerprint, created);
-  assert.equal(fingerprintOfOverwatch(secrets, 'another-host', now), created);
+  assert.equal(fingerprintOfOverwatch(machine, secrets, 'another-host', now), created);
 });
 
 test('an agent keeps the name in its certificate when the host name changes', (context) => {
   const folder = temporaryFolder(context);
   const paths = { certPath: join(folder, 'agent.crt'), keyPath: join(folder, 'agent.key') };
   const nameWith = (agent_id?: string) =>
-    agentPaths({ identity: { agent_id, cert_path: paths.certPath, key_path: paths.keyPath }, state_dir: join(folder, 'state') }).id;
+    agentPaths(machine, { identity: { agent_id, cert_path: paths.certPath, key_path: paths.keyPath }, state_dir: join(folder, 'state') })
+      .id;
   assert.equal(nameWith(), hostname());
-  openIdentity({ role: 'agent', id: 'first-host', ...paths }, now);
+  openIdentity(machine, { role: 'agent', id: 'first-host', ...paths }, now);
   assert.equal(nameWith(), 'first-host');
   assert.equal(nameWith('web-1'), 'web-1');
 });
@@ -67,7 +69,7 @@ test('an agent renews its certificate 30 days before it expires, and loads the n
   let renewals = 0;
   const paths = { role: 'agent', id: 'web-1', certPath: join(folder, 'a.crt'), keyPath: join(folder, 'a.key') } as const;
   const options = { paths, clock, logger: pino({ level: 'silent' }), renewed: () => renewals++ };
-  const identity = openAgentIdentity(options);
+  const identity = openAgentIdentity(machine, options);
   const { certificate: first } = identity.current();
   await clock.moveTo(now + 330 * day);
   assert.deepEqual([renewals, identity.current().certificate.fingerprint], [0, first.fingerprint]);
@@ -77,7 +79,7 @@ test('an agent renews its certificate 30 days before it expires, and loads the n
   assert.notEqual(next.fingerprint, first.fingerprint);
   assert(rotation !== null && verifyRotation(first.publicKey, first.fingerprint, next.fingerprint, rotation.signature));
   identity.stop();
-  assert.equal(openAgentIdentity(options).current().certificate.fingerprint, next.fingerprint);
+  assert.equal(openAgentIdentity(machine, options).current().certificate.fingerprint, next.fingerprint);
 });
 
 test('an agent that started with a wrong clock renews its certificate as soon as the clock is corrected', async (context) => {
@@ -86,7 +88,7 @@ test('an agent that started with a wrong clock renews its certificate as soon as
   const clock = { ...virtualClock(now), systemNow: () => wall };
   const paths = { role: 'agent', id: 'web-1', certPath: join(folder, 'a.crt'), keyPath: join(folder, 'a.key') } as const;
   let renewals = 0;
-  const identity = openAgentIdentity({ paths, clock, logger: pino({ level: 'silent' }), renewed: () => renewals++ });
+  const identity = openAgentIdentity(machine, { paths, clock, logger: pino({ level: 'silent' }), renewed: () => renewals++ });
   wall = now;
   identity.current();
   await clock.moveTo(now + 1);
@@ -112,7 +114,7 @@ test('an agent leaves the certificate of the original unchanged, and keeps its o
   const [folder, state_dir] = [temporaryFolder(context), temporaryFolder(context)];
   const identity = { cert_path: join(folder, 'agent.crt'), key_path: join(folder, 'agent.key') };
   writeFileSync(identity.cert_path, certificateOfOriginal);
-  const open = () => openIdentity(agentPaths({ identity, state_dir }), now).certificate;
+  const open = () => openIdentity(machine, agentPaths(machine, { identity, state_dir }), now).certificate;
   const own = open();
   assert.equal(own.commonName, `opengslb-agent-${hostname()}`);
   assert.equal(readFileSync(identity.cert_path, 'utf8'), certificateOfOriginal);

@@ -6,6 +6,7 @@ import { type LeaseKeeper, startLeaseKeeper } from '../../../../src/cluster/leas
 import type { LeaseStore, Term } from '../../../../src/cluster/leases/lease-store.ts';
 import { createLocalLeases } from '../../../../src/cluster/leases/local-leases.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const ready = (priority: number): Candidate => ({ condition: 'ready', priority });
 const cordoned = (priority: number): Candidate => ({ condition: 'cordoned', priority });
@@ -47,7 +48,7 @@ describe('an election', () => {
 
   async function elect(candidates: readonly Candidate[], isStoreDown = false) {
     const clock = virtualClock(start);
-    const local = createLocalLeases(clock);
+    const local = createLocalLeases(machine, clock);
     const isolated = new Set<number>(isStoreDown ? candidates.keys() : []);
     const now = [...candidates];
     const leaders = new Set<number>();

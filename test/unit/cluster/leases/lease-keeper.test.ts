@@ -5,6 +5,7 @@ import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from '../
 import type { LeaseStore } from '../../../../src/cluster/leases/lease-store.ts';
 import { createLocalLeases } from '../../../../src/cluster/leases/local-leases.ts';
 import { type VirtualClock, virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const [start, ttlMs] = [1_000_000, 15_000];
 
@@ -16,7 +17,7 @@ describe('lease keeper', () => {
   let news: string[];
   beforeEach(() => {
     clock = virtualClock(start);
-    const local = createLocalLeases(clock);
+    const local = createLocalLeases(machine, clock);
     isolated = new Set();
     news = [];
     const fail = (node: string) => {
@@ -152,7 +153,7 @@ describe('lease keeper', () => {
   ] as const) {
     test(`begins a term by its own clock if that of the store is ${aheadMs / 1_000} s ahead`, async () => {
       let storeAheadMs: number = aheadMs;
-      const remote = createLocalLeases({ now: () => clock.now() + storeAheadMs });
+      const remote = createLocalLeases(machine, { now: () => clock.now() + storeAheadMs });
       const acquire: LeaseStore['acquire'] = async (request) => ({
         ...(await remote.acquire(request)),
         storeNow: clock.now() + storeAheadMs,

@@ -5,6 +5,7 @@ import { describe, test } from 'node:test';
 import { openLeaseStore } from '../../../../src/cluster/leases/open-lease-store.ts';
 import { configuration } from '../../../../src/events/settings/configuration.ts';
 import { systemClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { freePort } from '../../../e2e/overwatch-process.ts';
 
 describe('the store of leases', async () => {
@@ -22,7 +23,11 @@ describe('the store of leases', async () => {
   for (const [store, servers, expected] of cases) {
     test(`is ${store ?? 'the default'} with ${Object.keys(servers).join(' and ') || 'no server'} configured`, async () => {
       const settings = configuration.parse({ mode: 'monitor', monitor: { lease: { store } }, ...servers });
-      const leases = openLeaseStore({ ...settings, ...settings.monitor!.lease }, { clock: systemClock(), folder: tmpdir() });
+      const leases = openLeaseStore(
+        machine,
+        { ...settings, ...settings.monitor!.lease },
+        { clock: systemClock(machine.time), folder: tmpdir() },
+      );
       const outcome = await leases.acquire({ lease: 'va', holder: 'a', ttlMs: 2_000 }).then(
         ({ isHolder }) => (isHolder ? 'granted' : 'rejected'),
         (error: { code?: string }) => error.code,

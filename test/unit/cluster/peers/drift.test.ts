@@ -17,6 +17,7 @@ import { excerptsOf, remedyOfDifferences } from '../../../../src/history/node-di
 import { driftMetrics } from '../../../../src/nodes/features/drift/metrics.ts';
 import { createExposition } from '../../../../src/outputs/metrics/exposition.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { itemsIn } from '../../../../src/projections/drift/digests.ts';
 import { emptiedNames } from '../../../../src/projections/drift/emptied-names.ts';
 import type { SectionName } from '../../../../src/projections/drift/sections.ts';
@@ -38,7 +39,7 @@ function nodeOf(name: string, configuration: Configuration = file()) {
   const clock = virtualClock(0);
   const link = { handle: (_message: never, _peer: Peer): unknown => undefined, views: [] as PeerView[] };
   const channel: Peers = { peers: () => [], serve: (_operation, handle) => void (link.handle = handle) };
-  const drift = createDrift({ state, clock, channel, exchange: { views: () => link.views } });
+  const drift = createDrift(machine.time, { state, clock, channel, exchange: { views: () => link.views } });
   const origin = { node: name, id: Buffer.from(name).toString('hex').padEnd(12, '0') };
   function record(...events: readonly NewEvent[]): void {
     for (const each of events) {
@@ -233,7 +234,7 @@ it('compares with a peer only after a change or a minute, and exposes no drift w
   const view = { connection: 'connected', error: null, hasRemovedThisNode: false, syncedAt: null, clockOffsetMs: 1_500 } as const;
   fra.link.views = [{ ...view, name: 'ams', peer: peerOf(ams, fra) }];
   ams.link.views = [{ ...view, name: 'fra', peer: peerOf(fra, ams) }];
-  const exposition = createExposition();
+  const exposition = createExposition(machine);
   driftMetrics(exposition, fra.drift);
   const samples = async () => (await exposition.render()).match(/(?<=^opengslb_peer_)(?:compared|clock|last|drift.*"override").*/gm);
   const expected = (compared: number, ...drift: readonly number[]) => [

@@ -7,6 +7,7 @@ import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { confirmationLines } from '../../../../src/history/change-text.ts';
 import { systemClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { silentLogger } from '../../../../src/platform/logger.ts';
 import { a, app, applying, changing, oneDomain, order } from '../../../support/given.ts';
 import { drain } from '../../../support/traffic-moves.ts';
@@ -15,9 +16,9 @@ const originOf = (node: string) => ({ node, id: Buffer.from(node).toString('hex'
 const origin = originOf('fra');
 
 async function changedDomain(test: TestContext, settings: object = { ttl: 7 }, node = 'fra') {
-  const clock = systemClock();
+  const clock = systemClock(machine.time);
   const listeners = [];
-  const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node }) }, listeners, assert.fail);
+  const engine = createEngine(machine.time, { clock, random: () => 0, log: openMemoryLog({ node }) }, listeners, assert.fail);
   engine.start();
   test.after(() => engine.stop());
   await engine.execute(order(applying(oneDomain([a]), { force: true })));

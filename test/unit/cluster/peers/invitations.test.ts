@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { type Invitation, openInvitations } from '../../../../src/cluster/peers/invitations.ts';
 import { formatJoinToken, parseJoinToken } from '../../../../src/cluster/peers/join-protocol.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-invitations-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -14,7 +15,7 @@ const admit = async () => 'admitted';
 test('admits with a token until it expires, and stores only its digest', async () => {
   let now = 999;
   const file = join(folder, 'expiry');
-  const invitations = openInvitations(file, { systemNow: () => now });
+  const invitations = openInvitations(machine, file, { systemNow: () => now });
   const [early = '', late = ''] = invitations.issue(terms, 2);
   assert.deepEqual([readFileSync(file, 'utf8').includes(late), statSync(file).mode & 0o777], [false, 0o600]);
   assert.equal(await invitations.redeem(early, admit), 'admitted');
@@ -24,14 +25,14 @@ test('admits with a token until it expires, and stores only its digest', async (
 
 test('rejects a token that was issued while the clock was ahead', async () => {
   let now = 100_000_000_000;
-  const invitations = openInvitations(join(folder, 'ahead'), { systemNow: () => now });
+  const invitations = openInvitations(machine, join(folder, 'ahead'), { systemNow: () => now });
   const [secret] = invitations.issue({ ...terms, expiresAt: now + 1_000 }, 1);
   now = 0;
   assert.equal(await invitations.redeem(secret, admit), undefined);
 });
 
 test('does not revive a token that is cancelled during a failing attempt', async () => {
-  const invitations = openInvitations(join(folder, 'cancel'), { systemNow: () => 0 });
+  const invitations = openInvitations(machine, join(folder, 'cancel'), { systemNow: () => 0 });
   const [secret = ''] = invitations.issue(terms, 1);
   await assert.rejects(invitations.redeem(secret, () => Promise.reject(invitations.cancelAll())));
   assert.equal(await invitations.redeem(secret, admit), undefined);
@@ -39,7 +40,7 @@ test('does not revive a token that is cancelled during a failing attempt', async
 
 test('reports a damaged file', () => {
   writeFileSync(join(folder, 'damaged'), '{"a', { mode: 0o600 });
-  assert.throws(openInvitations(join(folder, 'damaged'), { systemNow: () => 0 }).pending, /is damaged/);
+  assert.throws(openInvitations(machine, join(folder, 'damaged'), { systemNow: () => 0 }).pending, /is damaged/);
 });
 
 test('parses a whole token only', () => {

@@ -4,13 +4,14 @@ import { createResumer } from '../../../../src/cluster/peers/resume-suspended.ts
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { versionOf } from '../../../../src/projections/intent/intent.ts';
 import { a, app, applying, oneDomain, order } from '../../../support/given.ts';
 
 it('a cordon that is newer than a revocation holds, also if they arrive in the other order', async () => {
   const clock = virtualClock(1_000);
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'fra' }) }, listeners, assert.ifError);
+  const engine = createEngine(machine.time, { clock, random: () => 0, log: openMemoryLog({ node: 'fra' }) }, listeners, assert.ifError);
   listeners.push(createResumer(engine, clock).listener);
   engine.start();
   const [agent, fingerprint] = ['web-1', 'a'.repeat(64)];

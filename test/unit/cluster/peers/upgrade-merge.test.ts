@@ -6,6 +6,7 @@ import { type FirstMergeParts, openFirstMerge } from '../../../../src/cluster/pe
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { versionOf } from '../../../../src/projections/intent/intent.ts';
 import { a, app, applying, b, oneDomain, order, settingOverride, unchecked } from '../../../support/given.ts';
 
@@ -17,7 +18,7 @@ const olderClear = { id: 'b'.repeat(12), version: versionOf(setAt - 1_000, 'b'.r
 /** An earlier release has set an override. */
 async function upgraded(test: TestContext) {
   const [clock, log] = [virtualClock(setAt), openMemoryLog({ node: 'one' })];
-  const engine = createEngine({ clock, random: () => 0, log }, [], assert.ifError);
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, [], assert.ifError);
   engine.start();
   test.after(engine.stop);
   await engine.execute(order(applying(oneDomain([a, b], {}, unchecked))));
@@ -30,7 +31,7 @@ async function upgraded(test: TestContext) {
     reasons: () => [...(engine.state.overrides.get(app)?.values() ?? [])].map(({ reason }) => reason),
     /** Starts the node, which then receives the clear. */
     async start(isUpgrade: boolean, read: FirstMergeParts['log'] = log) {
-      const { start, stop, beforeMerge } = await openFirstMerge({ ...parts, log: read }, isUpgrade);
+      const { start, stop, beforeMerge } = await openFirstMerge(machine.time, { ...parts, log: read }, isUpgrade);
       start();
       const merged = beforeMerge([olderClear]).then((changes) => engine.execute(order({ kind: 'mergeIntent', from: 'two', changes })));
       return { merged, stop };

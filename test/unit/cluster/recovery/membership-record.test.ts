@@ -12,6 +12,7 @@ import {
   restoreIdentity,
   writeMembership,
 } from '../../../../src/cluster/recovery/membership-record.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const now = Date.UTC(2026, 11, 1);
 const logger = { warn() {} };
@@ -20,13 +21,13 @@ async function recorded(test: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-record-'));
   test.after(() => rmSync(folder, { recursive: true }));
   const paths = overwatchPaths(join(folder, 'secrets'), 'ns1');
-  const first = openIdentity(paths, now);
+  const first = openIdentity(machine, paths, now);
   const older = [paths.certPath, paths.keyPath].map((path) => [path, readFileSync(path)] as const);
-  const { fingerprint } = rotateIdentity(paths, first, now).certificate;
-  await writeMembership(folder, { node: 'ns1', position: 7, members: [] });
+  const { fingerprint } = rotateIdentity(machine, paths, first, now).certificate;
+  await writeMembership(machine.files, folder, { node: 'ns1', position: 7, members: [] });
   function afterStart() {
-    restoreIdentity(folder, readMembership(folder, 'ns1', logger) ?? assert.fail());
-    return openIdentity(paths, now);
+    restoreIdentity(machine.files, folder, readMembership(machine.files, folder, 'ns1', logger) ?? assert.fail());
+    return openIdentity(machine, paths, now);
   }
   return { folder, paths, older, fingerprint, afterStart };
 }
@@ -49,7 +50,7 @@ it('lets only the owner read the private keys that it brings back', {
   // Another mask would hide a wrong mode.
   const mask = process.umask(0o022);
   test.after(() => process.umask(mask));
-  restoreIdentity(folder, readMembership(folder, 'ns1', logger) ?? assert.fail());
+  restoreIdentity(machine.files, folder, readMembership(machine.files, folder, 'ns1', logger) ?? assert.fail());
   assert.deepEqual(
     keys.map((path) => statSync(path).mode & 0o777),
     [0o600, 0o600],
@@ -61,20 +62,20 @@ it('replaces the identity of a backup from before its renewal, and keeps any oth
   for (const [path, content] of older) writeFileSync(path, content);
   assert.equal(afterStart().certificate.fingerprint, fingerprint);
   for (const [path] of older) rmSync(path);
-  const other = openIdentity(paths, now).certificate.fingerprint;
+  const other = openIdentity(machine, paths, now).certificate.fingerprint;
   assert.equal(afterStart().certificate.fingerprint, other);
 });
 
 it('ignores the record of another node, but not a damaged one', async (test) => {
   const { folder } = await recorded(test);
-  assert.equal(readMembership(folder, 'ns2', logger), undefined);
+  assert.equal(readMembership(machine.files, folder, 'ns2', logger), undefined);
   writeFileSync(recordPath(folder), '{"version":1,');
-  assert.equal(readMembership(folder, 'ns1', logger)?.position, 0);
+  assert.equal(readMembership(machine.files, folder, 'ns1', logger)?.position, 0);
 });
 
 it('tells a backup from before a renewal from one of a replaced host', async (test) => {
   const [{ folder, older }, replaced] = [await recorded(test), await recorded(test)];
-  assert.equal(isOfAnotherHost(folder, replaced.folder), true);
+  assert.equal(isOfAnotherHost(machine.files, folder, replaced.folder), true);
   for (const [path, content] of older) writeFileSync(path.replace(folder, replaced.folder), content);
-  assert.equal(isOfAnotherHost(folder, replaced.folder), false);
+  assert.equal(isOfAnotherHost(machine.files, folder, replaced.folder), false);
 });

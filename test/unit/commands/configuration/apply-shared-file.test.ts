@@ -14,7 +14,8 @@ import { recordSettings } from '../../../../src/events/configuration/runtime-cha
 import { catalogue, isAbout } from '../../../../src/events/event.ts';
 import { eventToLine, readLine } from '../../../../src/events/ndjson.ts';
 import { exportedConfiguration } from '../../../../src/inputs/configuration/exported-configuration.ts';
-import { replacedIn } from '../../../../src/inputs/configuration/reload.ts';
+import { replacedIn } from '../../../../src/inputs/configuration/reload/reload.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { recordSetsIn } from '../../../../src/projections/configuration/record-sets.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
@@ -361,7 +362,7 @@ describe('the events of an applied file', () => {
   });
 
   it('replay to the same order and records after redaction, without a name, address or reason', () => {
-    const lines = node.log.map(createRedactor()).map(eventToLine);
+    const lines = node.log.map(createRedactor(machine.randomness)).map(eventToLine);
     assert.doesNotMatch(lines.join(''), /example|192\.0\.2|private|kim|0a000001/);
     const events = lines.map((line) => readLine(line).event ?? assert.fail(readLine(line).problem));
     for (const part of [events.slice(0, -1), events.slice(-1)]) {

@@ -8,6 +8,7 @@ import { challengeLimits } from '../../../../src/commands/intent/challenges.ts';
 import { acmeKeyProblems } from '../../../../src/commands/settings/acme-keys.ts';
 import { createRedactor } from '../../../../src/engine/log/redact.ts';
 import { redactSecrets } from '../../../../src/inputs/configuration/secrets.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { comparedSettings } from '../../../../src/projections/drift/compared-settings.ts';
 import { challengesIn, permitsChallenge } from '../../../../src/projections/intent/challenges.ts';
 import { allEntries, changesOf, mergeInto } from '../../../../src/projections/intent/intent.ts';
@@ -116,5 +117,8 @@ it('is redacted with its value, which is public in DNS', () => {
   const decision = decide({ ...command, origin: { node: 'a', id: 'a'.repeat(12) } }, nodeOf('a').state);
   const [event] = 'facts' in decision ? decision.facts : [];
   assert.match(JSON.stringify(event), /public-value/);
-  assert.doesNotMatch(JSON.stringify(createRedactor()({ ...event, position: 9, at: 1, node: 'a', v: 1 } as never)), /public-value/);
+  assert.doesNotMatch(
+    JSON.stringify(createRedactor(machine.randomness)({ ...event, position: 9, at: 1, node: 'a', v: 1 } as never)),
+    /public-value/,
+  );
 });

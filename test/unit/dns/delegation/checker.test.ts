@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { openDelegationChecker } from '../../../../src/dns/delegation/checker.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { acknowledgment } from '../../../e2e/overwatch-process.ts';
 import { at, configurationOf, configured, stateOf } from '../../../support/given.ts';
 import { until } from '../../../support/until.ts';
@@ -24,7 +25,7 @@ async function open(file: string, { delegation = { check_interval: '10m' }, host
   const state = stateOf(at(1, ...configured(configurationOf({ dns: { zones }, overwatch: { delegation, dnssec } }))));
   const clock = virtualClock(0);
   const world = { changes: delegating(), askedAt: [] as number[], isConfirmed: true };
-  const checker = await openDelegationChecker({
+  const checker = await openDelegationChecker(machine, {
     state,
     clock,
     logger: { info() {}, warn: assert.fail, error: assert.fail },

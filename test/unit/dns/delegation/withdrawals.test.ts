@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { consequenceOf, consequencesOf, withdrawalsOf } from '../../../../src/dns/delegation/withdrawals.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { acknowledgment } from '../../../e2e/overwatch-process.ts';
 import { at, configurationOf, configured, stateOf } from '../../../support/given.ts';
 import { dsOf, observed, silent, view, zone } from './delegated-zone.ts';
@@ -9,7 +10,7 @@ const file = (zones: readonly string[], overwatch = {}) =>
   configurationOf({ dns: { zones }, overwatch: { nameserver_address: '192.0.2.53', ...overwatch } });
 const unsigned = { dnssec: { enabled: false, security_acknowledgment: acknowledgment } };
 const guarded = { delegation: { guard: true } };
-const between = (before, next) => withdrawalsOf(stateOf(at(1, ...configured(before))), next);
+const between = (before, next) => withdrawalsOf(machine.network, stateOf(at(1, ...configured(before))), next);
 
 describe('a new configuration', () => {
   const local = { ...guarded, nameserver_address: '127.0.0.1' };
@@ -30,7 +31,7 @@ describe('a new configuration', () => {
 
   it('has a consequence for the zones beyond the limit', async () => {
     const zones = Array.from({ length: 23 }, (_, index) => `zone${index}.com`);
-    const found = await consequencesOf(between(file(zones), file(zones, unsigned)), new AbortController().signal);
+    const found = await consequencesOf(machine, between(file(zones), file(zones, unsigned)), new AbortController().signal);
     assert.deepEqual([found.length, /3 further zones/.test(found[20].message)], [21, true]);
   });
 });

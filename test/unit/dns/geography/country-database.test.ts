@@ -13,6 +13,7 @@ import {
 } from '../../../../src/dns/geography/country-database.ts';
 import { placeOf } from '../../../../src/dns/geography/databases.ts';
 import { loadDatabase } from '../../../../src/dns/geography/load-database.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { mmdbFile } from '../../../support/mmdb-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-countries-'));
@@ -21,7 +22,7 @@ after(() => rmSync(folder, { recursive: true }));
 function read(bytes: Uint8Array): CountryDatabase {
   const path = join(folder, 'countries.mmdb');
   writeFileSync(path, bytes);
-  return readCountryDatabase(path);
+  return readCountryDatabase(machine, path);
 }
 
 const placeIn = (database: CountryDatabase, address: string) =>
@@ -150,13 +151,13 @@ describe('readCountryDatabase', () => {
 
   it('rejects a file that lacks what its setting is for', () => {
     const bytes = mmdbFile({ '192.0.2.0/24': germany });
-    assert.throws(() => readCountryDatabase('a.mmdb', 'asn_database_path', bytes), { code: 'country-database-without-asns' });
-    assert.throws(() => readCountryDatabase('a.mmdb', 'ipv6_database_path', bytes), { message: /no countries for IPv6/ });
+    assert.throws(() => readCountryDatabase(machine, 'a.mmdb', 'asn_database_path', bytes), { code: 'country-database-without-asns' });
+    assert.throws(() => readCountryDatabase(machine, 'a.mmdb', 'ipv6_database_path', bytes), { message: /no countries for IPv6/ });
   });
 
   it('rejects a missing file and a device, which could be endless', () => {
     for (const path of [join(folder, 'missing.mmdb'), '/dev/null']) {
-      assert.throws(() => readCountryDatabase(path), { code: 'country-database-unreadable' });
+      assert.throws(() => readCountryDatabase(machine, path), { code: 'country-database-unreadable' });
     }
   });
 
@@ -164,14 +165,14 @@ describe('readCountryDatabase', () => {
     const path = join(folder, 'sparse.mmdb');
     writeFileSync(path, whole);
     truncateSync(path, fileBytesMax + 1);
-    assert.throws(() => readCountryDatabase(path), { code: 'country-database-unreadable', message: /larger than 512 MiB/ });
+    assert.throws(() => readCountryDatabase(machine, path), { code: 'country-database-unreadable', message: /larger than 512 MiB/ });
   });
 
   it('decodes nested references once', async () => {
     const path = join(folder, 'nested.mmdb');
     writeFileSync(path, nestedReferences(20));
     // In a thread, because it would never end.
-    const { database } = await loadDatabase({ path, setting: 'database_path' }, AbortSignal.timeout(20_000));
+    const { database } = await loadDatabase(machine, { path, setting: 'database_path' }, AbortSignal.timeout(20_000));
     assert.equal(countryOf(database, '1.2.3.4'), 'DE EU');
   });
 });

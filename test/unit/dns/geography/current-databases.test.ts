@@ -10,6 +10,7 @@ import { createGeography } from '../../../../src/dns/geography/geography.ts';
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { a, applying, oneDomain, order } from '../../../support/given.ts';
 import { mmdbFile } from '../../../support/mmdb-file.ts';
 
@@ -19,7 +20,9 @@ it('continues the start without a database that takes long to load, and restarts
   const database_path = join(folder, 'countries.mmdb');
   writeFileSync(database_path, mmdbFile({ '192.0.2.0/24': { country: { iso_code: 'DE' } } }));
   const clock = virtualClock(1_000);
-  const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'test' }) }, [], (error) => assert.fail(String(error)));
+  const engine = createEngine(machine.time, { clock, random: () => 0, log: openMemoryLog({ node: 'test' }) }, [], (error) =>
+    assert.fail(String(error)),
+  );
   engine.start();
   await engine.execute(order(applying(oneDomain([a], {}, { overwatch: { geolocation: { database_path } } }), { force: true })));
   const geography = createGeography(engine.state);
@@ -27,7 +30,7 @@ it('continues the start without a database that takes long to load, and restarts
   const onChange = () => {
     changes += 1;
   };
-  const watcher = watchCountryDatabase({ engine, geography, folder, clock, logger: pino({ level: 'silent' }), onChange });
+  const watcher = watchCountryDatabase(machine, { engine, geography, folder, clock, logger: pino({ level: 'silent' }), onChange });
   t.after(() => watcher.stop());
 
   const prepared = watcher.prepare();
@@ -40,7 +43,14 @@ it('continues the start without a database that takes long to load, and restarts
 
   const restart = async () => {
     const restarted = createGeography(engine.state);
-    const again = watchCountryDatabase({ engine, geography: restarted, folder, clock, logger: pino({ level: 'silent' }), onChange });
+    const again = watchCountryDatabase(machine, {
+      engine,
+      geography: restarted,
+      folder,
+      clock,
+      logger: pino({ level: 'silent' }),
+      onChange,
+    });
     await again.update();
     await again.stop();
     return [restarted.databases?.database_path?.type, ...restarted.problems];

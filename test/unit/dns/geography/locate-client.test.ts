@@ -10,6 +10,7 @@ import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { clientLocationOf, queryFrom } from '../../../../src/history/client-location.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { app, applying, configurationOf, order, unchecked } from '../../../support/given.ts';
 import { mmdbFile } from '../../../support/mmdb-file.ts';
@@ -22,6 +23,7 @@ const city = (country: string, state: string, latitude: number, longitude: numbe
 });
 const [berlin, losAngeles] = [city('DE', 'BE', 52.5, 13.4), city('US', 'CA', 34.1, -118.2)];
 const cities = readCountryDatabase(
+  machine,
   'cities',
   'database_path',
   mmdbFile({
@@ -34,7 +36,7 @@ const cities = readCountryDatabase(
     '10.9.0.0/16': berlin,
   }),
 );
-const asns = readCountryDatabase('asns', 'asn_database_path', mmdbFile({ '81.0.0.0/17': { autonomous_system_number: 64_496 } }));
+const asns = readCountryDatabase(machine, 'asns', 'asn_database_path', mmdbFile({ '81.0.0.0/17': { autonomous_system_number: 64_496 } }));
 
 const sites = {
   east: { coordinates: [39, -77.5] },
@@ -54,7 +56,12 @@ async function nodeWith(regions: Record<string, object> = {}, geolocation: objec
     })),
     domains: [{ name: app, regions: names, routing_algorithm: 'geolocation' }],
   });
-  const engine = createEngine({ clock: virtualClock(1_000), random: () => 0, log: openMemoryLog({ node: 'test' }) }, [], assert.ifError);
+  const engine = createEngine(
+    machine.time,
+    { clock: virtualClock(1_000), random: () => 0, log: openMemoryLog({ node: 'test' }) },
+    [],
+    assert.ifError,
+  );
   engine.start();
   await engine.execute(order(applying(configuration, { force: true })));
   await engine.stop();

@@ -9,6 +9,7 @@ import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { a, applying, b, configurationOf, order, settingOverride, unchecked } from '../../../support/given.ts';
 import { until } from '../../../support/until.ts';
@@ -30,11 +31,11 @@ function withAliases(aliases: readonly string[], zones: readonly string[] = [], 
 async function serving(first: Configuration) {
   const world = { clock: virtualClock(1_000), random: () => 0, log: openMemoryLog({ node: 'test' }) };
   const listeners: Listener[] = [];
-  const engine = createEngine(world, listeners, (error) => assert.fail(String(error)));
+  const engine = createEngine(machine.time, world, listeners, (error) => assert.fail(String(error)));
   engine.start();
   const execute = async (command: Parameters<typeof order>[0]) => assert(!isRejection(await engine.execute(order(command))));
   await execute(applying(first, { force: true }));
-  const publisher = answerPublisher(engine.state);
+  const publisher = answerPublisher(machine, engine.state);
   listeners.push(publisher.listener);
   const writer = createTableWriter(publisher.firstTable(signedZones([])), { workers: 1 });
   publisher.begin(writer);

@@ -8,6 +8,7 @@ import { answersOf } from '../../../../src/dns/publication/published-answers.ts'
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import type { ShownAnswer } from '../../../../src/projections/explain/timeline.ts';
 import { a, a6, app, applying, b, c, configurationOf, oneDomain, order, unchecked } from '../../../support/given.ts';
 
@@ -26,7 +27,7 @@ function running() {
     answerLog({ info: (line: Line) => lines.push(line) } as never, servedAnswer);
   const listeners = [log(() => undefined)];
   const world = { clock: virtualClock(1_000), random: () => 0, log: openMemoryLog({ node: 'test' }) };
-  const engine = createEngine(world, listeners, (error) => assert.fail(String(error)));
+  const engine = createEngine(machine.time, world, listeners, (error) => assert.fail(String(error)));
   engine.start();
   const apply = async (of: ReturnType<typeof oneDomain>) => {
     const outcome = await engine.execute(order(applying(of, { force: true })));
@@ -34,7 +35,7 @@ function running() {
   };
   /** Simulates a restart: a new log with a table that contains the previous answers. */
   const restart = () => {
-    listeners.splice(0, 1, log(answersOf(engine.state, unsigned).answerOf));
+    listeners.splice(0, 1, log(answersOf(machine.network, engine.state, unsigned).answerOf));
     lines.length = 0;
   };
   return { lines, apply, restart };

@@ -7,6 +7,7 @@ import { types } from '../../../../src/dns/protocol/codes.ts';
 import { wireNameOf } from '../../../../src/dns/protocol/names.ts';
 import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
 import { closestZone, matchingNode } from '../../../../src/dns/zones/zone.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { apps, hostOfCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
@@ -15,7 +16,7 @@ import { until } from '../../../support/until.ts';
 
 function serving(...records) {
   const { state } = withClusters(withWildcard({}, [], { dns: { zones: [{ name: 'example.com', records }] } }));
-  const publisher = answerPublisher(state);
+  const publisher = answerPublisher(machine, state);
   const writer = createTableWriter(publisher.firstTable(signedZones([])), { workers: 1 });
   publisher.begin(writer);
   async function send(words) {

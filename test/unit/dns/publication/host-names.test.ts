@@ -7,6 +7,7 @@ import { wireNameOf } from '../../../../src/dns/protocol/names.ts';
 import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
 import { closestZone, matchingNode } from '../../../../src/dns/zones/zone.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { a, at, b, c, configurationOf, configured, deregistered, events, registered, stateOf, unchecked } from '../../../support/given.ts';
@@ -24,7 +25,7 @@ function serving(hostNames: boolean, records: { type: 'A'; name: string; address
     publishers: { traefik: { host_names: hostNames } },
   });
   const state = stateOf(at(0, ...configured(configuration), proxy(a, 'Host1')));
-  const publisher = answerPublisher(state);
+  const publisher = answerPublisher(machine, state);
   const writer = createTableWriter(publisher.firstTable(signedZones([])), { workers: 1 });
   publisher.begin(writer);
   async function record(fact: NewEvent): Promise<void> {

@@ -9,6 +9,7 @@ import { answerPublisher } from '../../../../src/dns/publication/published-answe
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { allZones, isRaiseDue } from '../../../../src/projections/intent/serials.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { applying, configurationOf, order, settingOverride, unchecked } from '../../../support/given.ts';
@@ -37,12 +38,12 @@ function fromPeer(name: string, value: number): Command {
 async function serving(zones = 2) {
   const clock = virtualClock(start * 1_000);
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'test' }) }, listeners, assert.ifError);
+  const engine = createEngine(machine.time, { clock, random: () => 0, log: openMemoryLog({ node: 'test' }) }, listeners, assert.ifError);
   engine.start();
   const execute = async (command: Command) => assert(!isRejection(await engine.execute({ ...order(command), origin })));
   await execute(fileWith(zones));
   await execute({ kind: 'raiseSerials' });
-  const publisher = answerPublisher(engine.state);
+  const publisher = answerPublisher(machine, engine.state);
   listeners.push(publisher.listener);
   const pair = pairOver(publisher.firstTable(signedZones(zonesOf(2))));
   publisher.begin(pair.writer);

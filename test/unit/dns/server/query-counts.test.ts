@@ -6,6 +6,7 @@ import { types } from '../../../../src/dns/protocol/codes.ts';
 import { answersOf } from '../../../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../../../src/dns/server/table-readers.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { a, a6, app, at, b, c, configurationOf, configured, overridden, stateOf, unchecked } from '../../../support/given.ts';
 import { query } from '../authority/demo.ts';
@@ -26,7 +27,7 @@ function counting(domain: object, { eu = {}, facts = [] }: { eu?: object; facts?
     domains: [{ name: app, regions: ['eu', 'us', 'ap'], routing_algorithm: 'geolocation', ...domain }],
   });
   const stateWith = (more: readonly NewEvent[]) => stateOf(at(0, ...configured(configuration), ...more));
-  const readers = createTableReaders(answersOf(stateWith(facts), undefined), 0);
+  const readers = createTableReaders(answersOf(machine.network, stateWith(facts), undefined), 0);
   const regions = new Map(Object.entries({ [a]: 'eu', [a6]: 'eu', [b]: 'us', [c]: 'ap' }));
   const counts = readers.openQueryCounts(() => regions);
   const answer = readers.answerTcp({ random: () => 0, sample: 0, onSample: () => {}, onError: assert.ifError });

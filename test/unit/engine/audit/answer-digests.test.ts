@@ -5,6 +5,7 @@ import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { a, b, checked, configured, oneDomain, order, overridden } from '../../../support/given.ts';
 
 test('records a primary within a minute of its change, and not again', async () => {
@@ -12,6 +13,7 @@ test('records a primary within a minute of its change, and not again', async () 
   const attester = createAttester(clock);
   const recorded: unknown[] = [];
   const engine = createEngine(
+    machine.time,
     { clock, random: () => 0, log: openMemoryLog({ node: 'test' }) },
     [({ cause }) => 'event' in cause && cause.event.type === 'primaries.recorded' && recorded.push(cause.event.data.primaries[0]?.A)],
     assert.ifError,

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createSecurityEvents } from '../../../../src/engine/audit/security-events.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { a, at, events, heartbeat, overridden, pinned, received } from '../../../support/given.ts';
 
@@ -23,7 +24,11 @@ const linesIn = async (folder: string, file: string) =>
 test('keeps events regardless of the number of heartbeats and of events of other types', async (context) => {
   const folder = await folderFor(context);
   const warnings: string[] = [];
-  const { listener, close } = createSecurityEvents({ folder, bytesMax: 10_000, warn: (sentence) => warnings.push(sentence) });
+  const { listener, close } = createSecurityEvents(machine.files, {
+    folder,
+    bytesMax: 10_000,
+    warn: (sentence) => warnings.push(sentence),
+  });
   const names = Array.from({ length: 500 }, (_, index) => pinned(`thief-${index}`));
   for (const event of events(at(0, overridden(a, 'down'), received(heartbeat(1)), ...names))) {
     listener({ cause: { event }, services: [], at: 0 }, initialState());
@@ -44,7 +49,7 @@ test('logs a disk failure once and continues', async (context) => {
   const folder = await folderFor(context);
   await writeFile(folder, 'a file where the folder should be');
   const warnings: string[] = [];
-  const { listener, close } = createSecurityEvents({ folder, warn: (sentence) => warnings.push(sentence) });
+  const { listener, close } = createSecurityEvents(machine.files, { folder, warn: (sentence) => warnings.push(sentence) });
   for (const event of events(at(0, pinned('one'), pinned('two')))) {
     listener({ cause: { event }, services: [], at: 0 }, initialState());
     await close();

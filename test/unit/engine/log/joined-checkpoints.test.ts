@@ -11,6 +11,7 @@ import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { replay } from '../../../../src/engine/replay.ts';
 import { stateAt } from '../../../../src/history/past-state.ts';
 import { bundleText } from '../../../../src/history/write-bundle.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { digest } from '../../../../src/projections/digest.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { allServers } from '../../../../src/projections/servers/registry.ts';
@@ -45,7 +46,7 @@ async function collect<T>(all: AsyncIterable<T>): Promise<T[]> {
   return found;
 }
 
-const exported = async (log, options = {}) => (await collect(exportLines(log, options))).flat();
+const exported = async (log, options = {}) => (await collect(exportLines(machine.randomness, log, options))).flat();
 const fileOf = (lines) =>
   eventLines(
     async function* () {
@@ -89,7 +90,7 @@ it('redacts the elements of parts like those of the checkpoint', async () => {
 it('writes a bundle with all parts, also if it ends before them', async () => {
   const { log, position } = await compacted();
   for (const redact of [false, true]) {
-    const file = fileOf([(await collect(bundleText(log, { redact, version: '1', to: { position } }))).join('')]);
+    const file = fileOf([(await collect(bundleText(machine.randomness, log, { redact, version: '1', to: { position } }))).join('')]);
     const report = await replay(file);
     assert.deepEqual([report.digest, report.services.length], [file.bundle.end.digest, 1]);
   }

@@ -9,6 +9,7 @@ import { type AvailabilityRecord, recordBetween } from '../../../../src/history/
 import { followAvailability } from '../../../../src/history/availability/live-availability.ts';
 import { stateAt } from '../../../../src/history/past-state.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { a, b, c, checked, configurationOf, configured, failing, overridden, started, times } from '../../../support/given.ts';
@@ -164,7 +165,7 @@ test('a running node records the same as its log shows, and reads the time befor
   const state = await stateAt(log, { at: 20_000 });
   const clock = virtualClock(20_000);
   const causes = async () => runSteps(causesOf(state, {}));
-  const live = followAvailability({ state, clock, causes, oldestAt: () => 1_000, onError: assert.ifError });
+  const live = followAvailability(machine.time, { state, clock, causes, oldestAt: () => 1_000, onError: assert.ifError });
   for await (const { at, events } of log.read({ from: state.position + 1 })) {
     while (clock.now() < at) await clock.moveTo(clock.now() + 500);
     for (const event of events) live.listener({ services: evolve(state, event) });

@@ -5,6 +5,7 @@ import { recordBlock } from '../../../../src/history/changes/block-recorder.ts';
 import type { Block } from '../../../../src/history/changes/change-block.ts';
 import { storedChangeDifferences } from '../../../../src/history/changes/change-differences.ts';
 import { openChangeFiles } from '../../../../src/history/changes/change-files.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { a, b, configurationOf, configured, overridden, registered, unchecked } from '../../../support/given.ts';
 import { recordingNode } from '../../../support/recording-node.ts';
@@ -21,7 +22,7 @@ async function recorded(context: TestContext) {
   await node.append([overridden(a, 'down', { service })], 5_000);
   await node.append([registered(b, { service })], 9_000);
   await node.record();
-  const files = openChangeFiles(node.folder);
+  const files = openChangeFiles(machine.files, node.folder);
   const [first, last] = files.blocksOf(files.list()[0]!);
   function replaceLast(change: (block: Block) => Partial<Block>): void {
     const [timeline, availability, explanations] = [last!.timeline(), last!.availability(), Buffer.from(last!.explanations())];
@@ -29,7 +30,7 @@ async function recorded(context: TestContext) {
     files.cut(last!.path, last!.start);
     files.append({ ...copy, ...change(copy) }, first);
   }
-  return { node, first: first!, replaceLast, check: () => storedChangeDifferences(node.folder, node.log) };
+  return { node, first: first!, replaceLast, check: () => storedChangeDifferences(machine.files, node.folder, node.log) };
 }
 
 const wrongParts: Readonly<Record<string, (block: Block) => Partial<Block>>> = {

@@ -10,6 +10,7 @@ import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { availabilityIn, outagesIn } from '../../../../src/history/availability/availability.ts';
 import { followAvailability } from '../../../../src/history/availability/live-availability.ts';
 import { type ChangeFile, openChangeFiles } from '../../../../src/history/changes/change-files.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { a, app, b, checked, configured, oneDomain, overridden, started, times } from '../../../support/given.ts';
@@ -95,7 +96,7 @@ test('rejects a period before the log that a file lacks, and answers the others'
   });
   assert.deepEqual([(await ask(2_000, 7_200_000)).entries.length, (await ask(2 * dayMs, 4 * dayMs)).entries.length], [2, 4]);
   const bytes = readFileSync(third);
-  const files = openChangeFiles(node.folder);
+  const files = openChangeFiles(machine.files, node.folder);
   const { start = 0 } = files.blocksOf(files.list()[1] as ChangeFile).at(-1) ?? {};
   const timelineStart = start + 16 + bytes.readUInt32BE(start);
   writeFileSync(third, bytes.fill(7, timelineStart + 12, timelineStart + 20));
@@ -123,7 +124,7 @@ for (const [how, spoil] of Object.entries(spoilers)) {
     const node = await startedNode(t);
     await node.deleteBefore((await runDays(node, 4))[2] ?? 0);
     const range = { from: 1_000, to: 4 * dayMs };
-    const live = followAvailability({
+    const live = followAvailability(machine.time, {
       state: initialState(),
       clock: { now: () => range.to, systemNow: () => range.to, schedule: () => () => {} },
       causes: async () => runSteps(causesOf(initialState(), {})),
@@ -146,7 +147,7 @@ for (const [how, spoil] of Object.entries(spoilers)) {
       for (const each of filesOf(node).slice(0, -2)) check.add({ name: `changes/v1/${basename(each)}`, bytes: readFileSync(each) });
       return check.lacking(node.log.oldest.position).length;
     };
-    const files = openChangeFiles(node.folder);
+    const files = openChangeFiles(machine.files, node.folder);
     const file = files.list()[1] as ChangeFile;
     const bytes = readFileSync(file.path);
     const explain = () => node.stored().explain({ at: dayMs + 8_000_000 }, app);

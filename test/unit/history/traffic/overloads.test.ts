@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { createAssessor } from '../../../../src/engine/readiness-assessor.ts';
 import { watchOverloads } from '../../../../src/history/traffic/overloads.ts';
+import { machineNodeHost } from '../../../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { a, app, at, b, checked, configurationOf, configured, events, failing, stateOf } from '../../../support/given.ts';
 
@@ -29,6 +31,7 @@ function watching(capacity: object) {
     return overloads().map((each) => each.region);
   }
   const node = {
+    host: machineNodeHost,
     engine: { state },
     world: { clock: { now: clock.now, schedule } },
     logger: { warn: ({ err }) => assert.ifError(err) },
@@ -36,7 +39,7 @@ function watching(capacity: object) {
   };
   const overloads = watchOverloads(
     node,
-    createAssessor(state, clock, async () => undefined),
+    createAssessor(machine.time, state, clock, async () => undefined),
     { history },
   );
   return { state, traffic, after };

@@ -10,6 +10,7 @@ import { type Peer, PeerError } from '../../../../src/cluster/peers/operation.ts
 import { sumOverwatches } from '../../../../src/history/traffic/all-overwatches.ts';
 import { type AddCount, createRecorder } from '../../../../src/history/traffic/recorder.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const start = Date.UTC(2026, 10, 21, 3);
 const iso = (ms: number) => new Date(start + ms).toISOString();
@@ -25,7 +26,7 @@ function startNode(folder: string, at = 0, name = 'fra') {
   const clock = virtualClock(start + at);
   const counted: Parameters<AddCount>[] = [];
   const warnings: string[] = [];
-  const recorder = createRecorder({
+  const recorder = createRecorder(machine, {
     folder,
     clock,
     warn: (_, message) => void warnings.push(message),
@@ -35,7 +36,7 @@ function startNode(folder: string, at = 0, name = 'fra') {
   });
   const handlers = new Map<string, (message: unknown) => unknown>();
   const peers: Peer[] = [];
-  const traffic = sumOverwatches({
+  const traffic = sumOverwatches(machine.time, {
     node: name,
     recorder,
     clock,

@@ -5,6 +5,7 @@ import { followUptime } from '../../../../src/history/uptime/history.ts';
 import { type KnownTerm, openHolders } from '../../../../src/history/uptime/holders.ts';
 import { createUptime } from '../../../../src/history/uptime/monitor-uptime.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { monitor, monitorChecked } from '../../../support/given-monitors.ts';
 import { monitorFolder } from '../../../support/running-monitor.ts';
 import { appendAll, type TimedEvent } from '../../../support/simulated-month.ts';
@@ -25,8 +26,8 @@ async function stripWith(context: TestContext, terms: readonly KnownTerm[]): Pro
   ];
   await appendAll(log, events as TimedEvent[]);
   const warn = (_details: object, message: string) => assert.fail(message);
-  const holders = openHolders(folder, warn, async () => terms);
-  const uptime = createUptime({ ...followUptime({ log, folder, clock, warn, holders }), holders }, clock);
+  const holders = openHolders(machine.files, folder, warn, async () => terms);
+  const uptime = createUptime({ ...followUptime(machine, { log, folder, clock, warn, holders }), holders }, clock);
   return (await uptime.strips([settings.id], [start, start + 12 * hour], 12)).monitors[0]?.strip;
 }
 
@@ -41,6 +42,7 @@ test('a restart of the only node ends no result', async (context) => {
 test('keeps all terms, as 0.2.0 did', async (context) => {
   const terms = Array.from({ length: 10_002 }, (_, token) => ({ token, beganAt: start + token, holder: `node-${token % 2}` }));
   const holders = openHolders(
+    machine.files,
     monitorFolder(context),
     () => {},
     async () => terms,

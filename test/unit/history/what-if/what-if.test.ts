@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import type { EventSource } from '../../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { openReplaySource } from '../../../../src/engine/log/offline-log.ts';
@@ -76,7 +77,7 @@ async function compared(source: EventSource, settings: Settings, options: Partia
 
 describe('another policy', () => {
   it('on the recorded outage has the seconds of wrong answers that the recorded checks have by hand', async () => {
-    const { source } = await openReplaySource(outage, { skipBad: false });
+    const { source } = await openReplaySource(machineIo, outage, { skipBad: false });
     const thresholds = [1, 2, 3, 5];
     const { outcomes } = await whatIf(source, { policies: thresholds.map((failure_threshold) => policyOf({ failure_threshold })) });
     const wrong = outcomes.map(({ services }) => services[0]?.wrongMs);

@@ -8,6 +8,7 @@ import type { Event, NewEvent } from '../../../../src/events/event.ts';
 import { createRejoin, createStaleAgentRemoval } from '../../../../src/inputs/agents/absent-agents.ts';
 import { createAgentCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
 import { type VirtualClock, virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { advance, evolve } from '../../../../src/projections/evolve.ts';
 import { serverOf } from '../../../../src/projections/servers/registry.ts';
 import { initialState, type State } from '../../../../src/projections/state.ts';
@@ -99,7 +100,7 @@ describe('a known agent', () => {
 /** One agent claims `b`, beside a static server `a`, and sends one heartbeat with an interval of a second. */
 async function staleAgent(test: TestContext) {
   const clock = virtualClock(start);
-  const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'test' }) }, [], () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log: openMemoryLog({ node: 'test' }) }, [], () => {});
   engine.start();
   const commands = createAgentCommandQueue(engine.execute);
   const removal = createStaleAgentRemoval({ state: engine.state, clock, commands });

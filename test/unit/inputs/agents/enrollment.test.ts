@@ -18,14 +18,15 @@ import { createLogBudget } from '../../../../src/inputs/agents/limits.ts';
 import { createRejectionLog } from '../../../../src/inputs/agents/rejection-log.ts';
 import { createSessions, recordMessage, type Session, type Sessions } from '../../../../src/inputs/agents/sessions.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { initialState, type State } from '../../../../src/projections/state.ts';
 import { app, believing, configured, oneDomain } from '../../../support/given.ts';
 
 const start = 1_800_000_000_000;
 const from = { address: '192.0.2.9', port: 7946 };
-const agent = makeCertificate({ role: 'agent', id: 'web-1', now: start });
-const own = makeCertificate({ role: 'overwatch', id: 'ow', now: start });
+const agent = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: start });
+const own = makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow', now: start });
 const token = 'a token, long enough';
 const first: OverwatchIdentity = {
   overwatch: 'ow',
@@ -130,7 +131,7 @@ describe('after renewals of the overwatch', () => {
   test('a session keeps its key until the agent enrolls again', async () => {
     await enroll(enrollMessage({ boot: 5, sequence: 1 }));
     const { key } = sessions.get('web-1');
-    self = { ...first, certificate: makeCertificate({ role: 'overwatch', id: 'ow', now: start }) };
+    self = { ...first, certificate: makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow', now: start }) };
     assert.deepEqual(sessions.get('web-1').key, key);
     await enroll(enrollMessage({ boot: 5, sequence: 2 }));
     assert.deepEqual(sessions.get('web-1').key, createSessions(state, () => self.certificate).get('web-1').key);
@@ -159,7 +160,7 @@ describe('an enroll message', () => {
     evolveAll([{ type: 'agent.revoked', data: { agent: 'web-1', fingerprint: agent.fingerprint, reason: 'stolen' } }]);
     assert.equal(sessions.get('web-1'), undefined);
     assert.equal(await enroll(enrollMessage({ boot: 6, sequence: 1 })), 'revoked');
-    const next = makeCertificate({ role: 'agent', id: 'web-1', now: start });
+    const next = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: start });
     assert.equal(await enroll(enrollMessage({ boot: 1, sequence: 1 }, next)), 'accept');
     assert.equal(await enroll(enrollMessage({ boot: 7, sequence: 1 })), 'superseded-certificate');
   });

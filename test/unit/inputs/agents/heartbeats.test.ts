@@ -28,6 +28,7 @@ import { agentLimits, createLogBudget } from '../../../../src/inputs/agents/limi
 import { createRejectionLog } from '../../../../src/inputs/agents/rejection-log.ts';
 import { createSessions } from '../../../../src/inputs/agents/sessions.ts';
 import { type VirtualClock, virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { agentDrainOn } from '../../../../src/projections/agents/agent-drains.ts';
 import { advance, evolve } from '../../../../src/projections/evolve.ts';
 import { serversIn } from '../../../../src/projections/servers/registry.ts';
@@ -36,8 +37,8 @@ import { a, app, applied, believing, configured, hostOf, oneDomain, unchecked } 
 
 const start = 1_800_000_000_000;
 const from = { address: '192.0.2.9', port: 7946 };
-const agent = makeCertificate({ role: 'agent', id: 'web-1', now: start });
-const overwatch = makeCertificate({ role: 'overwatch', id: 'ow', now: start });
+const agent = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: start });
+const overwatch = makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow', now: start });
 const key = deriveSharedKey(agent.privateKey, overwatch.publicKey, [agent.fingerprint, overwatch.fingerprint]);
 
 let state: State;

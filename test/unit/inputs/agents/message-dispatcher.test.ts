@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { encodePlain } from '../../../../src/cluster/identity/agent-messages.ts';
 import { agentLimits } from '../../../../src/inputs/agents/limits.ts';
 import { createMessageDispatcher, type MessageDispatcher } from '../../../../src/inputs/agents/message-dispatcher.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { until } from '../../../support/until.ts';
 
 const from = { address: '192.0.2.1', port: 7946 };
@@ -21,7 +22,7 @@ beforeEach(() => {
     const until = performance.now() + busyMs;
     while (performance.now() < until);
   };
-  dispatcher = createMessageDispatcher({
+  dispatcher = createMessageDispatcher(machine.time, {
     enrollment: {
       receiveHello: ({ agent }) => handle(agent),
       receiveEnroll: () => handle('enroll'),

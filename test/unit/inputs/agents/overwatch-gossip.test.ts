@@ -6,13 +6,14 @@ import { startGossip } from '../../../../src/cluster/gossip/host/start-gossip.ts
 import { agentLimits } from '../../../../src/inputs/agents/limits.ts';
 import { openRestartingGossip } from '../../../../src/inputs/agents/overwatch-gossip.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { until } from '../../../support/until.ts';
 
 const options = { name: 'ow', bind: '127.0.0.1:0', key: Buffer.alloc(32, 7).toString('base64'), preset: 'local', thread: false } as const;
 
 test('joins the given members, restarts a failed gossip until it succeeds, and not after it was closed', async () => {
   const clock = virtualClock(0);
-  const peer = await startGossip({ ...options, name: 'another', listeners: {} });
+  const peer = await startGossip(machine, { ...options, name: 'another', listeners: {} });
   const opened: { readonly gossip: Gossip; readonly listeners: GossipOptions['listeners'] }[] = [];
   const messages: string[] = [];
   let lost = 0;
@@ -24,7 +25,7 @@ test('joins the given members, restarts a failed gossip until it succeeds, and n
       join: [`127.0.0.1:${peer.port}`],
       start: async (given) => {
         if (opened.length === 1 && ++failures === 1) throw new Error('the port is in use');
-        const gossip = await startGossip(given);
+        const gossip = await startGossip(machine, given);
         opened.push({ gossip, listeners: given.listeners });
         return gossip;
       },

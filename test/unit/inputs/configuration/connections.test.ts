@@ -8,6 +8,7 @@ import { redactSecrets } from '../../../../src/inputs/configuration/secrets.ts';
 import { tlsFileProblems } from '../../../../src/inputs/configuration/tls-file-problems.ts';
 import { probe } from '../../../../src/inputs/health/probe.ts';
 import { checkTargetOfMonitor } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const configured = (monitor: object, webhook: object = {}, check: object = {}) =>
   configuration.parse({
@@ -30,7 +31,7 @@ const table: readonly (readonly [monitor: object, webhook: object, places: strin
 for (const [monitor, webhook, places] of table) {
   test(`problems of ${JSON.stringify([monitor, webhook])}`, () => {
     const all = configured(monitor, webhook);
-    const problems = [...connectionProblems(all), ...monitorProblems(all), ...tlsFileProblems(all)];
+    const problems = [...connectionProblems(all), ...monitorProblems(all), ...tlsFileProblems(machine, all)];
     assert.equal(problems.map(({ path }) => path.join('.')).join(' '), places);
   });
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { expand } from '../../../../src/inputs/configuration/environment.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { folderWith } from './folder.ts';
 
 const environment = { NAME: 'value', EMPTY: '', NESTED: '$' + '{NAME}', COUNT: '7' };
@@ -26,29 +27,29 @@ const dollar = (text: string) => text.replaceAll('#', '$');
 
 for (const [text, filled] of rows) {
   test(`${dollar(text)} becomes ${dollar(filled)}`, () => {
-    const expansion = expand(dollar(text), environment);
+    const expansion = expand(machine, dollar(text), environment);
     assert.deepEqual({ text: expansion.text, problems: expansion.problems }, { text: dollar(filled), problems: [] });
   });
 }
 
 test('reports a variable that is not set', () => {
-  const [problem] = expand(dollar('x #{NONE}'), environment).problems;
+  const [problem] = expand(machine, dollar('x #{NONE}'), environment).problems;
   assert.deepEqual(problem, { message: 'the environment variable NONE is not set', remedy: dollar('set it, or write #{NONE:-default}') });
 });
 
 test('ignores inherited properties', () => {
-  assert.equal(expand(dollar('#{constructor}'), {}).problems.length, 1);
+  assert.equal(expand(machine, dollar('#{constructor}'), {}).problems.length, 1);
 });
 
 for (const text of ['#{}', '#{1A}', '#{A B}', '#{NAME', '#{NAME-x}']) {
   test(`${dollar(text)} is not a reference`, () => {
-    assert.match(expand(dollar(text), environment).problems[0]?.message ?? '', /is not a reference to a variable/);
+    assert.match(expand(machine, dollar(text), environment).problems[0]?.message ?? '', /is not a reference to a variable/);
   });
 }
 
 test('returns whether the text is one reference, and the origin of its parts', () => {
   const facts = (text: string) => {
-    const { expanded, whole, fromEnvironment } = expand(dollar(text), environment);
+    const { expanded, whole, fromEnvironment } = expand(machine, dollar(text), environment);
     return { expanded, whole, fromEnvironment };
   };
   assert.deepEqual(facts('plain'), { expanded: false, whole: false, fromEnvironment: false });
@@ -62,7 +63,7 @@ test('returns whether the text is one reference, and the origin of its parts', (
 test('reads values from files, without the line end at their end', (t) => {
   const folder = folderWith(t, { token: 'secret\n', windows: 'secret\r\n', lines: 'a\nb\n\n', empty: '\n' });
   const read = (text: string) => {
-    const { text: filled, whole, fromEnvironment, problems } = expand(dollar(text), { ...environment, FOLDER: folder }, folder);
+    const { text: filled, whole, fromEnvironment, problems } = expand(machine, dollar(text), { ...environment, FOLDER: folder }, folder);
     return { filled, whole, fromEnvironment, problems: problems.map(({ message }) => message.replace(folder, '')) };
   };
   const right = { whole: true, fromEnvironment: true, problems: [] };
@@ -78,11 +79,11 @@ test('reads values from files, without the line end at their end', (t) => {
 });
 
 test('removes the line end at the end of a variable', () => {
-  assert.equal(expand(dollar('#{TOKEN}'), { TOKEN: 'secret\n' }).text, 'secret');
+  assert.equal(expand(machine, dollar('#{TOKEN}'), { TOKEN: 'secret\n' }).text, 'secret');
 });
 
 test('limits the length of expanded text', () => {
   const long = { LONG: 'x'.repeat(60_000) };
-  assert.deepEqual(expand(dollar('#{LONG}'), long).problems, []);
-  assert.equal(expand(dollar('#{LONG}#{LONG}'), long).problems.length, 1);
+  assert.deepEqual(expand(machine, dollar('#{LONG}'), long).problems, []);
+  assert.equal(expand(machine, dollar('#{LONG}#{LONG}'), long).problems.length, 1);
 });

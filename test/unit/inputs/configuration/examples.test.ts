@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { readConfiguration } from '../../../../src/inputs/configuration/read.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { problemsOf } from './folder.ts';
 
 const variables = ['OPENGSLB_ADMIN_TOKEN', 'OPENGSLB_DEPLOY_TOKEN', 'OPENGSLB_SHOP_TOKEN', 'OPENGSLB_CHECK_TOKEN'];
@@ -43,14 +44,14 @@ test('there are examples', () =>
 for (const name of examples) {
   const expected = warnings[name] ?? [];
   test(`config/${name} loads with ${expected.length === 0 ? 'no warnings' : 'the documented warnings'}`, () => {
-    const warningsOfFile = readConfiguration({ path: `config/${name}`, environment }).warnings;
+    const warningsOfFile = readConfiguration(machine, { path: `config/${name}`, environment }).warnings;
     assert.equal(warningsOfFile.length, expected.length, warningsOfFile.join('\n'));
     for (const [index, pattern] of expected.entries()) assert.match(warningsOfFile[index] ?? '', pattern);
   });
 }
 
 test('minimal.yaml requires no variables and no root', () => {
-  const { configuration } = readConfiguration({ path: 'config/minimal.yaml', environment: {} });
+  const { configuration } = readConfiguration(machine, { path: 'config/minimal.yaml', environment: {} });
   assert.equal(configuration.dns.listen_address, '127.0.0.1:5353');
   assert.equal(configuration.overwatch.data_dir, 'opengslb-data');
 });
@@ -64,7 +65,7 @@ for (const [file, needed] of [
   ['docker-overwatch.yaml', ['OPENGSLB_ADMIN_TOKEN', 'OPENGSLB_APP_TOKEN', 'OPENGSLB_GOSSIP_KEY']],
 ] as const) {
   test(`${file} documents each required variable`, () => {
-    const problems = problemsOf(() => readConfiguration({ path: `config/${file}`, environment: {} }));
+    const problems = problemsOf(() => readConfiguration(machine, { path: `config/${file}`, environment: {} }));
     // Where a variable fills all of a text that must be there, that text is missing, too.
     const missing = problems.map(({ message }) => message).filter((message) => message !== 'has no value');
     assert.deepEqual([...new Set(missing)].sort(), needed.map((name) => `the environment variable ${name} is not set`).sort());
@@ -74,12 +75,15 @@ for (const [file, needed] of [
 }
 
 test('agent.yaml and overwatch.yaml name no host, so that each can be installed on several', () => {
-  assert.equal(readConfiguration({ path: 'config/agent.yaml', environment }).configuration.agent?.identity.agent_id, undefined);
-  assert.equal(readConfiguration({ path: 'config/overwatch.yaml', environment }).configuration.overwatch.identity.node_id, undefined);
+  assert.equal(readConfiguration(machine, { path: 'config/agent.yaml', environment }).configuration.agent?.identity.agent_id, undefined);
+  assert.equal(
+    readConfiguration(machine, { path: 'config/overwatch.yaml', environment }).configuration.overwatch.identity.node_id,
+    undefined,
+  );
 });
 
 test('agent.yaml configures an agent with two services, two tokens and two overwatches', () => {
-  const { configuration } = readConfiguration({ path: 'config/agent.yaml', environment });
+  const { configuration } = readConfiguration(machine, { path: 'config/agent.yaml', environment });
   assert.equal(configuration.mode, 'agent');
   const { agent } = configuration;
   assert.deepEqual(
@@ -90,7 +94,7 @@ test('agent.yaml configures an agent with two services, two tokens and two overw
 });
 
 test('overwatch.yaml contains each routing algorithm', () => {
-  const { configuration } = readConfiguration({ path: 'config/overwatch.yaml', environment });
+  const { configuration } = readConfiguration(machine, { path: 'config/overwatch.yaml', environment });
   assert.deepEqual(
     configuration.domains.map((domain) => domain.routing_algorithm),
     ['round-robin', 'weighted', 'failover', 'geolocation', 'latency'],

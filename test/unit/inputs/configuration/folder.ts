@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { ConfigurationError, type Problem } from '../../../../src/inputs/configuration/problem.ts';
 import { type ReadConfiguration, readConfiguration } from '../../../../src/inputs/configuration/read.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 /** The smallest configuration without problems; tests change one thing about it. */
 export const valid = `
@@ -33,11 +34,11 @@ export function folderWith(test: TestContext, files: Readonly<Record<string, str
   return folder;
 }
 
-type Options = Partial<Omit<Parameters<typeof readConfiguration>[0], 'path'>>;
+type Options = Partial<Omit<Parameters<typeof readConfiguration>[1], 'path'>>;
 
 /** Reads `main.yaml` of a folder. */
 export function readIn(folder: string, options: Options = {}): ReadConfiguration {
-  return readConfiguration({ path: join(folder, 'main.yaml'), environment: {}, ...options });
+  return readConfiguration(machine, { path: join(folder, 'main.yaml'), environment: {}, ...options });
 }
 
 /** Reads one text as a file. */

@@ -3,6 +3,7 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { isPattern, matchesName, matchFiles } from '../../../../src/inputs/configuration/glob.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { folderWith } from './folder.ts';
 
 const files = Object.fromEntries(
@@ -43,7 +44,7 @@ const rows: readonly (readonly [pattern: string, found: readonly string[]])[] = 
 for (const [pattern, found] of rows) {
   test(`"${pattern}" finds ${found.length} files`, (t) => {
     const folder = folderWith(t, files);
-    const matches = matchFiles(pattern, folder);
+    const matches = matchFiles(machine.files, pattern, folder);
     assert.deepEqual(
       matches.files.map((file) => relative(folder, file)),
       found,
@@ -54,14 +55,14 @@ for (const [pattern, found] of rows) {
 
 test('accepts an absolute pattern', (t) => {
   const folder = folderWith(t, files);
-  assert.deepEqual(matchFiles(join(folder, '*.yml'), '/nowhere').files, [join(folder, 'c.yml')]);
+  assert.deepEqual(matchFiles(machine.files, join(folder, '*.yml'), '/nowhere').files, [join(folder, 'c.yml')]);
 });
 
 test('** does not follow symbolic links', (t) => {
   const folder = folderWith(t, { 'x/a.yaml': '' });
   mkdirSync(join(folder, 'x', 'y'));
   symlinkSync(folder, join(folder, 'x', 'y', 'up'));
-  assert.deepEqual(matchFiles('**/*.yaml', folder).files, [join(folder, 'x/a.yaml')]);
+  assert.deepEqual(matchFiles(machine.files, '**/*.yaml', folder).files, [join(folder, 'x/a.yaml')]);
 });
 
 test('matches complete names in bounded time', () => {

@@ -4,24 +4,26 @@ import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
 import { allowList } from '../../../../src/api/http/allowed-networks.ts';
 import { dataFolder, monitorConfiguration } from '../../../../src/inputs/configuration/monitor-environment.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const url = 'postgres://inframirror:inframirror@localhost:5432/inframirror?sslmode=disable';
 
 describe('monitorConfiguration', () => {
   it('loads the monitors of a datacenter, and keeps its data apart from those of others', () => {
-    const { mode, monitor, postgres } = monitorConfiguration({ DB_CONN_STRING: url, DATACENTER_ID: '3', STATE_DIRECTORY: '/data' }) ?? {};
+    const { mode, monitor, postgres } =
+      monitorConfiguration(machine, { DB_CONN_STRING: url, DATACENTER_ID: '3', STATE_DIRECTORY: '/data' }) ?? {};
     assert.deepEqual([mode, monitor?.datacenter, monitor?.from_database, postgres?.url], ['monitor', '3', true, url]);
     assert.equal(monitor?.data_dir, '/data/monitor-3');
   });
 
   const required = { DB_CONN_STRING: url, DATACENTER_ID: '3' };
   it('opens no port by default', () => {
-    const { api, metrics } = monitorConfiguration(required) ?? {};
+    const { api, metrics } = monitorConfiguration(machine, required) ?? {};
     assert.deepEqual([api?.enabled, metrics?.enabled], [false, false]);
   });
 
   it('serves the API to private networks, and metrics on the next port', () => {
-    const { api, metrics } = monitorConfiguration({ ...required, OPENGSLB_LISTEN: '[::]:8080' }) ?? {};
+    const { api, metrics } = monitorConfiguration(machine, { ...required, OPENGSLB_LISTEN: '[::]:8080' }) ?? {};
     assert.deepEqual(
       [api?.enabled, api?.address, api?.tokens, metrics?.enabled, metrics?.address],
       [true, '[::]:8080', [], true, '[::]:8081'],
@@ -31,11 +33,11 @@ describe('monitorConfiguration', () => {
 
   it('requires the token, if there is one', () => {
     const token = 'sixteen-characters';
-    const { api } = monitorConfiguration({ ...required, OPENGSLB_LISTEN: ':8080', OPENGSLB_ADMIN_TOKEN: token }) ?? {};
+    const { api } = monitorConfiguration(machine, { ...required, OPENGSLB_LISTEN: ':8080', OPENGSLB_ADMIN_TOKEN: token }) ?? {};
     assert.deepEqual(api?.tokens, [{ name: 'admin', role: 'admin', kind: 'human', token }]);
   });
 
-  it('needs a database', () => assert.equal(monitorConfiguration({ DATACENTER_ID: '3' }), undefined));
+  it('needs a database', () => assert.equal(monitorConfiguration(machine, { DATACENTER_ID: '3' }), undefined));
 
   const rejected = [
     ['without a datacenter', { DB_CONN_STRING: url }, 'DATACENTER_ID is not set'],
@@ -47,7 +49,7 @@ describe('monitorConfiguration', () => {
   for (const [name, environment, message] of rejected) {
     it(`is rejected ${name}`, () => {
       const hasRemedy = (error: Error) => error.message === message && 'remedy' in error;
-      assert.throws(() => monitorConfiguration(environment), hasRemedy);
+      assert.throws(() => monitorConfiguration(machine, environment), hasRemedy);
     });
   }
 
@@ -59,6 +61,6 @@ describe('monitorConfiguration', () => {
     ['of the user', { XDG_STATE_HOME: '/home/state' }, missing, false, '/home/state/opengslb'],
   ] as const;
   for (const [name, environment, ofSystem, isRoot, expected] of folders) {
-    it(`stores data in the folder ${name}`, () => assert.equal(dataFolder(environment, ofSystem, isRoot), expected));
+    it(`stores data in the folder ${name}`, () => assert.equal(dataFolder(machine, environment, ofSystem, isRoot), expected));
   }
 });

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { readAppliedFile } from '../../../../src/inputs/configuration/read-applied-file.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-apply-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -11,7 +12,7 @@ after(() => rmSync(folder, { recursive: true }));
 function read(text: string, included = 'domains: []') {
   writeFileSync(join(folder, 'main.yaml'), text, { mode: 0o644 });
   writeFileSync(join(folder, 'more.yaml'), included, { mode: 0o644 });
-  return readAppliedFile(join(folder, 'main.yaml'), { TTL: '7' });
+  return readAppliedFile(machine, join(folder, 'main.yaml'), { TTL: '7' });
 }
 const variable = (name: string) => `"\${${name}}"`;
 
@@ -29,7 +30,7 @@ describe('an applied file', () => {
     assert.throws(() => read(webhooks('UNSET')), /UNSET/);
     const mixed = read(`domains: []\n${webhooks('UNSET')}`);
     assert.deepEqual([mixed.webhooks, mixed.notApplied], [undefined, ['webhooks']]);
-    assert.throws(() => readAppliedFile(join(folder, 'main.yaml'), {}, true), /UNSET/);
+    assert.throws(() => readAppliedFile(machine, join(folder, 'main.yaml'), {}, true), /UNSET/);
   });
 
   for (const [text, problem] of [

@@ -1,7 +1,7 @@
 /** Why a configuration was not read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { threadProblem } from '../../../../src/inputs/configuration/reload.ts';
+import { threadProblem } from '../../../../src/inputs/configuration/reload/reload.ts';
 
 test('names a lack of memory, and shows the stack of any other error of the thread', () => {
   const full = Object.assign(new Error('the limit is reached'), { code: 'ERR_WORKER_OUT_OF_MEMORY' });

@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { formatProblem } from '../../../../src/inputs/configuration/problem.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { openSecretsFolder } from '../../../../src/platform/secrets-folder.ts';
 import { complaintsOf, folderWith, problemsOf, readIn, readText, valid } from './folder.ts';
 
@@ -187,5 +188,5 @@ test('accepts files and secrets on a mount without modes only on request', (t) =
   process.env.OPENGSLB_IGNORE_FILE_MODES = 'true';
   t.after(() => delete process.env.OPENGSLB_IGNORE_FILE_MODES);
   assert.equal(readIn(folder).configuration.domains.length, 1);
-  assert.equal(openSecretsFolder(join(folder, 'secrets')).redactionKey.length, 32);
+  assert.equal(openSecretsFolder(machine, join(folder, 'secrets')).redactionKey.length, 32);
 });

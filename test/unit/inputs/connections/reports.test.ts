@@ -5,6 +5,7 @@ import type { MessageOf } from '../../../../src/cluster/identity/agent-messages.
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { publishCheckConnection } from '../../../../src/inputs/health/connection/check-connections.ts';
 import { setupConnections } from '../../../../src/nodes/features/connections/setup.ts';
+import { machineNodeHost } from '../../../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { a, agent1, at, b, configured, cordoned, heartbeat, joined, oneDomain, received, stateOf } from '../../../support/given.ts';
 
@@ -18,6 +19,7 @@ function overwatch(context: TestContext, further: readonly NewEvent[] = [], isOu
   let receive = (_: MessageOf<'connections'>) => {};
   let change = (_: unknown) => {};
   const node = {
+    host: machineNodeHost,
     engine: { state },
     world: { clock },
     routes() {},

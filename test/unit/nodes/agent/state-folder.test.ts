@@ -6,29 +6,30 @@ import { after, afterEach, beforeEach, describe, it, test } from 'node:test';
 import { z } from 'zod';
 import { IdentityError } from '../../../../src/cluster/identity/own-certificate.ts';
 import { countBoot, openPins, openStateFolder } from '../../../../src/nodes/agent/state-folder.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'opengslb-state-'));
 after(() => rmSync(root, { recursive: true }));
 const schema = z.strictObject({ count: z.int() });
 
 test('creates folder and files with access for this user only', () => {
-  const folder = openStateFolder(join(root, 'made/agent'));
+  const folder = openStateFolder(machine, join(root, 'made/agent'));
   folder.write('count.json', { count: 1 });
   assert.equal(statSync(folder.path).mode & 0o777, 0o700);
   assert.equal(statSync(join(folder.path, 'count.json')).mode & 0o777, 0o600);
 });
 
 test('reads the last written value after a restart', () => {
-  const folder = openStateFolder(join(root, 'kept'));
+  const folder = openStateFolder(machine, join(root, 'kept'));
   assert.equal(folder.read('count.json', schema), undefined);
   folder.write('count.json', { count: 1 });
   folder.write('count.json', { count: 2 });
-  assert.deepEqual(openStateFolder(join(root, 'kept')).read('count.json', schema), { count: 2 });
+  assert.deepEqual(openStateFolder(machine, join(root, 'kept')).read('count.json', schema), { count: 2 });
   assert.deepEqual(readdirSync(folder.path), ['count.json']);
 });
 
 test('ignores an incomplete file of a killed process', () => {
-  const folder = openStateFolder(join(root, 'unfinished'));
+  const folder = openStateFolder(machine, join(root, 'unfinished'));
   folder.write('count.json', { count: 1 });
   writeFileSync(join(folder.path, 'count.json.new'), '{"cou');
   assert.deepEqual(folder.read('count.json', schema), { count: 1 });
@@ -40,13 +41,17 @@ test('rejects a folder that other users can read, with the chmod command', () =>
   const path = join(root, 'open');
   mkdirSync(path);
   chmodSync(path, 0o750);
-  assert.throws(() => openStateFolder(path), { code: 'state-exposed', message: /mode 750/, remedy: new RegExp(`^chmod 700 ${path}; `) });
+  assert.throws(() => openStateFolder(machine, path), {
+    code: 'state-exposed',
+    message: /mode 750/,
+    remedy: new RegExp(`^chmod 700 ${path}; `),
+  });
 });
 
 test('rejects a file in place of the folder, and a folder in place of a file', () => {
   writeFileSync(join(root, 'file'), '');
-  assert.throws(() => openStateFolder(join(root, 'file')), { code: /state-unavailable|state-damaged/ });
-  const folder = openStateFolder(join(root, 'nested'));
+  assert.throws(() => openStateFolder(machine, join(root, 'file')), { code: /state-unavailable|state-damaged/ });
+  const folder = openStateFolder(machine, join(root, 'nested'));
   mkdirSync(join(folder.path, 'count.json'));
   assert.throws(() => folder.read('count.json', schema), { code: 'state-unavailable', message: /count\.json cannot be used/ });
 });
@@ -58,7 +63,7 @@ for (const [name, text] of [
   ['too much text', `{"count": 1}${' '.repeat(2_000_000)}`],
 ] as const) {
   test(`rejects a file with ${name}, and does not change it`, () => {
-    const folder = openStateFolder(join(root, `damaged-${name}`));
+    const folder = openStateFolder(machine, join(root, `damaged-${name}`));
     writeFileSync(join(folder.path, 'count.json'), text);
     assert.throws(() => folder.read('count.json', schema), { code: 'state-damaged', remedy: /backup/ });
     assert.equal(readFileSync(join(folder.path, 'count.json'), 'utf8'), text);
@@ -67,13 +72,13 @@ for (const [name, text] of [
 
 test('keeps the pin of an overwatch over restarts, and rejects another certificate under its name', () => {
   const [one, other] = ['1'.repeat(64), '2'.repeat(64)];
-  const pins = openPins(openStateFolder(join(root, 'pins')));
+  const pins = openPins(openStateFolder(machine, join(root, 'pins')));
   assert.equal(pins.fingerprintOf('o1'), undefined);
   assert.deepEqual(
     [pins.pin('o1', one), pins.pin('o1', one), pins.pin('o1', other), pins.pin('__proto__', other)],
     ['pinned', 'known', 'refused', 'pinned'],
   );
-  const again = openPins(openStateFolder(join(root, 'pins')));
+  const again = openPins(openStateFolder(machine, join(root, 'pins')));
   assert.deepEqual(
     [again.fingerprintOf('o1'), again.fingerprintOf('__proto__'), again.fingerprintOf('constructor')],
     [one, other, undefined],
@@ -82,14 +87,14 @@ test('keeps the pin of an overwatch over restarts, and rejects another certifica
 
 test('replaces the pin of the previous certificate only', () => {
   const [one, two, three] = ['1'.repeat(64), '2'.repeat(64), '3'.repeat(64)];
-  const pins = openPins(openStateFolder(join(root, 'rotated')));
+  const pins = openPins(openStateFolder(machine, join(root, 'rotated')));
   pins.pin('o1', one);
   assert.deepEqual([pins.pin('o1', three, two), pins.pin('o1', two, one), pins.pin('o1', one)], ['refused', 'pinned', 'refused']);
-  assert.equal(openPins(openStateFolder(join(root, 'rotated'))).fingerprintOf('o1'), two);
+  assert.equal(openPins(openStateFolder(machine, join(root, 'rotated'))).fingerprintOf('o1'), two);
 });
 
 test('limits the number of pins', () => {
-  const pins = openPins(openStateFolder(join(root, 'many')));
+  const pins = openPins(openStateFolder(machine, join(root, 'many')));
   const outcomes = Array.from({ length: 300 }, (_, index) => pins.pin(`o${index}`, 'a'.repeat(64)));
   assert.deepEqual(outcomes.filter((outcome) => outcome === 'pinned').length, 256);
   assert.equal(pins.fingerprintOf('o299'), undefined);
@@ -126,13 +131,16 @@ describe('boot number', () => {
   for (const [what, text, boot] of rows) {
     it(`${what}: ${boot}`, () => {
       if (text !== undefined) writeBootFile(text);
-      assert.equal(countBoot(path, now), boot);
+      assert.equal(countBoot(machine.files, path, now), boot);
       assert.equal(readFileSync(path, 'utf8'), `${boot}\n`);
     });
   }
 
   it('increases when the clock stands still or is set back', () => {
-    assert.deepEqual([countBoot(path, now), countBoot(path, now), countBoot(path, 0)], [1_800_000_000, 1_800_000_001, 1_800_000_002]);
+    assert.deepEqual(
+      [countBoot(machine.files, path, now), countBoot(machine.files, path, now), countBoot(machine.files, path, 0)],
+      [1_800_000_000, 1_800_000_001, 1_800_000_002],
+    );
     assert.deepEqual(readdirSync(join(folder, 'state')), ['boot']);
     assert.equal(statSync(path).mode & 0o777, 0o600);
     assert.equal(statSync(join(folder, 'state')).mode & 0o777, 0o700);
@@ -141,7 +149,7 @@ describe('boot number', () => {
   it('throws an error with the path if the file is not accessible', () => {
     mkdirSync(path, { recursive: true });
     assert.throws(
-      () => countBoot(path, now),
+      () => countBoot(machine.files, path, now),
       (error) => error instanceof IdentityError && error.code === 'identity-unavailable' && error.message.includes(path),
     );
   });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { readSettingsFile } from '../../../../src/cli/contexts/settings-file.ts';
 import { addContext } from '../../../../src/cli/contexts/use-context.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
 import { readConfiguration } from '../../../../src/inputs/configuration/read.ts';
 import { redactSecrets } from '../../../../src/inputs/configuration/secrets.ts';
 import { sharedSettings } from '../../../../src/inputs/configuration/shared-settings.ts';
@@ -12,6 +13,7 @@ import { agentFiles } from '../../../../src/nodes/install/agent-files.ts';
 import { containerHostFiles, withWildcard } from '../../../../src/nodes/install/container-host.ts';
 import { checkHost, type NewNode, writeFiles } from '../../../../src/nodes/install/new-node.ts';
 import { firstOverwatch, overwatchFiles } from '../../../../src/nodes/install/overwatch-files.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { comparedSettings } from '../../../../src/projections/drift/compared-settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-install-'));
@@ -24,8 +26,8 @@ function nodeNamed(name: string, address = '192.0.2.53', listen = address): NewN
 
 test('writes a configuration without warnings for IPv4, IPv6 and a host behind NAT', () => {
   for (const node of [nodeNamed('v4'), nodeNamed('v6', '2001:db8::53'), nodeNamed('nat', '192.0.2.53', '10.0.0.5')]) {
-    writeFiles(node, overwatchFiles(node, firstOverwatch('example.com', undefined)));
-    const { configuration, warnings } = readConfiguration({ path: node.config, environment: {} });
+    writeFiles(machine.files, node, overwatchFiles(machine.randomness, node, firstOverwatch(machine.randomness, 'example.com', undefined)));
+    const { configuration, warnings } = readConfiguration(machine, { path: node.config, environment: {} });
     assert.deepEqual([warnings, configuration.overwatch.nameserver_address], [[], node.address]);
     const { retry_interval: retry, recheck_region_after: failures } = configuration.overwatch.validation;
     assert.deepEqual([retry, failures, configuration.dns.return_last_healthy], ['2s', 3, true]);
@@ -39,8 +41,12 @@ test('gives each backend of an agent its check, with retries', () => {
   const [node, service] = [nodeNamed('agent'), 'app.example.com'];
   const gossip = { key: Buffer.alloc(32, 7).toString('base64'), overwatches: ['192.0.2.54:7946'] };
   const backends = [80, 443].map((port) => ({ service, port }));
-  writeFiles(node, agentFiles(node, { role: 'agent', region: 'eu', backends, tokens: [[service, 'a-token-of-the-service']], gossip }));
-  const { agent } = readConfiguration({ path: node.config, environment: {} }).configuration;
+  writeFiles(
+    machine.files,
+    node,
+    agentFiles(node, { role: 'agent', region: 'eu', backends, tokens: [[service, 'a-token-of-the-service']], gossip }),
+  );
+  const { agent } = readConfiguration(machine, { path: node.config, environment: {} }).configuration;
   const timing = { interval: '5s', retry_interval: '1s' };
   assert.deepEqual(
     agent?.backends.map(({ health_check: check }) => check),
@@ -50,11 +56,19 @@ test('gives each backend of an agent its check, with retries', () => {
 
 test('overwrites nothing, and leaves no part behind', async () => {
   const node = nodeNamed('twice');
-  writeFiles(node, { configuration: 'mine', secrets: new Map() });
-  await assert.rejects(checkHost(node, []), /config\.yaml already exists/);
-  assert.throws(() => writeFiles(node, overwatchFiles(node, firstOverwatch('example.com', undefined))), /EEXIST/);
+  writeFiles(machine.files, node, { configuration: 'mine', secrets: new Map() });
+  await assert.rejects(checkHost(machine, node, []), /config\.yaml already exists/);
+  assert.throws(
+    () =>
+      writeFiles(
+        machine.files,
+        node,
+        overwatchFiles(machine.randomness, node, firstOverwatch(machine.randomness, 'example.com', undefined)),
+      ),
+    /EEXIST/,
+  );
   assert.deepEqual([readFileSync(node.config, 'utf8'), existsSync(join(node.dataDir, 'credentials', 'api.key'))], ['mine', false]);
-  await assert.rejects(checkHost({ ...node, config: join(folder, 'other.yaml'), dataDir: folder }, []), /is not empty/);
+  await assert.rejects(checkHost(machine, { ...node, config: join(folder, 'other.yaml'), dataDir: folder }, []), /is not empty/);
 });
 
 test("copies the inviter's settings with their secrets, and names what stays behind", () => {
@@ -75,12 +89,12 @@ overwatch:
 `;
   for (const mode of ['', 'compatibility: 2026-12-17']) {
     writeFileSync(path, mode + text, { mode: 0o600 });
-    const file = readConfiguration({ path, environment: {} }).configuration;
+    const file = readConfiguration(machine, { path, environment: {} }).configuration;
     const { configuration: redacted, secrets } = redactSecrets(file, new Uint8Array(32));
     const shared = sharedSettings(redacted, (digest) => secrets.get(digest) as string);
     const node = nodeNamed(`joiner${mode.length}`);
-    writeFiles(node, overwatchFiles(node, { ...shared, peers: [] }));
-    const copy = readConfiguration({ path: node.config, environment: {} }).configuration;
+    writeFiles(machine.files, node, overwatchFiles(machine.randomness, node, { ...shared, peers: [] }));
+    const copy = readConfiguration(machine, { path: node.config, environment: {} }).configuration;
     const compared = ({ dns, regions, domains, overwatch }: typeof file) => [
       { ...dns, listen_address: '' },
       regions,
@@ -96,19 +110,28 @@ overwatch:
 test('adds a context under a free name, and keeps the default and the comments', () => {
   const path = join(folder, 'cli.yaml');
   writeFileSync(path, '# mine\ncontexts:\n  ns1: { endpoints: ["http://127.0.0.1:1"] }\n', { mode: 0o600 });
-  assert.deepEqual(addContext(path, 'ns1', { endpoints: ['https://127.0.0.1:2'], ca_file: 'api.crt' }, {}), {
+  assert.deepEqual(addContext(machineIo, path, 'ns1', { endpoints: ['https://127.0.0.1:2'], ca_file: 'api.crt' }, {}), {
     name: 'ns1-2',
     isDefault: false,
   });
-  const { current, contexts, text } = readSettingsFile(path, {});
+  const { current, contexts, text } = readSettingsFile(machineIo, path, {});
   assert.deepEqual([current, contexts.get('ns1-2')?.caFile, text.includes('# mine')], ['ns1', join(folder, 'api.crt'), true]);
 });
 
 test('writes the files of a host of containers, whose ACME key stays on it', () => {
   const node = nodeNamed('containers', '192.0.2.1', '10.0.0.5');
-  writeFiles(node, containerHostFiles(node, withWildcard(firstOverwatch('example.com', undefined), 'example.com'), '100.64.0.1'));
+  writeFiles(
+    machine.files,
+    node,
+    containerHostFiles(
+      machine.randomness,
+      node,
+      withWildcard(machine.randomness, firstOverwatch(machine.randomness, 'example.com', undefined), 'example.com'),
+      '100.64.0.1',
+    ),
+  );
   const [overwatch, agent] = ['config', 'agent'].map((name) =>
-    readConfiguration({ path: join(folder, 'containers/etc', `${name}.yaml`), environment: {} }),
+    readConfiguration(machine, { path: join(folder, 'containers/etc', `${name}.yaml`), environment: {} }),
   );
   assert.deepEqual([overwatch.warnings, agent.warnings], [[], []]);
   const { configuration } = overwatch;

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { agentSharesFolder, newUnit, startUnit, type UnitHost } from '../../../../src/nodes/install/systemd-unit.ts';
+import { machineSystemd, systemctlAt } from '../../../../src/nodes/install/machine-systemd.ts';
+import { agentSharesFolder, newUnit, type Systemd, startUnit } from '../../../../src/nodes/install/systemd-unit.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const shipped = readFileSync('config/systemd/opengslb-agent.service', 'utf8');
 
@@ -16,39 +18,48 @@ function makeHost(context: TestContext) {
   for (const path of command) writeFileSync(path, '');
   for (const path of [folder, at('my 100%'), ...command]) chmodSync(path, 0o755);
   writeFileSync(at('systemctl'), '#!/bin/sh\necho "$@" >> "$0.log"\n', { mode: 0o700 });
-  const systemctl = at('systemctl');
-  const host: UnitHost = { unitFolders: [at('etc'), at('lib')], programFolders: [at('bin')], hiddenFolders: [], command, systemctl };
+  const systemctl = systemctlAt(at('systemctl'));
+  const host: Systemd = {
+    ...machineSystemd,
+    unitFolders: [at('etc'), at('lib')],
+    programFolders: [at('bin')],
+    hiddenFolders: [],
+    command,
+    systemctl,
+  };
   return { at, host };
 }
 
-test('starts the unit of a package without a copy, or names the journal', (context) => {
+test('starts the unit of a package without a copy, or names the journal', async (context) => {
   const { at, host } = makeHost(context);
   writeFileSync(at('lib/opengslb-agent.service'), shipped);
-  startUnit('agent', host);
+  await startUnit(machine.files, 'agent', host);
   assert.deepEqual(readdirSync(at('etc')), []);
   assert.equal(readFileSync(at('systemctl.log'), 'utf8'), 'daemon-reload\nenable --now opengslb-agent.service\n');
-  assert.throws(() => startUnit('agent', { ...host, systemctl: 'false' }), { remedy: /journalctl --unit opengslb-agent/ });
-  assert.equal(agentSharesFolder(host), false);
+  await assert.rejects(startUnit(machine.files, 'agent', { ...host, systemctl: systemctlAt('false') }), {
+    remedy: /journalctl --unit opengslb-agent/,
+  });
+  assert.equal(agentSharesFolder(machine.files, host), false);
   writeFileSync(at('etc/opengslb-agent.service'), '[Service]\nStateDirectory=opengslb\n');
-  assert.equal(agentSharesFolder(host), true);
+  assert.equal(agentSharesFolder(machine.files, host), true);
 });
 
-test('writes the paths into the unit, unless systemd finds both Node and the program', (context) => {
+test('writes the paths into the unit, unless systemd finds both Node and the program', async (context) => {
   const { at, host } = makeHost(context);
   symlinkSync(at('my 100%/main.js'), at('bin/opengslb'));
   const words = `"${at('my 100%%/node')}" "${at('my 100%%/main.js')}" agent`;
-  assert.deepEqual(newUnit('agent', host)?.match(/^ExecStart.*(?= --config)/gm), [
+  assert.deepEqual(newUnit(machine.files, 'agent', host)?.match(/^ExecStart.*(?= --config)/gm), [
     `ExecStartPre=+${words} move-state`,
     `ExecStart=${words}`,
   ]);
   symlinkSync(at('my 100%/node'), at('bin/node'));
-  startUnit('agent', host);
+  await startUnit(machine.files, 'agent', host);
   assert.equal(readFileSync(at('etc/opengslb-agent.service'), 'utf8'), shipped);
 });
 
 test('refuses a program that a unit cannot access', (context) => {
   const { at, host } = makeHost(context);
-  assert.throws(() => newUnit('overwatch', { ...host, hiddenFolders: [at('my 100%')] }), /units cannot access .*my 100%$/);
+  assert.throws(() => newUnit(machine.files, 'overwatch', { ...host, hiddenFolders: [at('my 100%')] }), /units cannot access .*my 100%$/);
   chmodSync(at('my 100%'), 0o750);
-  assert.throws(() => newUnit('overwatch', host), /only some users can access .*my 100%$/);
+  assert.throws(() => newUnit(machine.files, 'overwatch', host), /only some users can access .*my 100%$/);
 });

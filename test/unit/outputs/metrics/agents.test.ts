@@ -6,6 +6,7 @@ import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import * as given from '../../../support/given.ts';
 import { overwatchMetrics } from '../../../support/overwatch-metrics.ts';
 
@@ -16,7 +17,7 @@ async function running() {
   const clock = virtualClock(1_000);
   const log = openMemoryLog({ node: 'test' });
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, listeners, () => {});
   engine.start();
   await engine.execute(given.order(given.applying(given.oneDomain([]), { force: true })));
   const metrics = overwatchMetrics({ engine, log, clock, version: '1.2.3' });

@@ -9,6 +9,7 @@ import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import type { Agents } from '../../../../src/inputs/agents/agents.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import * as given from '../../../support/given.ts';
 import { overwatchMetrics } from '../../../support/overwatch-metrics.ts';
 
@@ -258,7 +259,7 @@ test('exposes every metric with its name and labels', async () => {
   const clock = virtualClock(1_000);
   const log = openMemoryLog({ node: 'ow-1' });
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, listeners, () => {});
   engine.start();
   await engine.execute(given.order(given.applying(configuration, { force: true })));
   const metrics = overwatchMetrics({ engine, log, clock, agents, dns, version: '1.2.3', discardedResults: () => 7, lostLines: () => 8 });

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createExposition } from '../../../../src/outputs/metrics/exposition.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 test('writes one line for each series, with escaped labels', async () => {
-  const exposition = createExposition();
+  const exposition = createExposition(machine);
   exposition.counter({ name: 'lamps_total', help: 'Lamps that broke.', labels: ['room', 'kind'] }, () => [
     [2, 'hall', 'a "b" \\ c\nd'],
     [1, 'attic', 'bulb'],
@@ -27,7 +28,7 @@ test('writes one line for each series, with escaped labels', async () => {
 });
 
 test('writes 0 for an unused metric without labels, and no series with labels', async () => {
-  const exposition = createExposition();
+  const exposition = createExposition(machine);
   exposition.counter({ name: 'a_total', help: 'A.' }, () => []);
   exposition.gauge({ name: 'b', help: 'B.', labels: ['c'] }, () => []);
   const lines = (await exposition.render()).split('\n').filter((line) => line.startsWith('opengslb_'));
@@ -35,7 +36,7 @@ test('writes 0 for an unused metric without labels, and no series with labels', 
 });
 
 test('writes a histogram with cumulative buckets that include their bound, from the first value of a series on', async () => {
-  const exposition = createExposition();
+  const exposition = createExposition(machine);
   const histogram = exposition.histogram({ name: 'wait_seconds', help: 'Waits.', labels: ['room'], buckets: [0.5, 1] });
   for (const value of [0.5, 0.75, 3]) histogram.withLabels('hall')(value);
   histogram.withLabels('unused');

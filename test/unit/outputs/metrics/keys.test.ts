@@ -14,6 +14,7 @@ import type { Configuration } from '../../../../src/events/settings/configuratio
 import { keyMetrics } from '../../../../src/nodes/features/dnssec/metrics.ts';
 import { createExposition } from '../../../../src/outputs/metrics/exposition.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { app, applying, keyImported, oneDomain, order, someone } from '../../../support/given.ts';
 import { noKeys, overwatchMetrics } from '../../../support/overwatch-metrics.ts';
@@ -23,10 +24,10 @@ async function running(context: TestContext, configuration: Configuration) {
   const clock = virtualClock(1_000);
   const log = openMemoryLog({ node: 'test' });
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, listeners, () => {});
   engine.start();
   await engine.execute(order(applying(configuration, { force: true })));
-  const keys = await openKeys({ engine, clock, secrets, logger: pino({ level: 'silent' }) });
+  const keys = await openKeys(machine, { engine, clock, secrets, logger: pino({ level: 'silent' }) });
   const metrics = overwatchMetrics({ engine, log, clock, version: '1.2.3', keys });
   listeners.push(metrics.listener, keys.listener);
   context.after(async () => {
@@ -78,7 +79,7 @@ test('counts zones without a key, and imported keys', async (context) => {
 });
 
 test('counts key requests by peer, and rejected requests', async () => {
-  const exposition = createExposition();
+  const exposition = createExposition(machine);
   const peer = (url: string, successes: number, failures: number, lastSuccess: number | null, rejectedKeys: number) =>
     ({ url, successes, failures, lastSuccess, rejectedKeys }) as ReturnType<KeySync['peers']>[number];
   const peers = [

@@ -8,6 +8,7 @@ import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import {
   a,
   app,
@@ -32,12 +33,12 @@ async function running(configuration: Configuration, chance = () => 0) {
   const clock = virtualClock(1_000);
   const log = openMemoryLog({ node: 'test' });
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, listeners, () => {});
   engine.start();
   const apply = (of: Configuration) => engine.execute(order(applying(of, { force: true })));
   await apply(configuration);
-  const readers = createTableReaders(answersOf(engine.state, unsigned), 0);
-  const publisher = answerPublisher(engine.state);
+  const readers = createTableReaders(answersOf(machine.network, engine.state, unsigned), 0);
+  const publisher = answerPublisher(machine, engine.state);
   publisher.begin(readers.writer);
   const failures: unknown[] = [];
   const answer = readers.answerTcp({ random: chance, sample: 0, onSample: () => {}, onError: (error) => failures.push(error) });

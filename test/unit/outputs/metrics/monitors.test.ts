@@ -10,16 +10,17 @@ import { monitorMetrics, startDelayMetric } from '../../../../src/nodes/features
 import { delayMetric } from '../../../../src/outputs/metrics/check-delays.ts';
 import { createMetrics } from '../../../../src/outputs/metrics/metrics.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { monitorChecked, monitorDefined, monitorMissed, shop } from '../../../support/given-monitors.ts';
 
 it('exposes the metrics of docs/metrics.md, otherwise only those of an overwatch, and no results on a standby', async () => {
   const [log, clock] = [openMemoryLog({ node: 'va-1' }), virtualClock(0)];
   const listeners: Listener[] = [];
-  const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
+  const engine = createEngine(machine.time, { clock, random: () => 0, log }, listeners, () => {});
   const webhook = { name: 'chat', template: 'slack', accepted: 4, failed: 2, error: undefined, retryAt: 0, waiting: 1 } as const;
   let isActive = true;
   const node = { now: () => clock.now(), isActive: () => isActive, isInMaintenance: () => false, webhooks: () => [webhook] };
-  const metrics = createMetrics({ engine, log, version: '1.2.3' });
+  const metrics = createMetrics(machine, { engine, log, version: '1.2.3' });
   metrics.add((exposition) => monitorMetrics(exposition, { ...node, engine }));
   metrics.add((exposition) => exportMetrics(exposition, () => []));
   metrics.add((exposition) => startDelayMetric(exposition)(20));

@@ -6,6 +6,7 @@ import type { DescribedChange, Message } from '../../../../src/outputs/notificat
 import type { Outcome, Request } from '../../../../src/outputs/notifications/send-message.ts';
 import { createWebhook, type WebhookSettings } from '../../../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const routingKey = 'k'.repeat(32);
 const markup = '@everyone <@1> **b** [a](http://x.example) {{DATE(2017-02-14T06:00:00Z)}}\r\nPriority: 5 é';
@@ -27,6 +28,7 @@ const many = ofMonitors(...Array.from({ length: 1_000 }, (_, index) => change({ 
 function webhookOf(template: WebhookSettings['template'], settings: Partial<WebhookSettings> = {}, outcomes: Outcome[] = []) {
   const requests: Request[] = [];
   const webhook = createWebhook(
+    machine,
     { name: 'hook', url: 'http://127.0.0.1/hook', template, routing_key: routingKey, ...settings },
     {
       clock: virtualClock(0),

@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test';
 import type { LeaseStatus } from '../../../../src/cluster/leases/lease-keeper.ts';
 import { changeOf, type NotifiedStatus, nothingSent } from '../../../../src/outputs/notifications/monitor-changes.ts';
 import { openSessions, type Session } from '../../../../src/outputs/notifications/session.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const termOf = (token: number) => ({ lease: 'va', holder: 'a', token, beganAt: 0 });
 const holder = (token: number): LeaseStatus => ({ state: 'holder', term: termOf(token) });
@@ -26,7 +27,7 @@ function datacenter(context: TestContext) {
   /** The same name has the same file, as after a restart. */
   function start(name: string) {
     let status: LeaseStatus = { state: 'unknown' };
-    const current = openSessions({
+    const current = openSessions(machine, {
       file: join(folder, name),
       logger: { warn: (_details: unknown, message?: string) => void warnings.push(String(message)) },
       handovers: {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createWebhook } from '../../../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 
 const settings = { name: 'chat', url: 'http://127.0.0.1/', template: 'json', headers: { a: 'b' } };
 const message = { overwatch: 'a', sentAt: 0, causes: [] };
@@ -10,7 +11,12 @@ const rejected = { kind: 'rejected', reason: 'status 500' };
 async function failedWebhook() {
   const receiver = { outcome: rejected };
   const logger = { info() {}, warn() {} };
-  const webhook = createWebhook(settings, { clock: virtualClock(0), random: () => 0.5, logger, transport: async () => receiver.outcome });
+  const webhook = createWebhook(machine, settings, {
+    clock: virtualClock(0),
+    random: () => 0.5,
+    logger,
+    transport: async () => receiver.outcome,
+  });
   await webhook.send(message, () => true);
   const failed = webhook.status();
   assert.deepEqual([failed.error, failed.retryAt > 0], ['status 500', true]);

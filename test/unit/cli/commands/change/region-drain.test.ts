@@ -5,7 +5,9 @@ import { createClient } from '../../../../../src/cli/client/client.ts';
 import { type RegionMove, tryMoveRegion } from '../../../../../src/cli/client/move-changes.ts';
 import { previewText, resultText } from '../../../../../src/cli/commands/change/region-drain.ts';
 import { drainReports } from '../../../../../src/cli/drains/drain-reports.ts';
+import { machineIo } from '../../../../../src/cli/machine-io.ts';
 import type { Configuration } from '../../../../../src/events/settings/configuration.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { waitResultOf } from '../../../../../src/projections/waits/wait-result.ts';
 import { a, app, b, c, checked, failing, unchecked } from '../../../../support/given.ts';
 import { runApi } from '../../../../support/running-api.ts';
@@ -14,13 +16,13 @@ import { until } from '../../../../support/until.ts';
 
 async function running(context: TestContext, configuration: Configuration) {
   const { ask, engine, port } = await runApi(context, { configuration, intent: true });
-  const client = createClient({ endpoint: `http://127.0.0.1:${port}`, timeoutMs: 60_000 });
+  const client = createClient(machineIo, { endpoint: `http://127.0.0.1:${port}`, timeoutMs: 60_000 });
   const move = async (action: RegionMove['action']) => {
     const wanted = { action, region: 'eu', reason: 'power work' } as RegionMove;
     const preview = previewText(wanted, await tryMoveRegion(client, wanted));
     await (action === 'drain' ? ask('POST', '/regions/eu/drain', { body: { reason: 'power work' } }) : ask('DELETE', '/regions/eu/drain'));
     const wait = { direction: action === 'drain' ? 'drain' : 'return', scope: { region: 'eu' } } as const;
-    const result = waitResultOf(wait, (await drainReports([client], wait)).reports, 0);
+    const result = waitResultOf(wait, (await drainReports(machine.time, [client], wait)).reports, 0);
     return { preview: preview.split('\n')[1], problem: 'obstacle' in result ? result.obstacle.text : undefined };
   };
   return { engine, move };

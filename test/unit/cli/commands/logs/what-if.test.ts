@@ -5,10 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type PolicyOptions, policiesOf } from '../../../../../src/cli/commands/logs/what-if.ts';
+import { machineIo } from '../../../../../src/cli/machine-io.ts';
 import { CommandFailure } from '../../../../../src/cli/terminal/failure.ts';
 import { oneDomain } from '../../../../support/given.ts';
 
-const namesOf = (options: PolicyOptions) => policiesOf(options)?.map(({ name }) => name);
+const namesOf = (options: PolicyOptions) => policiesOf(machineIo, options)?.map(({ name }) => name);
 
 test('a sweep has a policy for each value, with the other settings', () => {
   assert.equal(namesOf({}), undefined, 'a replay alone');
@@ -23,7 +24,7 @@ test('a sweep has a policy for each value, with the other settings', () => {
 
 test('settings in another form, and too many values, are rejected', () => {
   for (const options of [{ set: ['ttl'] }, { sweep: 'ttl=3..1' }, { sweep: 'ttl=1..21' }]) {
-    assert.throws(() => policiesOf(options), CommandFailure, JSON.stringify(options));
+    assert.throws(() => policiesOf(machineIo, options), CommandFailure, JSON.stringify(options));
   }
 });
 
@@ -33,7 +34,7 @@ test('a configuration needs no values for its secrets, and must be that of an ov
     const path = join(folder, 'other.yaml');
     const read = (text: string) => {
       writeFileSync(path, text);
-      return policiesOf({ config: path, set: ['ttl=5'] })?.[0]?.configurationFor(oneDomain([]));
+      return policiesOf(machineIo, { config: path, set: ['ttl=5'] })?.[0]?.configurationFor(oneDomain([]));
     };
     const region = 'regions: [{ name: eu }]\ndomains: [{ name: app.example.com, regions: [eu] }]\n';
     const other = read(`${region}overwatch: { agent_tokens: { app.example.com: "\${OPENGSLB_UNSET_TOKEN}" } }\n`);

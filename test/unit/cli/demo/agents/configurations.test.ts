@@ -7,6 +7,7 @@ import { machineAgentText, machineOverwatchText } from '../../../../../src/cli/d
 import { chooseAgentPorts } from '../../../../../src/cli/demo/agents/environment.ts';
 import { generateSecrets, loopbackMachines } from '../../../../../src/cli/demo/agents/machines.ts';
 import { readConfiguration } from '../../../../../src/inputs/configuration/read.ts';
+import { machine as realMachine } from '../../../../../src/platform/host/machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-configurations-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -18,7 +19,7 @@ const secrets = generateSecrets();
 function read(text: string, mode: 'agent' | 'overwatch') {
   const path = join(folder, 'config.yaml');
   writeFileSync(path, text, { mode: 0o600 });
-  return readConfiguration({ path, mode, environment: {} });
+  return readConfiguration(realMachine, { path, mode, environment: {} });
 }
 
 test('configures an overwatch without static servers', () => {

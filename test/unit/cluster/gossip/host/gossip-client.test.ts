@@ -5,6 +5,7 @@ import { openGossipClient, outcomeOf } from '../../../../../src/cluster/gossip/h
 import type { MemberCommand, MemberNotification, MemberRequest } from '../../../../../src/cluster/gossip/host/gossip-commands.ts';
 import type { Address } from '../../../../../src/cluster/gossip/swim/address.ts';
 import type { Member } from '../../../../../src/cluster/gossip/swim/swim-interface.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { until } from '../../../../support/until.ts';
 import { addressOf, text } from '../swim/swim-member.ts';
 
@@ -19,6 +20,7 @@ async function open() {
   const events: string[] = [];
   let notify: (notification: MemberNotification) => void = () => {};
   const gossip = await openGossipClient(
+    machine.network,
     async (notifyOwner) => {
       notify = notifyOwner;
       const started = { advertised: addressOf('a'), port: 7946, self: member('a') };

@@ -7,6 +7,7 @@ import type { GossipKeys } from '../../../../../src/cluster/gossip/host/gossip.t
 import { changeKeys, keyViews, openStoredKeys, ringOf, withStoredKeys } from '../../../../../src/cluster/gossip/host/gossip-keys.ts';
 import { startGossip } from '../../../../../src/cluster/gossip/host/start-gossip.ts';
 import { parseKey } from '../../../../../src/cluster/gossip/wire/key-ring.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 
 const [one, two, three] = [1, 2, 3].map((byte) => Buffer.alloc(32, byte).toString('base64')) as [string, string, string];
 const fingerprintOf = (key: string) => parseKey(key)?.fingerprint;
@@ -30,7 +31,7 @@ function runningKeys(first: string, ...others: readonly string[]): GossipKeys {
 
 /** Rotates the key from one to two. */
 async function rotate(file: string, { removesOld = false } = {}): Promise<void> {
-  const keys = openStoredKeys(file, one).of(runningKeys(one));
+  const keys = openStoredKeys(machine.files, file, one).of(runningKeys(one));
   await keys.install(two);
   await keys.use(two);
   if (removesOld) await keys.remove(one);
@@ -48,7 +49,7 @@ test('starts with the stored keys unless another key was configured since', asyn
   for (const [removesOld, configured, expected, warns] of rows) {
     const file = storedFile(t);
     if (removesOld !== undefined) await rotate(file, { removesOld });
-    const stored = openStoredKeys(file, configured);
+    const stored = openStoredKeys(machine.files, file, configured);
     assert.deepEqual([stored.texts(), stored.mismatch !== undefined], [expected, warns], `${removesOld} ${fingerprintOf(configured)}`);
   }
 });
@@ -56,29 +57,29 @@ test('starts with the stored keys unless another key was configured since', asyn
 test('uses a newly configured key from then on', async (t) => {
   const file = storedFile(t);
   await rotate(file);
-  const keys = openStoredKeys(file, two);
+  const keys = openStoredKeys(machine.files, file, two);
   await keys.of(runningKeys(two, one)).remove(one);
-  assert.deepEqual(openStoredKeys(file, two).texts(), [two]);
-  assert.deepEqual(openStoredKeys(file, one).texts(), [one], 'the old configuration starts again with its own key');
+  assert.deepEqual(openStoredKeys(machine.files, file, two).texts(), [two]);
+  assert.deepEqual(openStoredKeys(machine.files, file, one).texts(), [one], 'the old configuration starts again with its own key');
 });
 
 test('makes an installed key primary when it is configured', async (t) => {
   const file = storedFile(t);
   await rotate(file);
-  await openStoredKeys(file, one).of(runningKeys(two, one)).install(three);
-  assert.deepEqual(openStoredKeys(file, three).texts(), [three, two, one]);
+  await openStoredKeys(machine.files, file, one).of(runningKeys(two, one)).install(three);
+  assert.deepEqual(openStoredKeys(machine.files, file, three).texts(), [three, two, one]);
 });
 
 test('reports only fingerprints, and makes the file private', async (t) => {
   const file = storedFile(t);
   await rotate(file);
-  assert.deepEqual(openStoredKeys(file, one).mismatch, { configured: fingerprintOf(one), primary: fingerprintOf(two) });
+  assert.deepEqual(openStoredKeys(machine.files, file, one).mismatch, { configured: fingerprintOf(one), primary: fingerprintOf(two) });
   if (process.platform !== 'win32') assert.equal(statSync(file).mode & 0o777, 0o600);
 });
 
 test('does not store rejected changes or changes without an effect', async (t) => {
   const file = storedFile(t);
-  const stored = openStoredKeys(file, one);
+  const stored = openStoredKeys(machine.files, file, one);
   const keys = stored.of(runningKeys(one));
   assert.ok('error' in (await keys.use(two)) && 'error' in (await keys.install('no key')) && 'error' in (await keys.remove(one)));
   assert.deepEqual(await keys.install(one), {
@@ -94,7 +95,7 @@ test('rejects a change that cannot be stored', async (t) => {
   const file = storedFile(t);
   mkdirSync(`${file}.new/in-the-way`, { recursive: true });
   const running = runningKeys(one);
-  const outcome = await openStoredKeys(file, one).of(running).install(two);
+  const outcome = await openStoredKeys(machine.files, file, one).of(running).install(two);
   assert.ok('error' in outcome);
   assert.match(outcome.error.message, /^cannot write .+gossip\.keys: /);
   assert.equal(outcome.error.remedy, 'make its folder writable for this user');
@@ -107,7 +108,7 @@ test('rejects a damaged file', async (t) => {
   const whole = readFileSync(file, 'utf8');
   for (const text of ['', 'x', whole.slice(0, -5), `${whole}nonsense\n`]) {
     writeFileSync(file, text);
-    assert.throws(() => openStoredKeys(file, one), {
+    assert.throws(() => openStoredKeys(machine.files, file, one), {
       code: 'gossip-keys-unusable',
       message: `stored gossip keys are damaged: ${file}`,
       remedy: /gossip\.encryption_key .+ delete the file$/,
@@ -115,12 +116,12 @@ test('rejects a damaged file', async (t) => {
   }
   rmSync(file);
   mkdirSync(file);
-  assert.throws(() => openStoredKeys(file, one), { code: 'gossip-keys-unusable', message: /EISDIR/ });
+  assert.throws(() => openStoredKeys(machine.files, file, one), { code: 'gossip-keys-unusable', message: /EISDIR/ });
 });
 
 test('restarts gossip with the stored keys', async (t) => {
-  const stored = openStoredKeys(storedFile(t), one);
-  const start = withStoredKeys(stored, startGossip);
+  const stored = openStoredKeys(machine.files, storedFile(t), one);
+  const start = withStoredKeys(stored, (options) => startGossip(machine, options));
   const options = { name: 'a', bind: '127.0.0.1:0', key: one, preset: 'local', thread: false, listeners: {} } as const;
   const first = await start(options);
   await first.keys.install(two);
@@ -133,7 +134,7 @@ test('restarts gossip with the stored keys', async (t) => {
 });
 
 test('restarts gossip with both keys during a rotation', async (t) => {
-  const start = withStoredKeys(openStoredKeys(storedFile(t), one), startGossip);
+  const start = withStoredKeys(openStoredKeys(machine.files, storedFile(t), one), (options) => startGossip(machine, options));
   const options = { name: 'a', bind: '127.0.0.1:0', key: one, preset: 'local', thread: false, listeners: {} } as const;
   const first = await start(options);
   await first.keys.install(two);

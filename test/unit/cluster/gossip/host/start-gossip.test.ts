@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { resolveAddress } from '../../../../../src/cluster/gossip/host/gossip-client.ts';
 import { advertisedAddress } from '../../../../../src/cluster/gossip/host/start-gossip.ts';
 import { normalizeMemberAddress, socketAddress } from '../../../../../src/cluster/gossip/swim/address.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 
 const allIpv4 = { host: '0.0.0.0', port: 7946 };
 const allAddresses = { host: '', port: 7946 };
@@ -24,7 +25,7 @@ describe('advertisedAddress', () => {
     ],
   ] as const)
     it(`returns ${what}`, async () =>
-      assert.deepEqual(await advertisedAddress(advertise === undefined ? {} : { advertise }, bind, () => own), expected));
+      assert.deepEqual(await advertisedAddress(machine.network, advertise === undefined ? {} : { advertise }, bind, () => own), expected));
 
   for (const [what, bind, own] of [
     ['no address', allAddresses, []],
@@ -32,7 +33,7 @@ describe('advertisedAddress', () => {
   ] as const)
     it(`fails with ${what}`, async () => {
       await assert.rejects(
-        advertisedAddress({}, bind, () => own),
+        advertisedAddress(machine.network, {}, bind, () => own),
         { code: 'gossip-no-address', message: /besides loopback/, remedy: /gossip\.advertise_address/ },
       );
     });
@@ -40,8 +41,11 @@ describe('advertisedAddress', () => {
 
 it('advertises the address from which this machine reaches its peers', async () => {
   const peers = ['no-such-host.invalid:7946', '127.0.0.9:7946'];
-  assert.equal((await advertisedAddress({ peers }, allIpv4, () => ['172.17.0.1'])).address, '127.0.0.1');
-  assert.equal((await advertisedAddress({ peers: ['[2001:db8::1]:7946'] }, allIpv4, () => ['172.17.0.1'])).address, '172.17.0.1');
+  assert.equal((await advertisedAddress(machine.network, { peers }, allIpv4, () => ['172.17.0.1'])).address, '127.0.0.1');
+  assert.equal(
+    (await advertisedAddress(machine.network, { peers: ['[2001:db8::1]:7946'] }, allIpv4, () => ['172.17.0.1'])).address,
+    '172.17.0.1',
+  );
 });
 
 describe('resolveAddress', () => {
@@ -52,10 +56,10 @@ describe('resolveAddress', () => {
     ['[2001:db8::7]', { address: '2001:db8::7', port: 7946 }],
     ['[::ffff:192.0.2.7]:1', { address: '192.0.2.7', port: 1 }],
   ] as const)
-    it(`parses ${text}`, async () => assert.deepEqual(await resolveAddress(text), [expected]));
+    it(`parses ${text}`, async () => assert.deepEqual(await resolveAddress(machine.network, text), [expected]));
 
   for (const text of ['', ':7946', '192.0.2.7:', '192.0.2.7:65536', '[192.0.2.7]:1', 'two words:1', 'a:b:c'])
-    it(`rejects "${text}"`, async () => assert.rejects(resolveAddress(text), { code: 'gossip-address-invalid' }));
+    it(`rejects "${text}"`, async () => assert.rejects(resolveAddress(machine.network, text), { code: 'gossip-address-invalid' }));
 });
 
 it('converts addresses between member and socket notation', () => {

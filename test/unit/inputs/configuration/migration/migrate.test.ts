@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { migrateConfiguration } from '../../../../../src/inputs/configuration/migration/migrate.ts';
 import type { ReadConfiguration } from '../../../../../src/inputs/configuration/read.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { folderWith, readIn } from '../folder.ts';
 
 const key = Buffer.alloc(32, 1).toString('base64');
@@ -29,9 +30,9 @@ function migrated(
   files: Readonly<Record<string, string>>,
 ): ReadConfiguration & { text: string; changes: readonly string[] } {
   const folder = folderWith(t, files);
-  const { text, changes } = migrateConfiguration(join(folder, 'main.yaml'));
+  const { text, changes } = migrateConfiguration(machine, join(folder, 'main.yaml'));
   writeFileSync(join(folder, 'main.yaml'), text);
-  const again = migrateConfiguration(join(folder, 'main.yaml')).changes.filter(({ action }) => action !== 'check');
+  const again = migrateConfiguration(machine, join(folder, 'main.yaml')).changes.filter(({ action }) => action !== 'check');
   assert.deepEqual(again, [], 'a second migration changes nothing');
   const shown = changes.map(({ path, action, after }) => `${action} ${path}${after === undefined ? '' : ` ${after}`}`);
   return { ...readIn(folder), text, changes: shown.filter((line) => line !== 'check overwatch.validation.enabled') };
@@ -174,7 +175,7 @@ domains: [{ name: app.example.com, regions: [eu] }]
 overwatch: { agent_tokens: { app.example.com: "\${a secret token}" } }
 `;
   const folder = folderWith(t, { 'main.yaml': text });
-  const { text: result, changes } = migrateConfiguration(join(folder, 'main.yaml'));
+  const { text: result, changes } = migrateConfiguration(machine, join(folder, 'main.yaml'));
   for (const comment of comments) assert(result.includes(comment), `${comment} is missing in\n${result}`);
   assert(changes.some(({ path }) => path.includes('agent_tokens')));
   assert(!JSON.stringify(changes).includes('secret token'));

@@ -8,6 +8,7 @@ import { configurationLimits } from '../../../../../src/inputs/configuration/lim
 import { ConfigurationError, type Problem } from '../../../../../src/inputs/configuration/problem.ts';
 import { plainValue } from '../../../../../src/inputs/configuration/tree.ts';
 import { jsonTree, yamlTree } from '../../../../../src/inputs/configuration/yaml/yaml-tree.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { tries } from '../../../../support/tries.ts';
 import { folderWith, readIn } from '../folder.ts';
 
@@ -24,7 +25,7 @@ const environment = {
 
 function grown(text: string): { value: unknown; problems: readonly string[]; whole: readonly Problem[] } {
   const whole: Problem[] = [];
-  const tree = yamlTree({ text, file: 'f.yaml', environment, report: (problem) => whole.push(problem), warn: () => {} });
+  const tree = yamlTree(machine, { text, file: 'f.yaml', environment, report: (problem) => whole.push(problem), warn: () => {} });
   const problems = whole.map(({ line, column, path, message, remedy }) => `${line}:${column} ${path}: ${message}; ${remedy}`);
   return { value: tree && plainValue(tree), problems, whole };
 }
@@ -103,7 +104,7 @@ for (const [what, text, problem] of faults) {
 test('joins a section that a script appends to the file of init, with a warning', () => {
   const warnings: Problem[] = [];
   const text = 'metrics: { address: a, required: false }\nmetrics: { address: b }\n';
-  const tree = yamlTree({ text, file: 'f.yaml', environment, report: assert.fail, warn: (problem) => warnings.push(problem) });
+  const tree = yamlTree(machine, { text, file: 'f.yaml', environment, report: assert.fail, warn: (problem) => warnings.push(problem) });
   assert.deepEqual(plainValue(tree), { metrics: { address: 'b', required: false } });
   assert.match(warnings.map(({ line, message }) => `${line}: ${message}`).join(), /^2: repeats the section on line 1,[^:]*$/);
   for (const other of ['dns: {}\ndns: {}', 'log: {}\nlog: 1', 'a:\n  log: {}\n  log: {}'])
@@ -181,7 +182,7 @@ describe('fast path for JSON', () => {
         const read = plain(text);
         if (read === undefined) return;
         const problems: unknown[] = [];
-        const tree = yamlTree({ text, file, environment: {}, report: (problem) => void problems.push(problem), warn: () => {} });
+        const tree = yamlTree(machine, { text, file, environment: {}, report: (problem) => void problems.push(problem), warn: () => {} });
         assert.deepEqual(problems, []);
         assert.deepEqual(read, tree && plainValue(tree));
       }),

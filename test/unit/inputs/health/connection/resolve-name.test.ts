@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseHosts, parseSearch, resolveName, searchedNames } from '../../../../../src/inputs/health/connection/resolve-name.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 
 test('a name has all of its addresses in the hosts file', () => {
   const hosts = parseHosts(
@@ -33,7 +34,7 @@ test('names with few dots are searched in the domains first', () => {
 });
 
 test('localhost needs no DNS server', async () => {
-  const addresses = await resolveName('LocalHost', AbortSignal.abort());
+  const addresses = await resolveName(machine, 'LocalHost', AbortSignal.abort());
   assert.ok(addresses.every((address) => address === '::1' || address.startsWith('127.')));
   assert.notEqual(addresses.length, 0);
 });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createTrialChecks } from '../../../../../src/inputs/health/servers/trial-checks.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { allServers } from '../../../../../src/projections/servers/registry.ts';
 import { a, app, at, b, configurationOf, configured, registered, stateOf } from '../../../../support/given.ts';
 
@@ -15,7 +16,7 @@ function trial(health_check, http, others = [], signal = new AbortController().s
   const regions = [{ name: 'eu', health_check, servers: [{ service: app, address: a }] }];
   const state = stateOf(at(0, ...configured(configurationOf({ regions, domains: [{ name: app, regions: ['eu'] }] })), ...others));
   const sample = allServers(state.registry).map((server) => ({ server, request: `${server.address}:${server.port}` }));
-  return createTrialChecks({ current: new Map([[digest, 'secret']]) }, () => ({ http }))(state.configuration, sample, signal);
+  return createTrialChecks(machine.time, { current: new Map([[digest, 'secret']]) }, () => ({ http }))(state.configuration, sample, signal);
 }
 
 it('sends secrets to listed servers only', async () => {

@@ -10,6 +10,7 @@ import { type AgentStatus, controlRequest } from '../../../../../src/nodes/agent
 import { controlPath, defaultStateFolder } from '../../../../../src/nodes/agent/control/control-socket.ts';
 import { openStateFolder } from '../../../../../src/nodes/agent/state-folder.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { configurationOf } from '../../../../support/given.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'opengslb-drains-'));
@@ -25,7 +26,7 @@ function drainsWith(...active: readonly Drain[]) {
   folders += 1;
   const path = join(root, `folder-${folders}`);
   let changes = 0;
-  const open = () => openDrains({ folder: openStateFolder(path), changed: () => (changes += 1) });
+  const open = () => openDrains({ folder: openStateFolder(machine, path), changed: () => (changes += 1) });
   const drains = open();
   for (const drain of active) drains.begin(drain);
   changes = 0;
@@ -190,7 +191,7 @@ test('schema and command line have the same default path of the control socket',
     },
   });
   assert(agent !== undefined);
-  assert.equal(controlPath(agent), controlPath({ state_dir: defaultStateFolder }));
+  assert.equal(controlPath(agent), controlPath({ state_dir: defaultStateFolder(process.env) }));
 });
 
 test('the longest reason fits into a message', () => {

@@ -50,6 +50,18 @@ it('follows a configured overwatch whose announced address changes', () => {
   assert.equal(known.nameAt('a:2'), 'a');
 });
 
+it('also uses the announced address of a configured overwatch while its IP address is unreachable', () => {
+  const { known, configured, enroll, hear } = agentWith('a.example.com:1');
+  configured.push('192.0.2.1:1');
+  enroll('192.0.2.1:1', 'b');
+  hear('a', ['b']);
+  hear('b', ['a']);
+  for (const address of configured) known.unreachable(address);
+  assert.deepEqual([known.addresses(), known.nameAt('b:1')], [[...configured, 'b:1'], 'b']);
+  enroll('192.0.2.1:1', 'b');
+  assert.deepEqual(known.addresses(), configured);
+});
+
 it('ignores another overwatch that appears at a configured address', () => {
   const { enroll, hear } = agentWith('a:1', 'b:1');
   enroll('a:1', 'x');

@@ -25,6 +25,7 @@ import { createOverwatchLinks, type OverwatchLinks } from '../../../../../src/no
 import { createReconnect } from '../../../../../src/nodes/agent/links/reconnect.ts';
 import { openPins, openStateFolder, type Pins } from '../../../../../src/nodes/agent/state-folder.ts';
 import { type VirtualClock, virtualClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 
 const start = Date.UTC(2027, 0, 31, 12);
 const service = 'app.example.com';
@@ -46,7 +47,7 @@ interface Sent {
 }
 
 describe('links', () => {
-  const agentCertificate = makeCertificate({ role: 'agent', id: 'web-1', now: start });
+  const agentCertificate = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: start });
   let folder: string;
   let clock: VirtualClock;
   let outbox: Outbox<Claims>;
@@ -103,9 +104,9 @@ describe('links', () => {
     version = '0.2.0';
     rotations = { rotation: null };
     clock = virtualClock(start);
-    pins = openPins(openStateFolder(join(folder, 'state')));
+    pins = openPins(openStateFolder(machine, join(folder, 'state')));
     outbox = createOutbox({ boot: 7, claims, intervalMs: 1_000 });
-    overwatch = overwatchWith(makeCertificate({ role: 'overwatch', id: 'ow-1', now: start }));
+    overwatch = overwatchWith(makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow-1', now: start }));
     links = createOverwatchLinks({
       isOfContainer: (backend) => backend.service !== service,
       clock,
@@ -196,7 +197,7 @@ describe('links', () => {
     const old = key as Uint8Array;
     const head = { overwatch: 'ow-1', boot: 7, sequence: 1 };
     const sendKey = (gossipKey: string) => {
-      const encrypted = encryptCredentials({ version: '1', stage: 'used', gossipKey, tokens: [] }, old);
+      const encrypted = encryptCredentials(machine.randomness, { version: '1', stage: 'used', gossipKey, tokens: [] }, old);
       links.receive(encodeAuthenticated({ type: 'credentials', ...head, encrypted }, old));
     };
     sendKey('before');
@@ -348,7 +349,7 @@ describe('links', () => {
   });
 
   test('does not pin an overwatch without the token, and sends it no claims', async () => {
-    overwatch = overwatchWith(makeCertificate({ role: 'overwatch', id: 'ow-1', now: start }), {
+    overwatch = overwatchWith(makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow-1', now: start }), {
       tokens: new Map([[service, 'another one, as long']]),
     });
     await startEnrolled();
@@ -387,7 +388,7 @@ describe('links', () => {
   test('rejects another certificate under a pinned name, unless it is signed with the pinned key', async () => {
     await startEnrolled();
     const first = overwatch.certificate;
-    const next = makeCertificate({ role: 'overwatch', id: 'ow-1', now: start });
+    const next = makeCertificate(machine.randomness, { role: 'overwatch', id: 'ow-1', now: start });
     links.memberLost({ ...address, name: 'ow-1' }, 'it stopped responding');
     overwatch = overwatchWith(next);
     await clock.moveTo(start + 1_000);
@@ -402,7 +403,7 @@ describe('links', () => {
     await settle();
     enroll();
     assert.equal(pins.fingerprintOf('ow-1'), next.fingerprint);
-    assert.equal(openPins(openStateFolder(join(folder, 'state'))).fingerprintOf('ow-1'), next.fingerprint, 'also after a restart');
+    assert.equal(openPins(openStateFolder(machine, join(folder, 'state'))).fingerprintOf('ow-1'), next.fingerprint, 'also after a restart');
   });
 
   test('offers the signature of an earlier certificate to an overwatch that does not recognize the previous one', async () => {

@@ -16,10 +16,11 @@ import {
   watchSignals,
 } from '../../../../../src/nodes/agent/reports/signals.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 
 test('measures this machine', { skip: !existsSync('/proc/stat') }, () => {
   let now = 0;
-  const read = loadReader({ monotonic: () => now });
+  const read = loadReader(machine, { monotonic: () => now });
   const { cpu: none, memory } = read();
   assert.equal(none, undefined, 'CPU usage needs two readings');
   assert(memory !== undefined && memory > 0 && memory <= 100, `${memory}`);
@@ -48,7 +49,7 @@ test('measures a container relative to its limits', async () => {
     await write('sys/fs/cgroup/app/memory.max', '102400\n');
     await write('sys/fs/cgroup/app/memory.current', '81920\n');
     let now = 5_000;
-    const read = loadReader({ root, monotonic: () => now });
+    const read = loadReader(machine, { root, monotonic: () => now });
     assert.deepEqual(read(), { memory: 80 });
     now += 2_000;
     await write('sys/fs/cgroup/app/cpu.stat', 'usage_usec 250000\n');
@@ -66,7 +67,7 @@ test('reads the counters of a machine without files for them', () => {
 });
 
 test('omits values that the machine does not provide', () => {
-  const read = loadReader({ root: '/nonexistent', monotonic: () => 0 });
+  const read = loadReader(machine, { root: '/nonexistent', monotonic: () => 0 });
   assert.deepEqual([read(), read()], [{}, {}]);
 });
 

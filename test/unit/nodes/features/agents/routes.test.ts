@@ -4,6 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { makeCertificate } from '../../../../../src/cluster/identity/certificate.ts';
 import { isRejection } from '../../../../../src/commands/command.ts';
 import { commandCheckFails } from '../../../../../src/events/agents/heartbeats.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { a, app, b, believing, checked, hostOf, oneDomain, order, times } from '../../../../support/given.ts';
 import { assertError, type RunOptions, runApi, start } from '../../../../support/running-api.ts';
 import { until } from '../../../../support/until.ts';
@@ -19,7 +20,7 @@ async function running(context: TestContext, readiness = { dns: true, health: tr
     const outcome = await api.engine.execute(order(command));
     assert(!isRejection(outcome), JSON.stringify(outcome));
   };
-  const { der, fingerprint } = makeCertificate({ role: 'agent', id: 'web-1', now: start });
+  const { der, fingerprint } = makeCertificate(machine.randomness, { role: 'agent', id: 'web-1', now: start });
   const pin = { region: 'eu', services: [app] };
   const certificate = Buffer.from(der).toString('base64');
   await give({ kind: 'pinAgent', agent: 'web-1', fingerprint, certificate, ...pin, address: '192.0.2.9:7946', legacy: false });

@@ -1,7 +1,7 @@
 /** POST /config/reload returns the outcome of the reload and passes the actor to it. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Reload, ReloadOutcome } from '../../../../../src/inputs/configuration/reload.ts';
+import type { Reload, ReloadOutcome } from '../../../../../src/inputs/configuration/reload/reload.ts';
 import { a, oneDomain, unchecked } from '../../../../support/given.ts';
 import { assertError, bearer, runApi } from '../../../../support/running-api.ts';
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readCountryDatabase } from '../../../../../src/dns/geography/country-database.ts';
 import type { ExportedConfiguration } from '../../../../../src/inputs/configuration/exported-configuration.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { answerOf } from '../../../../../src/projections/answers/answers.ts';
 import { a, app, applying, at, b, changing, configurationOf, configured, order, stateOf, unchecked } from '../../../../support/given.ts';
 import { mmdbFile } from '../../../../support/mmdb-file.ts';
@@ -210,7 +211,7 @@ describe('regions', () => {
 
 it('warns of the places of a changed region that match no client', async (test) => {
   const file = mmdbFile({ '81.0.0.0/16': { country: { iso_code: 'US' }, subdivisions: [{ iso_code: 'NY' }] } });
-  const databases = { database_path: readCountryDatabase('cities', 'database_path', file) };
+  const databases = { database_path: readCountryDatabase(machine, 'cities', 'database_path', file) };
   const warningsOf = async (geolocation: object, body: object) => {
     const located = configurationOf({
       overwatch: { geolocation },

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createClient } from '../../../../../src/cli/client/client.ts';
 import { decayText, fetchDecays } from '../../../../../src/cli/client/drain-decay.ts';
+import { machineIo } from '../../../../../src/cli/machine-io.ts';
 import { a, app, oneDomain } from '../../../../support/given.ts';
 import { runApi } from '../../../../support/running-api.ts';
 import { until } from '../../../../support/until.ts';
 
 test('lists measured drains beside the TTL, by service and by region', async (t) => {
   const { engine, port } = await runApi(t, { configuration: oneDomain([a], { ttl: 5 }) });
-  const client = createClient({ endpoint: `http://127.0.0.1:${port}`, timeoutMs: 10_000 });
+  const client = createClient(machineIo, { endpoint: `http://127.0.0.1:${port}`, timeoutMs: 10_000 });
   assert.deepEqual(await fetchDecays(client, { service: app }), []);
   const figures = { p50Ms: 4_000, p95Ms: 25_000, p99Ms: null };
   engine.observe({

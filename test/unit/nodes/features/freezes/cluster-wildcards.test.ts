@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { makeCertificate } from '../../../../../src/cluster/identity/certificate.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { clusterTokenName } from '../../../../../src/projections/agents/cluster-token.ts';
 import { apps, hostOfCluster, inviting, reporting, shop, withWildcard } from '../../../../support/clusters.ts';
 import { b, order, pinned } from '../../../../support/given.ts';
@@ -17,7 +18,7 @@ test('a freeze and a failover list the names of the wildcard, and the list of ag
     ['us', { addresses: [b] }],
   ]) {
     await engine.execute({ ...order(inviting(cluster)), origin: { node: 'test', id: '0'.repeat(12) } });
-    const { der, fingerprint } = makeCertificate({ role: 'agent', id: cluster, now: start });
+    const { der, fingerprint } = makeCertificate(machine.randomness, { role: 'agent', id: cluster, now: start });
     engine.observe(
       pinned(cluster, {
         region: cluster,

@@ -4,6 +4,7 @@ import { it, type TestContext } from 'node:test';
 import { createClient } from '../../../../../src/cli/client/client.ts';
 import { intentOf, lackedBy, mergeOn, missedChanges, type NodeIntent, unionOf } from '../../../../../src/cli/comparison/missed-changes.ts';
 import { executedOn, missedCommands, repeatOn } from '../../../../../src/cli/comparison/missed-commands.ts';
+import { machineIo } from '../../../../../src/cli/machine-io.ts';
 import { subjectKey } from '../../../../../src/projections/intent/intent.ts';
 import { a, app, b, c, oneDomain, order, settingOverride, unchecked } from '../../../../support/given.ts';
 import { runApi, start } from '../../../../support/running-api.ts';
@@ -13,7 +14,7 @@ const day = 86_400_000;
 async function twoNodes(test: TestContext) {
   const open = async () => {
     const node = await runApi(test, { configuration: oneDomain([a, b], {}, unchecked), intent: true });
-    const client = createClient({ endpoint: `http://127.0.0.1:${node.port}`, timeoutMs: 60_000 });
+    const client = createClient(machineIo, { endpoint: `http://127.0.0.1:${node.port}`, timeoutMs: 60_000 });
     return { ...node, client, reasons: () => [...(node.engine.state.overrides.get(app)?.values() ?? [])].map(({ reason }) => reason) };
   };
   const nodes = [await open(), await open()] as const;

@@ -2,15 +2,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openMemoryLog } from '../../../../../src/engine/log/memory-log.ts';
 import { setupProblems } from '../../../../../src/nodes/features/problems/setup.ts';
+import { machineNodeHost } from '../../../../../src/nodes/machine-node-host.ts';
 import { createExposition } from '../../../../../src/outputs/metrics/exposition.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { healthyState } from '../../../../support/problem-cases.ts';
 
 function nodeWith(facts: object) {
-  const exposition = createExposition();
+  const exposition = createExposition(machine);
   const errors: string[] = [];
   const reloaders = [];
   const node = {
+    host: machineNodeHost,
     engine: { state: healthyState() },
     world: { clock: virtualClock(0), log: openMemoryLog({ node: 'a' }) },
     logger: { error: (_details, message) => errors.push(message) },

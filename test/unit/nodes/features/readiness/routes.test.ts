@@ -5,8 +5,10 @@ import { pino } from 'pino';
 import type { ReadinessAnswer } from '../../../../../src/api/operations/readiness.ts';
 import { createAssessor } from '../../../../../src/engine/readiness-assessor.ts';
 import { setupReadiness } from '../../../../../src/nodes/features/readiness/setup.ts';
+import { machineNodeHost } from '../../../../../src/nodes/machine-node-host.ts';
 import { createExposition } from '../../../../../src/outputs/metrics/exposition.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { app, c, overridden } from '../../../../support/given.ts';
 import { fleet, healthyFleet, local, passingChecks, usualDemand } from '../../../../support/readiness.ts';
 import { assertError, runApi } from '../../../../support/running-api.ts';
@@ -19,8 +21,9 @@ async function running(test: TestContext) {
   const { engine, clock } = api;
   for (const event of passingChecks(configuration)) engine.observe(event as never);
   await until('checks are applied', () => engine.state.health.size === 2);
-  const exposition = createExposition();
+  const exposition = createExposition(machine);
   const node = {
+    host: machineNodeHost,
     engine,
     world: { clock },
     logger: pino({ level: 'silent' }),
@@ -58,7 +61,7 @@ it('adds a sentence only to a preview that makes it worse', async (test) => {
 
 it('says so if a preview affects too many services to compare', async () => {
   const events = Array.from({ length: 10_001 }, (_, index) => overridden(c, 'drain', { service: `n${index}.example.com` }));
-  const [sentence = ''] = await createAssessor(healthyFleet(), virtualClock(0), async () => undefined).preview(events);
+  const [sentence = ''] = await createAssessor(machine.time, healthyFleet(), virtualClock(0), async () => undefined).preview(events);
   assert.match(sentence, /^Readiness was not compared/);
 });
 

@@ -6,7 +6,9 @@ import { it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { readMark, writeMark } from '../../../../../src/engine/backup/unconfirmed-mark.ts';
 import { setupRecovery } from '../../../../../src/nodes/features/recovery/setup.ts';
+import { machineNodeHost } from '../../../../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 
 const peer = { url: 'https://127.0.0.1:9' };
 
@@ -14,11 +16,12 @@ async function started(test: TestContext, mark, { peers = [], unknownRequests = 
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-recovery-'));
   test.after(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, 'log'));
-  writeMark(folder, mark);
+  writeMark(machine.files, folder, mark);
   const clock = virtualClock(0);
   const configuration = { overwatch: { peer_address: peerAddress || undefined, dnssec: {}, gossip: {}, agent_tokens: agents } };
   const ignore = () => {};
   const recovery = setupRecovery({
+    host: machineNodeHost,
     folder,
     configuration,
     engine: { state: { configuration: { configuration }, intent: new Map() } },
@@ -35,7 +38,7 @@ async function started(test: TestContext, mark, { peers = [], unknownRequests = 
     await nextTurn();
     await clock.moveTo(time);
     await nextTurn();
-    assert.equal(readMark(folder) ?? 'complete', recovery.status());
+    assert.equal(readMark(machine.files, folder) ?? 'complete', recovery.status());
     return recovery.status();
   }
   return { recovery, statusAt };

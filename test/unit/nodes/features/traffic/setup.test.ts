@@ -4,7 +4,9 @@ import { it } from 'node:test';
 import { answersOf } from '../../../../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../../../../src/dns/server/table-readers.ts';
 import { setupTraffic } from '../../../../../src/nodes/features/traffic/setup.ts';
+import { machineNodeHost } from '../../../../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { a, app, at, configured, oneDomain, stateOf, unchecked } from '../../../../support/given.ts';
 import { query } from '../../../dns/authority/demo.ts';
 
@@ -12,10 +14,11 @@ const alias = 'alias.example.com';
 
 function startFeature() {
   const state = stateOf(at(0, ...configured(oneDomain([{ address: a, region: 'eu' }], { aliases: [alias] }, unchecked))));
-  const readers = createTableReaders(answersOf(state, undefined), 0);
+  const readers = createTableReaders(answersOf(machine.network, state, undefined), 0);
   const clock = virtualClock(0);
   // No minute ends, so nothing is stored.
   const node = {
+    host: machineNodeHost,
     engine: { state },
     world: { clock, log: { node: 'fra' } },
     folder: '/nonexistent',

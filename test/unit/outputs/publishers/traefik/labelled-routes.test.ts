@@ -5,6 +5,7 @@ import { decide } from '../../../../../src/commands/decide.ts';
 import type { NewEvent } from '../../../../../src/events/event.ts';
 import { unservedBackends } from '../../../../../src/inputs/labels/server-routes.ts';
 import { createDocumentBuilder } from '../../../../../src/outputs/publishers/traefik/document-builder.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import {
   a,
   app,
@@ -42,7 +43,8 @@ function overwatch(traefik: object = {}) {
   const state = () => stateOf(at(1, ...facts));
   return {
     state,
-    document: async () => (await createDocumentBuilder(state(), configuration.publishers.traefik as never).current()).document,
+    document: async () =>
+      (await createDocumentBuilder(machine.time, state(), configuration.publishers.traefik as never).current()).document,
     /** The agent has the name of its address. Returns the types of the events. */
     claim(address: string, labels: readonly string[], words: Parameters<typeof claimed>[1] = {}) {
       const backend = claimed(address, words);
@@ -55,7 +57,11 @@ function overwatch(traefik: object = {}) {
     },
     /** Each router with its servers, then the problems. */
     async published() {
-      const { document, problems } = await createDocumentBuilder(state(), configuration.publishers.traefik as never).current();
+      const { document, problems } = await createDocumentBuilder(
+        machine.time,
+        state(),
+        configuration.publishers.traefik as never,
+      ).current();
       const routers = Object.values(document.http?.routers ?? {}).map(({ rule, entryPoints, middlewares, tls, service }) => {
         const servers = JSON.stringify(document.http?.services?.[service]).match(/(?<=\/\/)[\d.]+/g);
         return [rule, entryPoints, middlewares, tls && JSON.stringify(tls), servers].filter(Boolean).join(' ');

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import type { TraefikSettings } from '../../../../../src/events/settings/traefik.ts';
 import { openTraefikPublisher, type TraefikPublisher } from '../../../../../src/outputs/publishers/traefik/traefik-publisher.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 import { evolve } from '../../../../../src/projections/evolve.ts';
 import { initialState } from '../../../../../src/projections/state.ts';
 import {
@@ -38,7 +39,7 @@ async function open(settings: Partial<TraefikSettings> = {}): Promise<void> {
   const traefik = { services: { [app]: {} }, ...settings };
   const configuration = oneDomain([a, b], {}, { publishers: { traefik } });
   const defaults = configuration.publishers.traefik as TraefikSettings;
-  publisher = await openTraefikPublisher({
+  publisher = await openTraefikPublisher(machine, {
     settings: { ...defaults, address: '127.0.0.1:0' },
     path: path(),
     clock: { now: () => now },

@@ -1,0 +1,15 @@
+/** The nodes that a command asks, and how. `settings.ts` selects them. */
+
+export interface ClientSettings {
+  readonly endpoints: readonly string[];
+  readonly token?: string;
+  /** The trusted certificates, in PEM. Omitted: those of the system. */
+  readonly ca?: string;
+  readonly timeoutMs: number;
+  /** The name of the context, if it has `follow_peers`. */
+  readonly following?: string;
+  /** The source of the node selection, for messages: `--api`, `context production`. */
+  readonly source: string;
+  /** About the settings file. */
+  readonly warnings?: readonly string[];
+}

@@ -1,0 +1,32 @@
+/** The command line on the machine. */
+import { machineLogs } from '../engine/log/machine/machine-logs.ts';
+import { machineSystemd } from '../nodes/install/machine-systemd.ts';
+import { machine } from '../platform/host/machine.ts';
+import type { Io } from './io.ts';
+import { machineSignals } from './machine-signals.ts';
+
+export const machineIo: Io = {
+  ...machine,
+  logs: machineLogs,
+  get stdin() {
+    return process.stdin;
+  },
+  get stdout() {
+    return process.stdout;
+  },
+  get stderr() {
+    return process.stderr;
+  },
+  setExitCode(code) {
+    process.exitCode = code;
+  },
+  exit: (code) => process.exit(code ?? process.exitCode),
+  signals: machineSignals,
+  invocation: {},
+  systemd: machineSystemd,
+  async nodeProcess() {
+    const [{ openLog }, memory] = await Promise.all([import('../platform/logger.ts'), import('../platform/host/release-memory.ts')]);
+    return { openLog, ...memory };
+  },
+  nodeHost: async () => (await import('../nodes/machine-node-host.ts')).machineNodeHost,
+};

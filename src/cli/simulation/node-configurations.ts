@@ -1,0 +1,141 @@
+/**
+ * The configurations of the nodes of a scenario. What decides about answers stays as the user wrote it. Names, addresses, folders, peers,
+ * gossip and API are those of the simulated machines, and what needs a real outside is left out.
+ */
+import { serverNetworks } from '../../commands/servers/server-networks.ts';
+import { configuredChecks } from '../../commands/settings/health-checks.ts';
+import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
+import { redactSections } from '../../inputs/configuration/secrets.ts';
+import { databaseSettings } from '../../projections/clients/geo-mappings.ts';
+import { leaseStoreParty, type Parties, zoneParty } from './parties.ts';
+import { overwatchNames, type Scenario } from './scenario.ts';
+
+export const ports = { dns: 53, etcd: 2379, gossip: 7946, api: 8080, peers: 8443 } as const;
+export const dataFolder = '/var/lib/opengslb';
+export const zoneKey = { name: 'simulated', algorithm: 'hmac-sha256', secret: Buffer.alloc(32, 2).toString('base64') } as const;
+
+const gossipKey = Buffer.alloc(32, 1).toString('base64');
+const tokenOf = (service: string): string => `simulated token of ${service}`;
+
+/** Paths of the settings that need a real outside. Simulated clients have no location, so no database would contain them. */
+const outsideSettings: readonly (readonly string[])[] = [
+  ['postgres'],
+  ['etcd'],
+  ['tailscale'],
+  ['webhooks'],
+  ['publishers', 'traefik'],
+  ['publishers', 'cloudflare'],
+  ['publishers', 'dns_update'],
+  ['dns', 'acme_keys'],
+  ['dns', 'dnstap'],
+  ['overwatch', 'leader'],
+  ['overwatch', 'delegation'],
+  ['overwatch', 'validation', 'vantage_points'],
+  ...databaseSettings.map((setting) => ['overwatch', 'geolocation', setting]),
+];
+
+/** The settings of this configuration that have no effect in a simulation. */
+export function unsimulatedSettings(configuration: Configuration): readonly string[] {
+  const isSet = (path: readonly string[]): boolean =>
+    [path.reduce<unknown>((section, key) => Reflect.get(Object(section), key), configuration) ?? []].flat().length > 0;
+  const hasNames = configuration.regions.some(({ servers }) => servers.some(({ dns_name: name }) => name !== undefined));
+  const hasFiles = [...configuredChecks(configuration)].some(({ own }) => (own.ca_path ?? own.client_cert_path) !== undefined);
+  return [
+    ...outsideSettings.filter(isSet).map((path) => path.join('.')),
+    ...(hasNames ? ['servers with a dns_name'] : []),
+    ...(hasFiles ? ['TLS files of health checks'] : []),
+  ];
+}
+
+function without<Section extends object>(section: Section, [key = '', ...rest]: readonly string[]): Section {
+  const { [key]: inner, ...others } = section as Record<string, object | undefined>;
+  if (inner === undefined) return section;
+  return (rest.length === 0 ? others : { ...others, [key]: without(inner, rest) }) as Section;
+}
+
+export const hasPeers = ({ steps }: Scenario): boolean => steps.some(({ apply }) => apply !== undefined);
+
+export interface Setting {
+  readonly scenario: Scenario;
+  /** As the user wrote it. */
+  readonly configuration: Configuration;
+  readonly parties: Parties;
+}
+
+/** `fingerprints`: by name, of the overwatches that are peers. */
+export function overwatchConfiguration(name: string, setting: Setting, fingerprints: ReadonlyMap<string, string>): Configuration {
+  const { scenario, parties } = setting;
+  // The seed reveals the key of the digests in the log, so the nodes get no real secret.
+  const written = outsideSettings.reduce(without, redactSections(setting.configuration, undefined));
+  const { agent: _agent, monitor: _monitor, overwatch, dns, ...shared } = written;
+  const { gossip: _gossip, ...unconnected } = overwatch;
+  const address = parties.addressOf(name);
+  const isPeer = fingerprints.has(name);
+  const own = configurationSchema.parse({
+    api: { enabled: isPeer, address: `127.0.0.1:${ports.api}` },
+    overwatch: {
+      peers: Array.from(fingerprints, ([peer, fingerprint]) => ({ url: `https://${parties.addressOf(peer)}:${ports.peers}`, fingerprint })),
+    },
+    ...publishingSettings(setting),
+  });
+  const { api, metrics, publishers, webhooks, etcd } = own;
+  return {
+    ...shared,
+    ...(etcd && { etcd }),
+    api,
+    metrics,
+    publishers,
+    webhooks,
+    dns: { ...dns, listen_address: `${address}:${ports.dns}`, cookies: {} },
+    overwatch: {
+      ...unconnected,
+      ...gossipSettings(scenario, overwatch),
+      ...(overwatch.nameserver_address !== undefined && { nameserver_address: address }),
+      identity: { ...overwatch.identity, node_id: name },
+      data_dir: dataFolder,
+      peers: own.overwatch.peers,
+      peer_address: isPeer ? `${address}:${ports.peers}` : undefined,
+      // Their default depends on the listen address.
+      server_networks: [...serverNetworks(written)],
+      lease: own.overwatch.lease,
+      dnssec: { ...overwatch.dnssec, bootstrap: name === overwatchNames(scenario)[0], key_sync: own.overwatch.dnssec.key_sync },
+    },
+  };
+}
+
+function publishingSettings({ scenario: { publish }, parties }: Setting): object {
+  if (publish === undefined) return {};
+  return {
+    etcd: { endpoints: [`http://${parties.addressOf(leaseStoreParty)}:${ports.etcd}`] },
+    publishers: { dns_update: [{ zone: publish.zone, policy: 'sync', server: parties.addressOf(zoneParty), tsig: zoneKey }] },
+  };
+}
+
+/** Each service of an agent has a token, with the permissions that the configuration gives it. */
+function gossipSettings({ agents }: Scenario, overwatch: Configuration['overwatch']): Partial<Configuration['overwatch']> {
+  if (agents.length === 0) return {};
+  const { advertise_address: _advertised, join: _join, ...timing } = overwatch.gossip ?? {};
+  const tokens = { ...overwatch.agent_tokens };
+  for (const { service } of agents.flatMap(({ backends }) => backends)) {
+    const written = tokens[service];
+    tokens[service] = typeof written === 'object' ? { ...written, token: tokenOf(service) } : tokenOf(service);
+  }
+  const gossip = { legacy_agents: 'refuse', ...timing, bind_address: `0.0.0.0:${ports.gossip}`, encryption_key: gossipKey } as const;
+  return { gossip, agent_tokens: tokens };
+}
+
+export function agentConfiguration({ name, region, backends }: Scenario['agents'][number], setting: Setting): Configuration {
+  const { scenario, configuration, parties } = setting;
+  return configurationSchema.parse({
+    mode: 'agent',
+    agent: {
+      identity: { agent_id: name, region, tokens: Object.fromEntries(backends.map(({ service }) => [service, tokenOf(service)])) },
+      backends,
+      gossip: {
+        encryption_key: gossipKey,
+        preset: configuration.overwatch.gossip?.preset,
+        overwatch_nodes: overwatchNames(scenario).map((overwatch) => `${parties.addressOf(overwatch)}:${ports.gossip}`),
+      },
+    },
+  });
+}

@@ -1,0 +1,40 @@
+/** The parties of a scenario in the simulated world: the addresses of their machines, and the groups that a partition can name. */
+import type { Scenario } from './scenario.ts';
+import { overwatchNames } from './scenario.ts';
+import type { Endpoint } from './world/servers.ts';
+
+export const clientsParty = 'clients';
+export const zoneParty = 'zone';
+export const leaseStoreParty = 'lease-store';
+
+export interface Parties {
+  /** Of a machine. */
+  addressOf(name: string): string;
+  /** The machines and servers that a name stands for. */
+  membersOf(party: string): readonly string[];
+}
+
+export function partyGroups(scenario: Scenario, servers: readonly Endpoint[]): ReadonlyMap<string, readonly string[]> {
+  return new Map([
+    ['overwatches', overwatchNames(scenario)],
+    ['agents', scenario.agents.map(({ name }) => name)],
+    ['servers', [...new Set(servers.map(({ address }) => address))]],
+  ]);
+}
+
+/** No machine has the address of a server, so that a partition from an agent leaves the servers on its host reachable. */
+export function createParties(scenario: Scenario, servers: readonly Endpoint[]): Parties {
+  const groups = partyGroups(scenario, servers);
+  const machines = [...overwatchNames(scenario), ...scenario.agents.map(({ name }) => name), clientsParty, zoneParty, leaseStoreParty];
+  const free = freeAddresses(new Set(groups.get('servers')));
+  const addresses = new Map(machines.map((name) => [name, free.next().value]));
+  return { addressOf: (name) => addresses.get(name) as string, membersOf: (party) => groups.get(party) ?? [party] };
+}
+
+/** From the range for benchmarks (RFC 2544), which neither client networks nor locations contain. */
+function* freeAddresses(used: ReadonlySet<string>): Generator<string, never> {
+  for (let index = 0; ; index += 1) {
+    const address = `198.18.${Math.floor(index / 254)}.${1 + (index % 254)}`;
+    if (!used.has(address)) yield address;
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * The simulated world: machines that run the real programs in one process, on one seed. It has no socket, thread, file or timer of the
+ * real machine, and its time passes only in `pass`, `until` and the commands that wait.
+ */
+import { createMachine, type Machine, type MachineSettings, type WorldParts } from './machine.ts';
+import { createNetwork } from './network/network.ts';
+import { createScheduler } from './scheduler.ts';
+import { seededRandom } from './seeded-random.ts';
+import { createServers } from './servers.ts';
+
+/** Every world begins at this time, so that a seed always leads to the same logs. */
+export const beginning = Date.UTC(2026, 0, 1);
+
+export interface World extends WorldParts {
+  readonly machines: readonly Machine[];
+  /** The machine is on, and its disk is empty. */
+  addMachine(settings: MachineSettings): Machine;
+  /** True time. */
+  readonly now: () => number;
+  pass(ms: number): Promise<void>;
+  /** Lets time pass until the condition holds after an event. Rejects if it does not in time. */
+  until(holds: () => boolean, withinMs: number): Promise<void>;
+}
+
+export interface WorldOptions {
+  readonly seed: number;
+  /** Default: the machines have no command line, and run only the code that is passed to them. */
+  readonly commandLine?: WorldParts['commandLine'];
+}
+
+const noCommandLine = (): Promise<void> => Promise.reject(new Error('this world was created without a command line'));
+
+export function createWorld({ seed, commandLine = noCommandLine }: WorldOptions): World {
+  const scheduler = createScheduler(beginning);
+  const { now } = scheduler;
+  const parts = {
+    seed,
+    commandLine,
+    scheduler,
+    network: createNetwork({ scheduler, seed }),
+    servers: createServers(seededRandom(seed, 'servers')),
+  };
+  const machines: Machine[] = [];
+  return {
+    ...parts,
+    machines,
+    now,
+    addMachine(settings) {
+      const machine = createMachine(parts, settings);
+      machines.push(machine);
+      return machine;
+    },
+    pass: async (ms) => void (await scheduler.runUntil(now() + ms)),
+    async until(holds, withinMs) {
+      if (!(await scheduler.runUntil(now() + withinMs, holds))) throw new Error(`not within ${withinMs} simulated milliseconds: ${holds}`);
+    },
+  };
+}

@@ -1,0 +1,40 @@
+/** The files of a host: the part of `node:fs` that the program uses, under the same names. */
+import fs from 'node:fs';
+
+type Calls =
+  | 'accessSync'
+  | 'chmodSync'
+  | 'closeSync'
+  | 'copyFileSync'
+  | 'createReadStream'
+  | 'existsSync'
+  | 'fstatSync'
+  | 'fsyncSync'
+  | 'lchownSync'
+  | 'linkSync'
+  | 'lstatSync'
+  | 'mkdirSync'
+  | 'mkdtempSync'
+  | 'openSync'
+  | 'readFileSync'
+  | 'readSync'
+  | 'readdirSync'
+  | 'readlinkSync'
+  | 'realpathSync'
+  | 'renameSync'
+  | 'rmSync'
+  | 'rmdirSync'
+  | 'statSync'
+  | 'symlinkSync'
+  | 'truncateSync'
+  | 'watch'
+  | 'writeFileSync'
+  | 'writeSync';
+
+type BackgroundCalls = 'appendFile' | 'lstat' | 'mkdir' | 'open' | 'readFile' | 'readdir' | 'rename' | 'rm' | 'stat';
+
+export interface Files extends Pick<typeof fs, Calls> {
+  readonly promises: Pick<typeof fs.promises, BackgroundCalls>;
+}
+
+export const machineFiles: Files = fs;

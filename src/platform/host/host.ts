@@ -1,0 +1,27 @@
+/**
+ * Everything outside that a program uses. A host is a plain value that is passed down from the start: the machine (`machine.ts`), or a
+ * process in the simulated world (`cli/simulation/world`). A function that needs only one part receives only that part.
+ */
+import type { Files } from './files.ts';
+import type { Network } from './network.ts';
+import type { Randomness } from './randomness.ts';
+import type { System } from './system.ts';
+import type { Time } from './time.ts';
+
+export interface Host {
+  /** The host name. */
+  readonly name: string;
+  /** The environment variables of the process. */
+  readonly env: NodeJS.ProcessEnv;
+  readonly system: System;
+  readonly time: Time;
+  readonly randomness: Randomness;
+  readonly files: Files;
+  /** The folder for temporary files. */
+  readonly temporaryFolder: () => string;
+  /** Removes a file or a folder when the process ends, unless it is killed. Returns a function that removes it earlier. */
+  readonly removeAtExit: (path: string) => () => Promise<void>;
+  readonly network: Network;
+  /** Whether work may move to worker threads. A thread has the machine as its host. */
+  readonly hasThreads: boolean;
+}
