@@ -8,6 +8,7 @@
  *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
  *     npm run torture -- peers [--seeds 5000] [--seed N]                      overwatches that share their intent, in virtual time
+ *     npm run torture -- power [--rounds 1000] [--seed N]                     power losses in the simulated world
  *     npm run torture -- recovery [--rounds 20] [--seed N]                    overwatches that are wiped, restored, replaced and moved
  *     npm run torture -- mutations [--count N] [--seed N] [--report FILE]     every slip in the examples; fails with --unguarded
  *     npm run torture -- soak [--seconds 3600] [--seed N]                     memory under flapping servers, reloads and dashboards
@@ -22,6 +23,7 @@ import { parseArgs } from 'node:util';
 import { playGossipCampaign } from '../simulation/gossip/campaign.ts';
 import type { ScenarioFigures } from '../simulation/gossip/scenario.ts';
 import { playPeersCampaign } from '../simulation/peers/campaign.ts';
+import { playPowerCuts } from '../simulation/power-cuts/campaign.ts';
 import { playCampaign } from './campaign.ts';
 import { playDnsCampaign } from './dns.ts';
 import { explainAnswers, figuresTable } from './explain/campaign.ts';
@@ -63,6 +65,7 @@ const named = [
   'mutations',
   'packages',
   'peers',
+  'power',
   'properties',
   'recovery',
   'soak',
@@ -138,6 +141,10 @@ if (campaign === 'peers') {
   await part(`${seeds} groups of overwatches in virtual time, from --seed ${seed}`, () =>
     playPeersCampaign({ seeds, firstSeed: seed, onSeed }),
   );
+}
+if (campaign === 'power') {
+  const losses = whole('rounds', 1_000);
+  await part(`${losses} power losses in the simulated world, --seed ${seed}`, () => playPowerCuts({ seed, losses, onStep: say }));
 }
 if (campaign === 'recovery') {
   for (let played = seed; played < seed + whole('rounds', 20); played += 1)

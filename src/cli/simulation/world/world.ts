@@ -9,7 +9,7 @@ import { seededRandom } from './seeded-random.ts';
 import { createServers } from './servers.ts';
 
 /** Every world begins at this time, so that a seed always leads to the same logs. */
-export const beginning = Date.UTC(2026, 0, 1);
+const beginning = Date.UTC(2026, 0, 1);
 
 export interface World extends WorldParts {
   readonly machines: readonly Machine[];

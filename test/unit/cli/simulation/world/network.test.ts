@@ -190,12 +190,12 @@ test('a client judges the dates of a certificate by its own clock', async () => 
 
 test('an HTTP server starts no real timer, and dates its responses by the simulated clock', async () => {
   const { world, client, server } = twoMachines();
-  let timers = 0;
-  const hook = createHook({ init: (_id, type) => (timers += Number(type === 'Timeout')) }).enable();
+  const timers: unknown[] = [];
+  const hook = createHook({ init: (_id, type) => type === 'Timeout' && timers.push(new Error().stack) }).enable();
   const http = createHttpServer((_request, response) => response.end());
   server.network.adopt(http, 'api').listen({ port: 80 });
   const [response] = await world.finish(once(client.network.request(new URL(`http://${addressB}`), {}, () => {}).end(), 'response'));
   hook.disable();
   assert.equal(response.headers.date, 'Thu, 01 Jan 2026 00:00:00 GMT');
-  assert.equal(timers, 0);
+  assert.deepEqual(timers, []);
 });
