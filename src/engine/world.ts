@@ -1,7 +1,4 @@
-/**
- * The environment of the engine: clock, random number source and log. A live node, the simulator and replay differ
- * only in this.
- */
+/** The environment of the engine: clock, random number source and log. A live node and a replay differ only in this. */
 
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import type { QueryMix } from '../projections/clients/query-mix.ts';

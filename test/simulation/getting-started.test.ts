@@ -25,7 +25,7 @@ test('prints the records for the parent zone that the manual shows', () => {
 
 test('gives the new overwatch the agents and the zone key of the lost one', async () => {
   assert.deepEqual(await installation.answered('ns1'), webAddresses);
-  const first = outputs.find((output) => output.includes(' DS '));
+  const first = outputs.find((output) => output.includes(' IN DS '));
   assert.equal(await installation.run('ns1', `dnssec ds --zone ${zone}`), first);
 });
 

@@ -191,6 +191,8 @@ test('a client judges the dates of a certificate by its own clock', async () => 
 test('an HTTP server starts no real timer, and dates its responses by the simulated clock', async () => {
   const { world, client, server } = twoMachines();
   const timers: unknown[] = [];
+  // The test runner starts a timer when a test first waits.
+  await world.finish(Promise.resolve());
   const hook = createHook({ init: (_id, type) => type === 'Timeout' && timers.push(new Error().stack) }).enable();
   const http = createHttpServer((_request, response) => response.end());
   server.network.adopt(http, 'api').listen({ port: 80 });
