@@ -37,7 +37,7 @@ export function sectionsOf(page: string, first: string, end?: string): string {
   return text.slice(from, to === -1 ? undefined : to);
 }
 
-const wordsOf = (line: string) => Array.from(line.matchAll(/"([^"]*)"|\S+/g), ([word, quoted]) => quoted ?? word);
+export const wordsOf = (line: string) => Array.from(line.matchAll(/"([^"]*)"|\S+/g), ([word, quoted]) => quoted ?? word);
 
 export type Installation = ReturnType<typeof createInstallation>;
 

@@ -50,6 +50,7 @@ export function adoptServer<Adopted extends Server>(own: ProcessOnNetwork, serve
   };
 
   function listen(options: ListenOptions, onListening?: () => void): Adopted {
+    assert(typeof options === 'object', 'a simulated server takes its address as options');
     if (own.lifetime.isEnded()) return server;
     const bound = bind(own, options, listener, trafficOf[name]);
     if (!(bound instanceof Error)) binding = bound;

@@ -3,37 +3,18 @@
  * repetition that makes them agree, with one effect on each.
  */
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { type Operator, operatorAt, writeSettings } from './operator.ts';
-import { type Trio, threeOverwatches } from './three-overwatches.ts';
+import { before, test } from 'node:test';
+import { threeOverwatches } from './overwatches.ts';
 
 const service = 'app.example.com';
-const set = ['overrides', 'set', service, '192.0.2.7', 'down', '--reason', 'disk is dying'];
-
-let trio: Trio;
-let operator: Operator;
-let urls: readonly string[];
-before(async () => {
-  trio = await threeOverwatches(
-    ['127.0.0.51', '127.0.0.52', '127.0.0.53'],
-    [
-      'regions:',
-      '  - name: eu',
-      '    servers:',
-      `      - { service: ${service}, address: 192.0.2.7, port: 80 }`,
-      `      - { service: ${service}, address: 192.0.2.8, port: 80 }`,
-      'domains:',
-      `  - { name: ${service}, regions: [eu], answers: all }`,
-    ],
-    // No packet is sent to the documentation addresses.
-    ['validation: { enabled: false }'],
-  );
-  urls = trio.members.map(({ url }) => url);
-  await writeSettings(trio.folder, ['contexts:', `  production: { endpoints: [${urls.join(', ')}], timeout: 5s }`]);
-  operator = operatorAt(trio.folder);
-  await Promise.all(trio.members.map(({ start }) => start()));
-});
-after(() => trio?.remove());
+const [a, b] = ['192.0.2.7', '192.0.2.8'];
+const set = `overrides set ${service} ${a} down --reason "disk is dying"`;
+const names = `
+regions: [{ name: eu, servers: [${[a, b].map((address) => `{ service: ${service}, address: ${address}, port: 80 }`)}] }]
+domains: [{ name: ${service}, regions: [eu], answers: all }]`;
+const { members, opengslb, startAll, start, kill } = threeOverwatches(names);
+const urls = members.map(({ url }) => url);
+before(startAll);
 
 interface Results {
   readonly key: string;
@@ -46,8 +27,8 @@ interface Results {
 }
 
 /** Sends a change and returns the result of each node. */
-async function sendChange(...args: readonly string[]) {
-  const { code, stdout, stderr } = await operator.run(...args, '--json');
+async function sendChange(args: string) {
+  const { code, stdout, stderr } = await opengslb(`${args} --json`);
   const { key, results } = JSON.parse(stdout) as Results;
   assert.deepEqual(
     results.map(({ endpoint }) => endpoint),
@@ -66,7 +47,7 @@ interface All {
 }
 
 async function compare() {
-  const { code, stdout, stderr } = await operator.run('status', '--all', '--json');
+  const { code, stdout, stderr } = await opengslb('status --all --json');
   const { nodes, differences } = JSON.parse(stdout) as All;
   return {
     code,
@@ -79,13 +60,13 @@ async function compare() {
 
 /** The idempotency keys of all overrides that a node recorded. */
 async function keysAt(url: string): Promise<readonly string[]> {
-  const { stdout } = await operator.run('events', 'tail', '--api', url, '--from', '1', '--type', 'override.set', '--json');
+  const { stdout } = await opengslb(`events tail --api ${url} --from 1 --type override.set --json`);
   const lines = stdout.split('\n').filter((line) => line !== '');
   return lines.map((line) => (JSON.parse(line) as { request: { key: string } }).request.key);
 }
 
 test('repeats a change that failed on one of three nodes, with one effect on each', async () => {
-  const [first, , third] = trio.members;
+  const [first, , third] = members;
   const agreeing = await compare();
   assert.deepEqual(
     [agreeing.code, agreeing.seen, agreeing.differences],
@@ -94,8 +75,8 @@ test('repeats a change that failed on one of three nodes, with one effect on eac
   );
   for (const sentence of agreeing.unsigned) assert.match(sentence ?? '', /DNSSEC is disabled/);
 
-  await third.kill();
-  const { code, key, stderr, outcomes } = await sendChange(...set);
+  await kill(third.host);
+  const { code, key, stderr, outcomes } = await sendChange(set);
   assert.deepEqual([code, outcomes], [1, ['set: down', 'set: down', 'unreachable']]);
   assert.match(key, /^[0-9a-f-]{36}$/);
   assert.match(stderr, /change failed on 1 of 3 nodes/);
@@ -104,7 +85,7 @@ test('repeats a change that failed on one of three nodes, with one effect on eac
   assert.deepEqual([without.code, without.seen, without.differences], [3, ['overwatch-1', 'overwatch-2', 'unreachable'], []]);
   assert.match(without.stderr, /1 of 3 nodes are unreachable or not ready/);
 
-  await third.start();
+  await start(third.host);
   const [one, two, three] = urls;
   const apart = await compare();
   assert.deepEqual([apart.code, apart.seen], [4, ['overwatch-1', 'overwatch-2', 'overwatch-3']]);
@@ -126,43 +107,43 @@ test('repeats a change that failed on one of three nodes, with one effect on eac
       ],
     },
   ]);
-  const words = await operator.run('status', '--all');
+  const words = await opengslb('status --all');
   assert.equal(words.code, 4);
   assert.match(words.stderr, /what to do: a node missed a change: run "opengslb sync"/);
   assert.match(words.stdout, new RegExp(`answer ${service} .*192\\.0\\.2\\.8 +${one} ${two}\n +192\\.0\\.2\\.7 192\\.0\\.2\\.8 +${three}`));
 
-  const again = await sendChange(...set, '--key', key);
+  const again = await sendChange(`${set} --key ${key}`);
   assert.deepEqual([again.code, again.outcomes], [0, ['already set: down', 'already set: down', 'set: down']], again.stderr);
   const agreed = await compare();
   assert.deepEqual([agreed.code, agreed.differences], [0, []], agreed.stderr);
 
   // A node remembers executed commands after a crash, and an idempotency key is valid for one change only.
-  await first.kill();
-  await first.start();
-  const repeated = await sendChange(...set, '--key', key);
+  await kill(first.host);
+  await start(first.host);
+  const repeated = await sendChange(`${set} --key ${key}`);
   assert.deepEqual([repeated.code, repeated.outcomes], [0, ['already set: down', 'already set: down', 'already set: down']]);
-  const other = await sendChange(...set.with(3, '192.0.2.8'), '--key', key);
+  const other = await sendChange(`${set.replace(a, b)} --key ${key}`);
   assert.deepEqual([other.code, other.outcomes], [1, ['rejected', 'rejected', 'rejected']]);
   for (const url of urls) assert.deepEqual(await keysAt(url), [key], `${url} recorded it once`);
 });
 
 test('sync repeats a change on a node that was down', async () => {
-  const [, , third] = trio.members;
-  await third.kill();
-  await sendChange('overrides', 'clear', service, '192.0.2.7', '--reason', 'new disk');
-  await sendChange('drain', service, '192.0.2.8', '--reason', 'kernel update');
-  await third.start();
+  const [, , third] = members;
+  await kill(third.host);
+  await sendChange(`overrides clear ${service} 192.0.2.7 --reason "new disk"`);
+  await sendChange(`drain ${service} 192.0.2.8 --reason "kernel update"`);
+  await start(third.host);
   assert.equal((await compare()).code, 4);
 
-  const preview = await operator.run('sync', '--dry-run');
+  const preview = await opengslb('sync --dry-run');
   assert.equal(preview.code, 4, preview.stderr);
   assert.match(
     preview.stdout,
     new RegExp(`${third.url}.* override\\.cleared ${service} +missed\n${third.url}.* override\\.set ${service} +missed\n`),
   );
-  const synced = await operator.run('sync');
+  const synced = await opengslb('sync');
   assert.deepEqual([synced.code, synced.stdout.match(/repeated/g)?.length], [0, 2], synced.stderr);
   const agreed = await compare();
   assert.deepEqual([agreed.code, agreed.differences], [0, []], agreed.stderr);
-  assert.match((await operator.run('sync')).stdout, /no change is missing on 3 nodes/);
+  assert.match((await opengslb('sync')).stdout, /no change is missing on 3 nodes/);
 });
