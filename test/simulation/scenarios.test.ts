@@ -83,6 +83,12 @@ test('an overwatch starts again on a full disk, with a clock that was set back',
   assert.match(linesOf(report).at(-1) ?? '', /connection refused/);
 });
 
+test('drains of one agent may overlap', async () => {
+  const agents = [{ name: 'web-1', region: 'europe', backends: [{ service, address: '10.0.0.1', port: 80 }] }];
+  const steps = ['5s', '10s'].map((at) => ({ at, for: '10s', drain: 'web-1' }));
+  assert.deepEqual((await run({ duration: '30s', overwatches: 1, agents, steps })).violations, []);
+});
+
 describe('the configuration of a user', () => {
   const secret = 'a secret of this user';
   const check = { type: 'https', ca_path: '/missing/ca.pem', headers: { Authorization: secret } };

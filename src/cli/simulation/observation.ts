@@ -27,7 +27,7 @@ export interface ObservedServer {
   readonly leavesWithinMs: number;
   readonly returnsWithinMs: number;
   readonly status: EffectiveStatus;
-  /** For how long the answer has not contained it. */
+  /** For how long the answer has had healthy servers, and not this one. */
   readonly absentForMs: number;
   /** For how long its agent has drained it and was connected to this overwatch; 0: it does not drain, or is not connected. */
   readonly drainedForMs: number;
@@ -118,7 +118,7 @@ export function createObserver(options: ObserverOptions): Observer {
     // An overwatch that reaches no server leaves the lease to another one.
     const roles = overwatches
       .filter(({ isRunning }) => isRunning)
-      .map((overwatch) => (reachesServers(overwatch) ? zone?.roleOf(overwatch) : 'standby'));
+      .map((overwatch) => (reachesServers(overwatch) ? zone?.roleOf(overwatch.name) : 'standby'));
     return roles.includes('writer') && !roles.includes('blocked');
   };
   const overrideKey = (overwatch: string, { service, address }: Pick<SetOverride, 'service' | 'address'>) =>
@@ -172,6 +172,8 @@ export function createObserver(options: ObserverOptions): Observer {
       const answer = overwatch.answerOf(service);
       if (state === undefined || answer === undefined) return undefined;
       const answered = new Set(observedFamilies.flatMap((family) => answeredAddresses(answer.families[family])));
+      // While no server is healthy, the fallback of the writer may differ from that of this overwatch.
+      const isHealthy = answer.families.A?.tier === 'healthy';
       const observed = answer.candidates
         .flatMap((candidate) => candidate.servers)
         .map(({ server, effectiveStatus: status }): ObservedServer => {
@@ -185,7 +187,7 @@ export function createObserver(options: ObserverOptions): Observer {
           const drainedForMs = now() - (drains.get(`${name} ${server.agent}`) ?? now());
           const endpoint = endpointText(address, port);
           const brokenForMs = durationMs(`${timeoutMs} ${endpoint} fails`, servers.conditionOf(server, timeoutMs) === 'fails');
-          const absentForMs = durationMs(`${name} ${service} has no ${endpoint}`, !answered.has(address));
+          const absentForMs = durationMs(`${name} ${service} has no ${endpoint}`, isHealthy && !answered.has(address));
           return { address, port, condition, forMs, brokenForMs, absentForMs, drainedForMs, ...limitsOf(state, server), status, override };
         });
       // An overwatch that is cut off does not know since when a server has failed.

@@ -26,19 +26,21 @@ export function createScenarioAgent(machine: Machine, configuration: Configurati
   const socket = controlPath(configuration.agent as AgentSettings);
   const request = async (message: ControlRequest): Promise<void> =>
     void (await child.run((_agent, io) => requestAgentStatus(io, socket, message)));
+  const isDraining = (): boolean => (child.running()?.status().drains.length ?? 0) > 0;
   return {
     name: machine.name,
     get isRunning() {
       return child.running() !== undefined;
     },
     get isDraining() {
-      return (child.running()?.status().drains.length ?? 0) > 0;
+      return isDraining();
     },
     start: child.start,
     crash: child.kill,
     async drain(reason) {
       await request({ command: 'drain-on', service: null, reason });
-      return () => request({ command: 'drain-off', service: null });
+      // An overlapping step may have ended it, or the agent did not run at the beginning.
+      return async () => (isDraining() ? request({ command: 'drain-off', service: null }) : undefined);
     },
   };
 }

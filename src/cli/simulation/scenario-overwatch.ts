@@ -30,8 +30,6 @@ export interface ScenarioOverwatch {
   readonly state: State | undefined;
   /** When its last start ended; true time. */
   readonly startedAt: number;
-  /** How far its system clock is ahead. */
-  readonly clockOffsetMs: number;
   /** The last start at which event times did not continue, because the system clock had been set; true time. 0: there was none. */
   readonly clockJumpedAt: number;
   /** Undefined: the service is unknown, or the node does not run. */
@@ -62,7 +60,7 @@ const applyMsMax = 60_000;
 
 export function createScenarioOverwatch({ world, machine, configuration, changed }: ScenarioOverwatchOptions): ScenarioOverwatch {
   const { name } = machine;
-  const times = { startedAt: 0, clockOffsetMs: 0, clockJumpedAt: 0 };
+  const times = { startedAt: 0, clockJumpedAt: 0 };
   const diskClearers = new Set<() => void>();
   let answers: Answers | undefined;
   /** How far event times are ahead. */
@@ -98,9 +96,6 @@ export function createScenarioOverwatch({ world, machine, configuration, changed
     get startedAt() {
       return times.startedAt;
     },
-    get clockOffsetMs() {
-      return times.clockOffsetMs;
-    },
     get clockJumpedAt() {
       return times.clockJumpedAt;
     },
@@ -117,10 +112,7 @@ export function createScenarioOverwatch({ world, machine, configuration, changed
       diskClearers.add(clear);
       return clear;
     },
-    stepClock(byMs) {
-      times.clockOffsetMs += byMs;
-      machine.stepClock(byMs);
-    },
+    stepClock: machine.stepClock,
     execute: (command, actor) => child.run(({ engine }) => engine.execute({ command, actor })),
     applyTtl: async (ttl) =>
       (await child.run((_overwatch, io) =>

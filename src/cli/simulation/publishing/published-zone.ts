@@ -6,11 +6,9 @@ import { createServer as createHttpServer, type Server as HttpServer } from 'nod
 import { createServer, type Server, type Socket } from 'node:net';
 import { type Name, nameOf } from '../../../dns/protocol/names.ts';
 import { numbers16 } from '../../../dns/update/message.ts';
-import { fudgeSeconds } from '../../../dns/update/tsig.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { ports, zoneKey } from '../node-configurations.ts';
 import { leaseStoreParty, type Parties, zoneParty } from '../parties.ts';
-import type { ScenarioOverwatch } from '../scenario-overwatch.ts';
 import type { World } from '../world/world.ts';
 import { createEtcd } from './etcd.ts';
 import { createUpdatableZone } from './nameserver.ts';
@@ -21,10 +19,8 @@ export interface PublishedZone {
    *     both                                                                     writer
    *     the lease store only                                                     blocked: it may have the lease, and write nothing
    *     any other                                                                standby
-   *
-   * The zone takes no update whose signature has a wrong time.
    */
-  roleOf(overwatch: Pick<ScenarioOverwatch, 'name' | 'clockOffsetMs'>): 'writer' | 'blocked' | 'standby';
+  roleOf(overwatch: string): 'writer' | 'blocked' | 'standby';
   addressesOf(name: string): readonly string[];
   /** The nameserver holds the updates of this overwatch back until the returned function is called. */
   delayUpdates(overwatch: string): () => void;
@@ -60,9 +56,9 @@ export function startPublishedZone(world: World, parties: Parties, isConditional
   listen(leaseStoreParty, ports.etcd, etcdServer);
 
   return {
-    roleOf({ name, clockOffsetMs }) {
+    roleOf(name) {
       if (!world.network.isOpen(name, leaseStoreParty, 'api')) return 'standby';
-      const isOnTime = !delayed.has(parties.addressOf(name)) && Math.abs(clockOffsetMs) < 1_000 * fudgeSeconds;
+      const isOnTime = !delayed.has(parties.addressOf(name));
       return isOnTime && world.network.isOpen(name, zoneParty, 'dns') ? 'writer' : 'blocked';
     },
     addressesOf: nameserver.addressesOf,
