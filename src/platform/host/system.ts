@@ -4,7 +4,6 @@ import { resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import type { NotifySocket } from '../../native/notify-socket.ts';
 import { readControlFile } from '../control-groups.ts';
-import { connectSupervisor } from './supervisor-socket.ts';
 
 /** The bytes of a file, or why it cannot be read. */
 export type FileContent =
@@ -46,6 +45,7 @@ export const machineSystem: System = {
   isTerminal: isatty,
   pipes: new Map(),
   openFilesLimit: () => openFilesLimitIn(readControlFile('/proc/self/limits')),
-  connectSupervisor,
+  // Loaded here, so that commands start without the modules for native code and threads.
+  connectSupervisor: async (address, warn) => (await import('./supervisor-socket.ts')).connectSupervisor(address, warn),
   monotonicUs: () => process.hrtime.bigint() / 1_000n,
 };

@@ -138,9 +138,11 @@ function isOfTypes({ importClause }: ts.ImportDeclaration): boolean {
 }
 
 test('does not load node modules for version and status', () => {
-  const version = loadedBy('src/cli/main.ts', 'src/cli/commands/version.ts');
-  for (const heavy of ['zod', 'yaml', 'src/cli/client/client.ts']) assert(!version.has(heavy), `version loads ${heavy}`);
-  const status = loadedBy('src/cli/main.ts', 'src/cli/commands/inspect/status.ts');
+  const entry = ['src/cli/main.ts', 'src/cli/machine-command-line.ts'];
+  const version = loadedBy(...entry, 'src/cli/commands/version.ts');
+  for (const heavy of ['zod', 'yaml', 'node:worker_threads', 'src/cli/client/client.ts'])
+    assert(!version.has(heavy), `version loads ${heavy}`);
+  const status = loadedBy(...entry, 'src/cli/commands/inspect/status.ts');
   assert(status.has('zod') && status.has('src/cli/client/client.ts'), 'what is loaded is not found');
   const heavies = [
     'classic-level',
