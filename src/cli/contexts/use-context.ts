@@ -101,14 +101,24 @@ function selects(io: Io, text: string, name: string, path: string, environment: 
 function replaceFile(io: Io, path: string, text: string): void {
   const exists = io.files.existsSync(path);
   const target = exists ? io.files.realpathSync(path) : path;
-  makeSyncedFolder(io.files, dirname(target));
+  ignoreUnsupportedSync(() => makeSyncedFolder(io.files, dirname(target)));
   const temporary = `${target}.${io.randomness.uuid()}`;
   try {
     io.files.writeFileSync(temporary, '', { mode: 0o600, flag: 'wx' });
     fillSynced(io.files, temporary, text, exists ? io.files.statSync(target).mode & 0o777 : 0o600);
-    renameSynced(io.files, temporary, target);
+    ignoreUnsupportedSync(() => renameSynced(io.files, temporary, target));
   } catch (error) {
     io.files.rmSync(temporary, { force: true });
     throw error;
+  }
+}
+
+/** Some file systems for home folders, such as the shared folders of virtual machines, cannot sync a folder. The change is made anyway. */
+function ignoreUnsupportedSync(change: () => void): void {
+  try {
+    change();
+  } catch (error) {
+    const { code, syscall } = error as NodeJS.ErrnoException;
+    if (syscall !== 'fsync' || (code !== 'EINVAL' && code !== 'ENOTSUP')) throw error;
   }
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { lstatSync, readdirSync, readFileSync, renameSync, statSync, symlinkSync } from 'node:fs';
+import { fstatSync, lstatSync, readdirSync, readFileSync, renameSync, statSync, symlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { useContext } from '../../../../src/cli/contexts/use-context.ts';
@@ -35,6 +35,20 @@ test('keeps a symbolic link', (context) => {
   useContext(machineIo, path, 'two', environment);
   assert(lstatSync(path).isSymbolicLink());
   assert.match(readFileSync(target, 'utf8'), /^context: two\n/);
+});
+
+test('needs no file system that can sync folders, but reports a failing disk', (context) => {
+  const { write, path, environment } = settingsFolder(context);
+  const failingWith = (code: string) => {
+    const fsyncSync = (descriptor: number) => {
+      if (fstatSync(descriptor).isDirectory()) throw Object.assign(new Error(code), { code, syscall: 'fsync' });
+    };
+    return { ...machineIo, files: { ...machineIo.files, fsyncSync } };
+  };
+  write(contexts);
+  useContext(failingWith('EINVAL'), path, 'two', environment);
+  assert.match(readFileSync(path, 'utf8'), /^context: two\n/);
+  assert.throws(() => useContext(failingWith('EIO'), path, 'one', environment), /EIO/);
 });
 
 const refused: readonly (readonly [name: string, text: string, error: RegExp])[] = [
