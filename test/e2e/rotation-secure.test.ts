@@ -53,9 +53,7 @@ it('a key rotation keeps all answers secure at every time, for every resolver', 
     await Promise.all(started.map((server) => server.end('SIGTERM')));
     await rm(folder, { recursive: true, force: true });
   });
-  const parent = keep(
-    await startParentZone({ folder: join(folder, 'parent'), zone: 'test', children: [zone], servers: 1, dsTtlSeconds: 4 }, {}),
-  );
+  const parent = keep(await startParentZone({ folder: join(folder, 'parent'), zone: 'test', children: [zone], dsTtlSeconds: 4 }, {}));
   await writeFile(join(folder, 'config.yaml'), configuration(join(folder, 'data'), parent.ports[0]), { mode: 0o600 });
   const { apiUrl, dnsPort } = keep(await startOverwatchProcess(join(folder, 'config.yaml')));
   const [{ ds_record: firstDs }] = (await api<{ ds_records: { ds_record: string }[] }>(`${apiUrl}/dnssec/ds`)).body.ds_records;

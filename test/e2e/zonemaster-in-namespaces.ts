@@ -30,7 +30,7 @@ await peers.start(second);
 await peers.send(second, 'PUT', `/overrides/${www}/10.30.0.1`, { action: 'drain', reason: 'maintenance' });
 
 const dataOf = (record: string) => record.trim().replace(/^.* DS /, '');
-const times = { servers: 1, ttlSeconds: 3_600, dsTtlSeconds: 3_600 };
+const times = { ttlSeconds: 3_600, dsTtlSeconds: 3_600 };
 const nameservers = { ns1: addressesOf(first), ns2: addressesOf(second) };
 const parent = await startParentZone(
   { ...times, folder: join(folder, 'parent'), zone: 'world', children: [zone], nameservers, machine: parentServer },

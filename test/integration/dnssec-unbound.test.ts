@@ -271,7 +271,7 @@ describe("unbound with this server's DS, and child zones on NSD", { skip: skipBe
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'opengslb-children-'));
     others = await Promise.all(
-      children.map((zone) => startParentZone({ folder: join(folder, zone), zone, children: [], servers: 1, dsTtlSeconds: 2 }, {})),
+      children.map((zone) => startParentZone({ folder: join(folder, zone), zone, children: [], dsTtlSeconds: 2 }, {})),
     );
     const [right, both] = others.map(({ anchor }) => dsRecord(anchor));
     const vouching: Readonly<Record<(typeof children)[number], readonly object[]>> = {

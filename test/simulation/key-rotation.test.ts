@@ -100,8 +100,8 @@ test('reports the missing DS record when the parent is inactive', async () => {
 
 test('keeps all answers secure in every stage, with any records that a cache can hold', async () => {
   await reaches(punctual, 'active');
+  for (const assertSecure of validators) await assertSecure();
   for (const zone of [punctual, late])
     assert.deepEqual([...seen.get(zone)], ['active', 'active published', 'active announced', 'active trusted', 'retiring active']);
-  for (const assertSecure of validators) await assertSecure();
   assert.match(await operator.dig('ns1', punctual, 'DNSKEY'), /^\S{88}$/);
 });

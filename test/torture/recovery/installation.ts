@@ -37,7 +37,7 @@ export async function install() {
   for (const seat of seats) setClock(seat, '+0');
 
   const nameservers = {};
-  const ofParent = { folder: '/run/parent', zone: 'test', children: [zone], servers: 1, dsTtlSeconds: ttlSeconds.keys, nameservers };
+  const ofParent = { folder: '/run/parent', zone: 'test', children: [zone], dsTtlSeconds: ttlSeconds.keys, nameservers };
   const parent = await startParentZone(ofParent, {});
   let ds: readonly string[] = [];
 
