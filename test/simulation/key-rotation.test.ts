@@ -32,7 +32,7 @@ async function shown(zone: string) {
   for (const [name, stages] of seen) stages.add(stagesOf(name));
   return { ...status.zones.find((each) => each.zone === zone), keys: keysOf(zone), stages: stagesOf(zone) };
 }
-const reaches = (zone: string, stages: string) => eventually(async () => assert.equal((await shown(zone)).stages, stages), 300_000);
+const reaches = (zone: string, stages: string) => eventually(async () => assert.equal((await shown(zone)).stages, stages), 400_000);
 const dsByHand = async (zone: string) => (await run('ns1', `dnssec ds --zone ${zone}`)).match(/(?<= IN DS ).*/g) ?? [];
 const metrics = async () => (await operator.request('ns1', 'http://127.0.0.1:9090/metrics')).body;
 

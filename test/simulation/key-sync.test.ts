@@ -26,7 +26,7 @@ const stagesOf = async (host: HostName) => (await statusOf(host)).keys.map(({ ke
 const reach = (stages: string, which: readonly HostName[] = members) =>
   eventually(async () => {
     for (const host of which) assert.equal(await stagesOf(host), stages, host);
-  }, 300_000);
+  }, 400_000);
 
 async function signers(host: HostName): Promise<number[]> {
   const { answers = [] } = decode(await operator.packetOf(host, `app.${zone}`, 'A'));

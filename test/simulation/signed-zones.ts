@@ -13,8 +13,8 @@ import { addresses, type HostName } from './installation.ts';
 import { configFile, dataFolder, exchange, type Operator } from './operator.ts';
 
 export const parentServers = ['203.0.113.1', '203.0.113.2'];
-/** The DS record lives longest, so that a wait with another TTL is too short. */
-const ttlSeconds = { address: 20, apex: 30, dnskey: 40, text: 50, ds: 90 };
+/** The DS record outlives all other waits of a rotation together, so that a wait with another TTL is too short. */
+const ttlSeconds = { address: 20, apex: 30, dnskey: 40, text: 50, ds: 180 };
 
 /** The file of an overwatch without agents. `peers`: as `peerEntry` returns them. */
 export const overwatchText = (host: HostName, zones: readonly string[], peers: readonly string[]) => `
