@@ -10,6 +10,7 @@ import { decide } from '../../src/commands/decide.ts';
 import { guard } from '../../src/commands/guard.ts';
 import { trialOf, trialSample } from '../../src/commands/trial/trial.ts';
 import { trialRejection } from '../../src/commands/trial/trial-guard.ts';
+import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
 import { createTrialChecks } from '../../src/inputs/health/servers/trial-checks.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { at, changing, checked, configurationOf, configured, order, stateOf } from '../support/given.ts';
@@ -59,7 +60,8 @@ async function measure(names, each) {
     const planning = guardSeconds((planned) => (plan = planned)) - guardSeconds(undefined);
     const [sample, sampling] = cpuOf(() => trialSample(plan));
     const startedAt = performance.now();
-    const found = await createTrialChecks(machine.time, { current: new Map() })(plan.configuration, sample, new AbortController().signal);
+    const tryChecks = createTrialChecks(machine.time, { current: new Map() }, createChecks);
+    const found = await tryChecks(plan.configuration, sample, new AbortController().signal);
     const checking = (performance.now() - startedAt) / 1_000;
     const [rejection, judging] = cpuOf(() => trialRejection(plan, trialOf(plan, found)));
     const own = planning + sampling + judging;

@@ -4,13 +4,9 @@ import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it, test } from 'node:test';
-import {
-  createSyncedPositionFile,
-  damagedAt,
-  readSyncedPosition,
-  syncedPositionFileName,
-} from '../../../src/engine/log/level-integrity.ts';
+import { createSyncedPositionFile, damagedAt, readSyncedPosition } from '../../../src/engine/log/level-integrity.ts';
 import { openLevelLog } from '../../../src/engine/log/level-log.ts';
+import { syncedPositionFileName } from '../../../src/engine/log/log-file-names.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { a, checked } from '../../support/given.ts';
 
