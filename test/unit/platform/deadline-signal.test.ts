@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -7,9 +8,10 @@ import { deadlineSignal } from '../../../src/platform/deadline-signal.ts';
 import { machine } from '../../../src/platform/host/machine.ts';
 import { until } from '../../support/until.ts';
 
+setFlagsFromString('--expose-gc');
+const collect = runInNewContext('gc');
+
 test('a deadline expires after a garbage collection', async () => {
-  setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc');
   let hasExpired = false;
   deadlineSignal(machine.time, 200, new AbortController().signal).addEventListener('abort', () => (hasExpired = true));
   await setImmediate();
@@ -22,4 +24,19 @@ test('a deadline aborts with the other signal', () => {
   const deadline = deadlineSignal(machine.time, 60_000, controller.signal);
   controller.abort('stopped');
   assert.equal(deadline.reason, 'stopped');
+});
+
+test('a deadline is aborted from the start if the other signal is', () => {
+  assert.equal(deadlineSignal(machine.time, 60_000, AbortSignal.abort('stopped')).reason, 'stopped');
+});
+
+test('an expired deadline leaves nothing in memory, although it has a listener', async () => {
+  const { signal } = new AbortController();
+  const deadline = new WeakRef(deadlineSignal(machine.time, 1, signal));
+  deadline.deref()?.addEventListener('abort', () => {});
+  await until('it expires', () => deadline.deref()?.aborted !== false);
+  await setImmediate();
+  collect();
+  assert.equal(deadline.deref(), undefined);
+  assert.deepEqual(getEventListeners(signal, 'abort'), []);
 });
