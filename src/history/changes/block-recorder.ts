@@ -123,7 +123,9 @@ function followAnswers(state: State, from: Place, known: AnswerViews | undefined
   /** Of the last change of each service. The previous block may have one at the beginning of this one. */
   const times = new Map<string, number>();
   const unhealthy: TimelineSection['unhealthy'][number][] = [];
-  for (const [service, view] of views) {
+  // Known views are in the order of their first change, which a rebuild does not have.
+  for (const service of servicesOf(state.configuration)) {
+    const view = views.get(service) ?? null;
     if (view !== null && view.health !== 'healthy') unhealthy.push({ service, health: view.health, hasServers: view.hasServers });
   }
   const changes: FollowedAnswers['changes'] = [];

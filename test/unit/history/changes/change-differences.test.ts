@@ -1,13 +1,13 @@
 /** The comparison of the stored changes with a replay finds wrong blocks, and ignores those that the node would record again. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { recordBlock } from '../../../../src/history/changes/block-recorder.ts';
+import { type BlockRecorder, recordBlock } from '../../../../src/history/changes/block-recorder.ts';
 import type { Block } from '../../../../src/history/changes/change-block.ts';
 import { storedChangeDifferences } from '../../../../src/history/changes/change-differences.ts';
 import { openChangeFiles } from '../../../../src/history/changes/change-files.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
-import { initialState } from '../../../../src/projections/state.ts';
-import { a, b, configurationOf, configured, overridden, registered, unchecked } from '../../../support/given.ts';
+import { initialState, type MutableState } from '../../../../src/projections/state.ts';
+import { a, at, b, configurationOf, configured, overridden, registered, stateOf, unchecked } from '../../../support/given.ts';
 import { recordingNode } from '../../../support/recording-node.ts';
 
 const service = 'app.example.com';
@@ -48,6 +48,19 @@ for (const [part, change] of Object.entries(wrongParts)) {
     assert.match((await check()).differences.join('\n'), new RegExp(`^the ${part} of the block from position \\d+ to \\d+ differs$`));
   });
 }
+
+test('a block lists unhealthy services in the same order, whether it continues a block or is recorded again', () => {
+  const names = ['first.example.com', service];
+  const domains = names.map((name) => ({ name, regions: ['eu'] }));
+  const state = stateOf(at(0, ...configured(configurationOf({ ...unchecked, regions: [{ name: 'eu' }], domains })))) as MutableState;
+  const start = { from: { position: 0, at: 0 }, previous: undefined, isFirstOfFile: false };
+  const unhealthyOf = (recorder: BlockRecorder) =>
+    recorder.finish({ node: 'ns1', version: '1', foldVersion: 1, hash: '', endsFile: false }).timeline().unhealthy;
+  const again = recordBlock(state, start);
+  const continuing = recordBlock(state, { ...start, views: new Map([...again.views].reverse()) });
+  assert.equal(unhealthyOf(again).length, 2);
+  assert.deepEqual(unhealthyOf(continuing), unhealthyOf(again));
+});
 
 test('ignores a block of another log, and those whose events were deleted', async (context) => {
   const { node, replaceLast, check } = await recorded(context);
