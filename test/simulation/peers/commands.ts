@@ -1,11 +1,11 @@
 /** Random commands of operators, mostly about what the node has. */
 import type { Command, CommandEnvelope } from '../../../src/commands/command.ts';
-import { changing, someone } from '../../support/given.ts';
+import { changing, configurationOf, someone } from '../../support/given.ts';
 import { drain, shift, undrain } from '../../support/traffic-moves.ts';
 import type { Draws } from '../../torture/chance.ts';
 import {
   addresses,
-  configurationFrom,
+  contentOf,
   domains,
   nameOf,
   nested,
@@ -142,7 +142,7 @@ export function randomOrder(draws: Draws, view: Subjects, file: Subjects, change
 
   function apply(): Order {
     const applied = nextFile(draws, nextFile(draws, file, undefined, view), undefined, view);
-    const { regions, domains, dns } = configurationFrom(applied, []);
+    const { regions, domains, dns } = configurationOf(contentOf(applied, []));
     const prune = draws.happens(0.5);
     const command = { kind: 'applyFile', file: { regions, domains, zones: dns.zones }, prune, force } as const;
     return { ...orderOf(prune ? 'apply --prune' : 'apply', command), applied };

@@ -1,6 +1,5 @@
 /** The few names of a scenario, so that changes often collide, and a series of configuration files with them. */
-import type { Configuration } from '../../../src/events/settings/configuration.ts';
-import { configurationOf, unchecked } from '../../support/given.ts';
+import { unchecked } from '../../support/given.ts';
 import type { Draws } from '../../torture/chance.ts';
 
 /** `a.b` names a setting inside another. Undefined values are left out. */
@@ -90,14 +89,14 @@ export function nextFile(draws: Draws, file: Subjects, earlier: Subjects | undef
 }
 
 /** `peers`: those that the file lists. */
-export function configurationFrom(file: Subjects, peers: readonly { url: string; fingerprint: string }[]): Configuration {
+export function contentOf(file: Subjects, peers: readonly { url: string; fingerprint: string }[]) {
   const of = (section: string) => [...file].filter(([key]) => sectionOf(key) === section);
   const serversIn = (region: string) =>
     of('server').flatMap(([key, { region: its, ...server }]) =>
       its === region ? [{ service: nameOf(key), address: key.split(/[ :]/)[2], ...server }] : [],
     );
-  return configurationOf({
-    overwatch: { ...unchecked.overwatch, peers: [...peers], peer_address: '127.0.0.1:9443' },
+  return {
+    overwatch: { ...unchecked.overwatch, peers: [...peers] },
     dns: {
       zones: [
         { name: zone, records: of('record').map(([key, { text }]) => ({ name: `${nameOf(key)}.`, type: 'TXT', text: String(text) })) },
@@ -105,5 +104,5 @@ export function configurationFrom(file: Subjects, peers: readonly { url: string;
     },
     regions: of('region').map(([key, settings]) => ({ name: nameOf(key), ...nested(settings), servers: serversIn(nameOf(key)) })),
     domains: of('domain').map(([key, settings]) => ({ name: nameOf(key), regions: [], ...settings })),
-  });
+  };
 }

@@ -6,7 +6,6 @@ import type { State } from '../../../src/projections/state.ts';
 import { agents } from './commands.ts';
 import { domains, isOfFile, nameOf, regionsOf, type Settings, type Subjects, sectionOf, zone } from './files.ts';
 import type { Disk, Model, Write } from './model.ts';
-import { delayMsMax } from './network.ts';
 import { serverOrderOf, suspendedOn, viewOf } from './view.ts';
 
 export interface Healed {
@@ -21,11 +20,10 @@ export interface Facts {
   readonly file: Subjects;
   /** True time. */
   readonly now: number;
+  /** By the version of a change, how long all messages with it were on their way. An expiry is sent as the time that is left. */
+  readonly transitsMs: ReadonlyMap<string, number>;
   readonly count: (what: string) => void;
 }
-
-/** A change passes each of five nodes once, and once more after a restore. */
-const transitMsMax = 10 * delayMsMax;
 
 const entriesOn = ({ intent }: State) => [...intent.values()].flatMap((section) => [...section.values()].flat());
 const text = (value: unknown) => JSON.stringify(value) ?? 'nothing';
@@ -49,7 +47,7 @@ export function assertHealed(nodes: readonly Healed[], facts: Facts): void {
   }
 }
 
-function assertFollows({ node, state, aheadMs, disk }: Healed, disks: readonly Disk[], { model, file, now, count }: Facts) {
+function assertFollows({ node, state, aheadMs, disk }: Healed, disks: readonly Disk[], { model, file, now, transitsMs, count }: Facts) {
   const winners = model.winners(disks, disk);
   const held = entriesOn(state).filter(({ section }) => section !== 'serial');
   assert.deepEqual(
@@ -72,7 +70,7 @@ function assertFollows({ node, state, aheadMs, disk }: Healed, disks: readonly D
     const { until = 0, ...actual } = view.get(key) ?? {};
     assert.deepEqual(actual, expected, `${key} on ${node} is ${text(actual)}, not ${text(expected)}`);
     const lateMs = Number(until) - Number(expectedUntil);
-    assert(lateMs >= 0 && lateMs <= transitMsMax, `${key} on ${node} expires ${lateMs} ms after its time`);
+    assert(lateMs >= 0 && lateMs <= (transitsMs.get(deciding?.version ?? '') ?? 0), `${key} on ${node} expires ${lateMs} ms after its time`);
     if (until !== 0) count('expiry compared');
     assert.equal(suspended.has(key), shared !== undefined && deciding !== shared, `${node} reports ${key} wrongly`);
   }

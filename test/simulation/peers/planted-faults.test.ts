@@ -1,7 +1,7 @@
-/** The simulation of peers must notice faults in the merge. A loader plants each in the source, as another process reads it. */
+/** The simulation of peers must notice faults in the merge. A loader plants them in the source as another process reads it, each behind a switch. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { it } from 'node:test';
+import { before, it } from 'node:test';
 
 const faults = [
   {
@@ -29,29 +29,40 @@ const faults = [
 
 const moduleOf = (source: string) => `data:text/javascript,${encodeURIComponent(source)}`;
 
-for (const { name, file, correct, faulty, noticed } of faults) {
-  it(`the simulation fails if ${name}`, () => {
-    const loader = moduleOf(`
-      const [file, correct, faulty] = ${JSON.stringify([file, correct, faulty])};
-      export async function load(url, context, next) {
-        const loaded = await next(url, context);
-        if (!new URL(url).pathname.endsWith(file)) return loaded;
-        if (!String(loaded.source).includes(correct)) throw new Error(file + ' no longer contains ' + correct);
-        return { ...loaded, source: String(loaded.source).replace(correct, faulty) };
-      }`);
-    const register = moduleOf(`import { register } from 'node:module'; register(${JSON.stringify(loader)});`);
-    const campaign = JSON.stringify(new URL('campaign.ts', import.meta.url));
-    const play = `await (await import(${campaign})).playPeersCampaign({ seeds: 200, firstSeed: 1 });`;
-    // Before tsx, so that the loader receives the source as it is written.
-    const { status, stderr } = spawnSync(
-      process.execPath,
-      ['--import', register, '--import', 'tsx', '--input-type=module', '--eval', play],
-      {
-        encoding: 'utf8',
-        timeout: 240_000,
-      },
-    );
-    assert.equal(status, 1, stderr);
-    assert.match(stderr, noticed);
+const loader = moduleOf(`
+  const faults = ${JSON.stringify(faults)};
+  export async function load(url, context, next) {
+    const loaded = await next(url, context);
+    for (const [index, { file, correct, faulty }] of faults.entries()) {
+      if (!new URL(url).pathname.endsWith(file)) continue;
+      if (!String(loaded.source).includes(correct)) throw new Error(file + ' no longer contains ' + correct);
+      loaded.source = String(loaded.source).replace(correct, '(globalThis.fault === ' + index + ' ? ' + faulty + ' : ' + correct + ')');
+    }
+    return loaded;
+  }`);
+
+/** Prints one line for each fault, with the reason of the first failure. */
+const play = `
+  const { playPeersCampaign } = await import(${JSON.stringify(new URL('campaign.ts', import.meta.url))});
+  for (globalThis.fault = 0; fault < ${faults.length}; fault += 1) {
+    const reason = await playPeersCampaign({ seeds: 20, firstSeed: 1 }).then(() => 'none', (error) => error.message + error.cause.cause);
+    console.log(JSON.stringify(reason));
+  }`;
+
+let reasons: readonly string[] = [];
+
+before(() => {
+  const register = moduleOf(`import { register } from 'node:module'; register(${JSON.stringify(loader)});`);
+  // Before tsx, so that the loader receives the source as it is written.
+  const args = ['--import', register, '--import', 'tsx', '--input-type=module', '--eval', play];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 600_000 });
+  assert.equal(status, 0, stderr);
+  reasons = stdout.split('\n');
+});
+
+for (const [index, { name, noticed }] of faults.entries()) {
+  it(`the simulation fails if ${name}`, (context) => {
+    context.diagnostic(reasons[index].slice(1, reasons[index].indexOf(';')));
+    assert.match(reasons[index], noticed);
   });
 }

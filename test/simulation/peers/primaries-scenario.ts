@@ -8,16 +8,12 @@
  */
 import assert from 'node:assert/strict';
 import { exchangeLimits } from '../../../src/cluster/peers/intent-protocol.ts';
-import { createPrimaryComparison, type PrimaryComparison } from '../../../src/cluster/peers/primary-comparison.ts';
 import { type Command, isRejection } from '../../../src/commands/command.ts';
-import { virtualClock } from '../../../src/platform/clock.ts';
 import { answerOf, hasHealthyServer } from '../../../src/projections/answers/answers.ts';
-import { describeDifference } from '../../../src/projections/problems/primary-differences.ts';
-import { clearingOverride, configurationOf, order, settingOverride, unchecked } from '../../support/given.ts';
+import { clearingOverride, order, settingOverride, unchecked } from '../../support/given.ts';
 import { drain, drainHost, failover, undrain, undrainHost } from '../../support/traffic-moves.ts';
 import { type Draws, drawsFrom } from '../../torture/chance.ts';
-import { createNetwork } from './network.ts';
-import { createOverwatch, type Overwatch } from './overwatch.ts';
+import { createGroup, type Overwatch } from './group.ts';
 
 /** Three default check intervals. */
 export const toleratedMs = 90_000;
@@ -30,10 +26,11 @@ const sites = {
 const [regions, addresses] = [Object.keys(sites), Object.values(sites).flat()];
 
 /** Clients of `eu` have a view of their own. */
-function configurationFor(members: readonly Overwatch['member'][]) {
+function fileFor(members: readonly Overwatch['member'][]) {
   const manual = { regions, routing_algorithm: 'failover', failback: 'manual' } as const;
-  return configurationOf({
-    overwatch: { ...unchecked.overwatch, peers: [...members], peer_address: '127.0.0.1:9443' },
+  return {
+    overwatch: { ...unchecked.overwatch, peers: [...members] },
+    dns: { zones: ['example.com'] },
     regions: Object.entries(sites).map(([name, own]) => ({
       name,
       servers: [db, pool].flatMap((service) => own.map((address) => ({ service, address }))),
@@ -43,31 +40,21 @@ function configurationFor(members: readonly Overwatch['member'][]) {
       { name: db, ...manual },
       { name: pool, ...manual, failover_between: 'regions' },
     ],
-  });
+  };
 }
 
 /** None of them runs yet. */
-export function createGroup(size: number, draws: Draws, count: (what: string) => void = () => {}) {
-  const clock = virtualClock(Date.UTC(2030, 0, 1));
-  const network = createNetwork({ clock, draws, count, onChanges: () => {} });
-  const surroundings = { clock, draws, network, count, onRestored: () => {} };
-  const overwatches = Array.from({ length: size }, (_, index) => createOverwatch(index + 1, 0, surroundings));
-  const configuration = configurationFor(overwatches.map(({ member }) => member));
-  const comparisons = new Map<Overwatch, PrimaryComparison>();
-  return {
-    overwatches,
-    network,
-    wait: (ms: number) => clock.moveTo(clock.now() + ms),
-    /** `isEarlierRelease`: it does not compare primaries. */
-    async start(overwatch: Overwatch, { isJoining = () => false, isEarlierRelease = false } = {}): Promise<void> {
-      await overwatch.start(configuration);
-      if (isEarlierRelease) return;
-      const comparison = createPrimaryComparison({ ...overwatch.parts, state: overwatch.state, node: overwatch.node, isJoining });
-      comparisons.set(overwatch, comparison);
-      comparison.start();
-    },
-    differencesOn: (overwatch: Overwatch) => comparisons.get(overwatch)?.differences() ?? [],
-  };
+export async function createFailoverGroup(seed: number, size: number, draws: Draws, count = (_what: string) => {}) {
+  const group = await createGroup({ seed, size, draws, count, hasApi: true });
+  const file = fileFor(group.overwatches.map(({ member }) => member));
+  return { ...group, wait: group.world.pass, start: (overwatch: Overwatch) => overwatch.start(file) };
+}
+
+/** The problems about different primaries that these overwatches report. */
+export async function differencesOn(overwatches: readonly Overwatch[]) {
+  const problems: Record<string, string>[] = [];
+  for (const overwatch of overwatches) problems.push(...(await overwatch.problems()));
+  return problems.filter(({ code }) => code === 'primaries-differ');
 }
 
 /** For all views and both families. */
@@ -95,7 +82,7 @@ function randomCommands(draws: Draws): readonly [kind: string, start: Command, e
 
 export async function playPrimaries(seed: number, isApart: boolean, count: (what: string) => void): Promise<void> {
   const draws = drawsFrom(seed);
-  const { overwatches, network, wait, start, differencesOn } = createGroup(2 + (seed % 3), draws, count);
+  const { overwatches, wait, start, ...group } = await createFailoverGroup(seed, 2 + (seed % 3), draws, count);
   const steps: string[] = [];
   const ends: Command[] = [];
   const running = () => overwatches.filter(({ isRunning }) => isRunning);
@@ -125,26 +112,25 @@ export async function playPrimaries(seed: number, isApart: boolean, count: (what
     if (draws.happens(0.3)) {
       assert(await overwatch.system({ kind: 'takeCheckpoint' }));
       await overwatch.deleteOldEvents();
-    } else if (draws.happens(0.4)) overwatch.takeSnapshot();
+    } else if (draws.happens(0.4)) await overwatch.takeSnapshot();
     if (running().length === 1 && !isApart) return;
     if (isApart && draws.happens(0.5)) return separate(overwatch);
-    overwatch.crash();
+    await overwatch.crash();
     note('crash', overwatch);
   }
 
   function separate(overwatch: Overwatch): void {
-    const { url } = overwatch.member;
-    network.cuts.clear();
-    for (const { member } of overwatches) network.cuts.add(`${url} ${member.url}`).add(`${member.url} ${url}`);
+    group.connect();
+    group.separate([overwatch]);
     note('separated', overwatch);
   }
 
   const differs = (service: string) => new Set(overwatches.map((overwatch) => answersOn(overwatch, service))).size > 1;
 
   async function followAdvice(service: string): Promise<void> {
-    const differences = overwatches.map((overwatch) => differencesOn(overwatch).find((each) => each.service === service));
-    assert(!differences.includes(undefined), `the difference of ${service} is not reported everywhere`);
-    const to = describeDifference(overwatches[0].state, differences[0]).command.split(' ').at(-1);
+    const differences = (await differencesOn(overwatches)).filter(({ subject }) => subject === service);
+    assert.equal(differences.length, overwatches.length, `the difference of ${service} is not reported everywhere`);
+    const to = differences[0].command.split(' ').at(-1);
     assert(await send(overwatches[0], 'command of the problem', failover(to, { service })));
     await settle();
   }
@@ -162,8 +148,8 @@ export async function playPrimaries(seed: number, isApart: boolean, count: (what
       await wait(draws.pick(isApart ? [0, 10, 1000, 6000] : [1_500, 6_000]));
     }
     for (const overwatch of overwatches) if (!overwatch.isRunning) await start(overwatch);
-    network.cuts.clear();
-    for (const request of [...network.waiting]) while (network.waiting.has(request)) await wait(1_000);
+    group.connect();
+    await group.endRequests();
     await settle();
     // Separated overwatches can drain all servers together, and then no primary can be chosen.
     if ([db, pool].some((service) => !hasHealthyServer(answerOf(overwatches[0].state, service)))) {
@@ -173,11 +159,9 @@ export async function playPrimaries(seed: number, isApart: boolean, count: (what
     if (isApart && [db, pool].some(differs)) await wait(toleratedMs + 10_000);
     for (const service of [db, pool].filter(differs)) if (isApart) await followAdvice(service);
     for (const service of [db, pool]) assert(!differs(service), overwatches.map((each) => answersOn(each, service)).join(' | '));
-    assert.deepEqual(overwatches.flatMap(differencesOn), []);
+    assert.deepEqual(await differencesOn(overwatches), []);
     for (const overwatch of overwatches) await overwatch.assertReplays();
   } catch (error) {
     throw new Error(`seed ${seed} failed after these steps:\n${steps.join('\n')}`, { cause: error });
-  } finally {
-    for (const overwatch of overwatches) overwatch.crash();
   }
 }

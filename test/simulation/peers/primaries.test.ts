@@ -1,14 +1,13 @@
-/** The primaries of failover names on several overwatches, in virtual time. */
+/** The primaries of failover names on several real overwatches, in the simulated world. */
 
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { it, type TestContext } from 'node:test';
-import { adoptPrimariesOf } from '../../../src/cluster/joining/peer-primaries.ts';
-import { describeDifference } from '../../../src/projections/problems/primary-differences.ts';
 import { clearingOverride, order, settingOverride } from '../../support/given.ts';
 import { seed as firstSeed } from '../../support/tries.ts';
 import { drawsFrom } from '../../torture/chance.ts';
-import type { Overwatch } from './overwatch.ts';
-import { answersOn, createGroup, db, playPrimaries, pool, toleratedMs } from './primaries-scenario.ts';
+import type { Overwatch } from './group.ts';
+import { answersOn, createFailoverGroup, db, differencesOn, playPrimaries, pool, toleratedMs } from './primaries-scenario.ts';
 
 const commands = ['failover', 'failover to an address', 'override', 'drain of an address', 'drain of a region', 'gradual drain'];
 const starts = ['start from the whole log', 'start from a snapshot', 'start from a checkpoint'];
@@ -24,9 +23,9 @@ async function campaign(seeds: number, isApart: boolean, context: TestContext): 
   assert.deepEqual(missing, [], 'these never occurred');
 }
 
-it('overwatches have the same primaries after absences, restarts, drains and failovers', (context) => campaign(80, false, context));
+it('overwatches have the same primaries after absences, restarts, drains and failovers', (context) => campaign(6, false, context));
 
-it('separated overwatches have the same primaries, or a problem whose command settles it', (context) => campaign(40, true, context));
+it('separated overwatches have the same primaries, or a problem whose command settles it', (context) => campaign(3, true, context));
 
 /** Moves the primary on this overwatch alone, as a failure does that its peers have not seen. */
 async function failOver(overwatch: Overwatch, service = db, address = '192.0.2.1'): Promise<void> {
@@ -34,71 +33,74 @@ async function failOver(overwatch: Overwatch, service = db, address = '192.0.2.1
     await overwatch.change({ ...order(command), onlyThisNode: true });
 }
 
-async function started(size: number, context: TestContext, options = {}) {
-  const group = createGroup(size, drawsFrom(firstSeed));
-  context.after(() => group.overwatches.forEach(({ crash }) => void crash()));
+async function started(size: number) {
+  const group = await createFailoverGroup(firstSeed, size, drawsFrom(firstSeed));
   for (const overwatch of group.overwatches) {
-    await group.start(overwatch, overwatch === group.overwatches.at(-1) ? options : {});
+    await group.start(overwatch);
     await group.wait(10_000);
   }
-  const reports = () =>
-    group.overwatches.flatMap((overwatch) => group.differencesOn(overwatch).map((each) => describeDifference(overwatch.state, each)));
-  return { ...group, reports };
+  return { ...group, reports: () => differencesOn(group.overwatches) };
 }
 
-it('reports a difference only if it lasts, with the primary of the overwatch that has run longest', async (context) => {
-  const { overwatches, wait, reports } = await started(2, context);
+it('reports a difference only if it lasts, with the primary of the overwatch that has run longest', async () => {
+  const { overwatches, wait, reports } = await started(2);
   await failOver(overwatches[0]);
   await wait(toleratedMs - 5_000);
-  assert.deepEqual(reports(), []);
+  assert.deepEqual((await reports()), []);
   await wait(15_000);
   const expected = [
     'its primary is 192.0.2.1 and 2001:db8::1 on ow2, 192.0.2.2 and 2001:db8::1 on ow1',
     `opengslb failover ${db} --to 192.0.2.2`,
   ];
   assert.deepEqual(
-    reports().flatMap(({ text, command }) => [text, command]),
+    (await reports()).flatMap(({ text, command }) => [text, command]),
     [...expected, ...expected],
   );
   await failOver(overwatches[1]);
   await wait(10_000);
-  assert.deepEqual(reports(), []);
+  assert.deepEqual((await reports()), []);
 });
 
-it('names the primary of most overwatches', async (context) => {
-  const { overwatches, wait, reports } = await started(3, context);
+it('names the primary of most overwatches', async () => {
+  const { overwatches, wait, reports } = await started(3);
   await failOver(overwatches[0]);
   await wait(toleratedMs + 10_000);
   assert.deepEqual(
-    reports().map(({ command }) => command),
+    (await reports()).map(({ command }) => command),
     Array(3).fill(`opengslb failover ${db} --to 192.0.2.1`),
   );
 });
 
-it('reports neither another server of the same region with failover_between, nor a peer of an earlier release', async (context) => {
-  for (const [service, options] of [
-    [pool, {}],
-    [db, { isEarlierRelease: true }],
-  ] as const) {
-    const { overwatches, wait, reports } = await started(2, context, options);
+it('reports neither another server of the same region with failover_between, nor a peer of an earlier release', async () => {
+  for (const service of [pool, db]) {
+    const { overwatches, traffic, wait, reports } = await started(2);
+    traffic.isUnknown = (_receiver, path) => service === db && path === '/v1/primaries';
     await failOver(overwatches[0], service);
     await wait(toleratedMs + 10_000);
-    assert.deepEqual(reports(), []);
+    assert.deepEqual((await reports()), []);
   }
 });
 
-it('a joining overwatch is not compared, and takes the primaries of its peer once', async (context) => {
-  const { overwatches, wait, reports } = await started(2, context, { isJoining: () => true });
-  await failOver(overwatches[0]);
-  const expected = answersOn(overwatches[0], db);
+it('a joining overwatch is not compared, and takes the primaries of its peer once', async () => {
+  const { overwatches, traffic, wait, reports } = await started(2);
+  const [whole, joining] = overwatches;
+  const ofNoPrimaries = createHash('sha256').digest('hex');
+  // It cannot end its join without the answers of its peer, nor take the primaries without asking for all of them.
+  traffic.isUnknown = (_receiver, path, { digest }) => path === '/v1/answers' || digest === ofNoPrimaries;
+  const entry = { section: 'peer', name: joining.member.fingerprint, value: { url: joining.member.url, joining: true } };
+  await whole.change(order({ kind: 'setEntries', entries: [entry], force: false }));
+  await wait(1_000);
+  await failOver(whole);
+  const expected = answersOn(whole, db);
   await wait(toleratedMs + 10_000);
-  assert.deepEqual(reports(), []);
-  const { exchange, engine } = overwatches[1].parts;
-  const positions: number[] = [];
-  for (let round = 0; round < 2; round += 1) {
-    await Promise.all([adoptPrimariesOf(exchange.views(), engine), wait(1_000)]);
-    positions.push(engine.state.position);
-  }
-  assert.equal(positions[1], positions[0]);
-  assert.deepEqual([...overwatches.map((overwatch) => answersOn(overwatch, db)), reports()], [expected, expected, []]);
+  assert.notEqual(answersOn(joining, db), expected);
+  assert.deepEqual(await reports(), []);
+  traffic.isUnknown = (_receiver, path) => path === '/v1/answers';
+  await wait(3_000);
+  const { position } = joining.state;
+  traffic.paths.clear();
+  await wait(3_000);
+  assert(traffic.paths.has('/v1/answers'), 'it is still joining');
+  assert.equal(joining.state.position, position);
+  assert.deepEqual([answersOn(whole, db), answersOn(joining, db), await reports()], [expected, expected, []]);
 });

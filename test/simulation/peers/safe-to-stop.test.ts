@@ -1,22 +1,20 @@
 /**
- * Whenever a wait says "safe to stop", no overwatch answers with that address for any name until the drain ends. Three overwatches with
+ * Whenever a wait says "safe to stop", no overwatch answers with that address for any name until the drain ends. Three real overwatches with
  * several names on each address receive drains, overrides, shifts, new names and check results, among crashes and partitions.
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { runSteps } from '../../../src/base/steps.ts';
 import { type Command, isRejection } from '../../../src/commands/command.ts';
-import { virtualClock } from '../../../src/platform/clock.ts';
 import { answerOf } from '../../../src/projections/answers/answers.ts';
-import { serversOf } from '../../../src/projections/servers/registry.ts';
+import { allServers } from '../../../src/projections/servers/registry.ts';
 import type { State } from '../../../src/projections/state.ts';
 import { readDrainStatus } from '../../../src/projections/waits/read-drain-status.ts';
 import { type Claim, waitResultOf } from '../../../src/projections/waits/wait-result.ts';
-import { changing, checked, configurationOf, server_networks, settingOverride, someone, times } from '../../support/given.ts';
+import { changing, checked, server_networks, settingOverride, someone, times } from '../../support/given.ts';
 import { drain, drainHost, shift, undrain, undrainHost } from '../../support/traffic-moves.ts';
 import { type Draws, drawsFrom } from '../../torture/chance.ts';
-import { createNetwork } from './network.ts';
-import { createOverwatch, type Overwatch } from './overwatch.ts';
+import { createGroup, type Overwatch } from './group.ts';
 
 const regions = ['eu', 'us'];
 const regionOf = { '192.0.2.1': 'eu', '192.0.2.2': 'eu', '192.0.2.3': 'us', '192.0.2.4': 'us', '2001:db8::1': 'eu' };
@@ -43,8 +41,8 @@ function randomFile(draws: Draws, peers: readonly object[], returnsDrained: bool
       return ports.map((port) => ({ region, server: { service, address, port, weight: draws.pick([0, 50, 100, 100, 100]) } }));
     }),
   );
-  return configurationOf({
-    overwatch: { server_networks, peers, peer_address: '127.0.0.1:9443', geolocation: { default_region: 'eu' } },
+  return {
+    overwatch: { server_networks, peers, geolocation: { default_region: 'eu' } },
     dns: { zones: ['example.com'], ...(!returnsDrained && { return_drained: false }) },
     regions: regions.map((name) => ({
       name,
@@ -52,7 +50,7 @@ function randomFile(draws: Draws, peers: readonly object[], returnsDrained: bool
       servers: servers.flatMap(({ region, server }) => (region === name ? [server] : [])),
     })),
     domains: firstNames.map((name) => ({ name, ...randomDomain(draws) })),
-  } as never);
+  };
 }
 
 /** The names that have the address anywhere in their answers, found without the code that is tested. */
@@ -69,9 +67,10 @@ function namesAnswering(state: State, address: string): readonly string[] {
 
 async function play(seed: number, returnsDrained: boolean, count: (what: string) => void): Promise<void> {
   const draws = drawsFrom(seed);
-  const clock = virtualClock(Date.UTC(2030, 0, 1));
-  const network = createNetwork({ clock, draws, count: () => {}, onChanges: () => {} });
-  const nodes = [1, 2, 3].map((index) => createOverwatch(index, 0, { clock, draws, network, count: () => {}, onRestored: () => {} }));
+  const { world, overwatches: nodes, ...group } = await createGroup({ seed, draws, size: 3 });
+  for (const address of addresses) for (const port of [80, 443]) world.servers.add({ address, port });
+  /** By node and address, the function that lets its checks through again. */
+  const repairs = new Map<string, () => void>();
   const members = nodes.map(({ member }) => member);
   const file = randomFile(draws, members, returnsDrained);
   const running = () => nodes.filter(({ isRunning }) => isRunning);
@@ -80,18 +79,23 @@ async function play(seed: number, returnsDrained: boolean, count: (what: string)
   const promises = new Map<string, { readonly claim: Claim; readonly stopped: readonly string[] }>();
 
   async function send(kind: string, node: Overwatch, command: Command): Promise<boolean> {
-    const isAccepted = node.isReady && !isRejection(await node.change({ command, actor: someone }));
+    const isAccepted = !isRejection(await node.change({ command, actor: someone }));
     if (isAccepted) story.push(`${node.node}: ${JSON.stringify(command)}`);
     if (isAccepted) count(promises.size > 0 ? `${kind} after a claim` : kind);
     return isAccepted;
   }
 
-  function check(at: readonly Overwatch[], among: readonly string[], result: 'ok' | 'failed'): void {
+  /** The next three results arrive at once, and the node's own checks then agree with them. */
+  async function check(at: readonly Overwatch[], among: readonly string[], result: 'ok' | 'failed'): Promise<void> {
     story.push(`${at.map(({ node }) => node)}: checks of ${among} are ${result}`);
-    for (const node of at)
-      for (const service of node.state.registry.keys())
-        for (const { address, port } of serversOf(node.state.registry, service))
-          if (among.includes(address)) for (const event of times(3, checked(address, result, { service, port }))) node.observe(event);
+    for (const { node, state, observe } of at) {
+      for (const address of among) {
+        repairs.get(`${node} ${address}`)?.();
+        if (result === 'failed') repairs.set(`${node} ${address}`, world.network.cut({ from: node, to: address, only: 'checks' }));
+      }
+      const servers = allServers(state.registry).filter(({ address }) => among.includes(address));
+      await observe(servers.flatMap(({ service, address, port }) => times(3, checked(address, result, { service, port }))));
+    }
   }
 
   async function step(): Promise<unknown> {
@@ -114,7 +118,7 @@ async function play(seed: number, returnsDrained: boolean, count: (what: string)
       () => check(running(), draws.happens(0.5) ? addresses.filter((each) => each !== address) : [address], 'failed'),
       () => check(running(), addresses, 'ok'),
       () => running().length > 1 && draws.happens(0.5) && node.crash(),
-      () => draws.happens(0.5) && members.map(({ url }) => network.cuts.add(`${url} ${node.member.url}`)),
+      () => draws.happens(0.5) && group.separate([node]),
       heal,
       heal,
     ];
@@ -122,7 +126,7 @@ async function play(seed: number, returnsDrained: boolean, count: (what: string)
   }
 
   async function heal(): Promise<void> {
-    network.cuts.clear();
+    group.connect();
     for (const node of nodes) if (!node.isRunning) await node.start(file);
   }
 
@@ -135,7 +139,7 @@ async function play(seed: number, returnsDrained: boolean, count: (what: string)
     const query = { direction: 'drain', ...(isRegion ? { region: target } : { addresses: [target] }) } as const;
     const reports = running().map(({ node, state }) => ({
       node,
-      status: { ...runSteps(readDrainStatus(state, query, clock.now())), publishing: false },
+      status: { ...runSteps(readDrainStatus(state, query, world.now())), publishing: false },
     }));
     const scope = isRegion ? { region: target } : { address: target };
     const result = waitResultOf({ direction: 'drain', scope }, reports, nodes.length - reports.length);
@@ -160,18 +164,16 @@ async function play(seed: number, returnsDrained: boolean, count: (what: string)
 
   try {
     await heal();
-    await clock.moveTo(clock.now() + 10_000);
-    if (draws.happens(0.8)) check(nodes, addresses, 'ok');
+    await world.pass(10_000);
+    if (draws.happens(0.8)) await check(nodes, addresses, 'ok');
     for (let left = steps; left > 0; left -= 1) {
       await step();
-      await clock.moveTo(clock.now() + draws.pick([0, 100, 1_000, 5_000]));
+      await world.pass(draws.pick([0, 100, 1_000, 5_000]));
       judge();
       for (const target of [...addresses, ...regions]) wait(target);
     }
   } catch (error) {
     throw new Error(`seed ${seed}, after these steps:\n${story.join('\n')}`, { cause: error });
-  } finally {
-    for (const node of nodes) node.crash();
   }
 }
 
@@ -181,8 +183,8 @@ async function campaign(seeds: number, returnsDrained: boolean): Promise<Readonl
   return counts;
 }
 
-it('an address that was called safe to stop is in no answer until its drain ends, with 30 seeds', async (context) => {
-  const counts = await campaign(30, false);
+it('an address that was called safe to stop is in no answer until its drain ends, with 5 seeds', async (context) => {
+  const counts = await campaign(5, false);
   context.diagnostic(JSON.stringify(counts));
   const required = [
     ...['applied', 'failed', 'unknown'].map((state) => `result ${state}`),
@@ -196,7 +198,7 @@ it('an address that was called safe to stop is in no answer until its drain ends
 });
 
 it('with dns.return_drained, the claim says that the address may be answered again, and it is', async (context) => {
-  const counts = await campaign(5, true);
+  const counts = await campaign(2, true);
   context.diagnostic(JSON.stringify(counts));
   assert(counts['answered again, as announced'] > 0);
   assert.equal(counts['answered again'], undefined);

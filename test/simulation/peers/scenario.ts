@@ -1,21 +1,20 @@
 /**
- * One seed: two to five overwatches receive random changes among random faults. Then all run, get the same file and can reach each other,
+ * One seed: two to five real overwatches receive random changes among random faults. Then all run, get the same file and can reach each other,
  * and `healed.ts` judges them. A failure has the steps that led to it.
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { compare, exchangeLimits } from '../../../src/cluster/peers/intent-protocol.ts';
 import { isRejection } from '../../../src/commands/command.ts';
-import { virtualClock } from '../../../src/platform/clock.ts';
+import type { IntentChange } from '../../../src/events/intent/intent.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { membersOf } from '../../../src/projections/intent/peers.ts';
 import { drawsFrom } from '../../torture/chance.ts';
 import { agents, type Order, orderOf, randomOrder, shortExpiryMsMax } from './commands.ts';
-import { configurationFrom, domains, firstFile, nextFile, type Subjects } from './files.ts';
+import { contentOf, domains, firstFile, nextFile, type Subjects } from './files.ts';
 import { assertHealed } from './healed.ts';
 import { createModel, type Disk } from './model.ts';
-import { createNetwork } from './network.ts';
-import { createOverwatch, type Overwatch } from './overwatch.ts';
+import { createGroup, type Overwatch } from './group.ts';
 import { suspendedOn, viewOf } from './view.ts';
 
 const dayMs = 86_400_000;
@@ -23,6 +22,8 @@ const stepsMax = 80;
 
 interface Site {
   readonly overwatch: Overwatch;
+  /** How far its clock is ahead. */
+  readonly aheadMs: number;
   disk: Disk;
   /** The file that its log has applied; undefined: it has never run. */
   applied: Subjects | undefined;
@@ -34,47 +35,49 @@ interface Site {
 /** Resolves to the digests of the nodes. `count` is called for each fault and outcome. */
 export async function playScenario(seed: number, count: (what: string) => void): Promise<readonly string[]> {
   const draws = drawsFrom(seed);
-  const clock = virtualClock(Date.UTC(2030, 0, 1));
-  const begin = clock.now();
   const model = createModel(count);
   const steps: string[] = [];
   const changeIds: string[] = [];
-  const siteAt = (url: string) => sites.find(({ overwatch }) => overwatch.member.url === url) as Site;
-  const network = createNetwork({ clock, draws, count, onChanges: (url, changes) => model.received(siteAt(url).disk, changes) });
+  const transitsMs = new Map<string, number>();
+  const siteAt = (address: string) => sites.find(({ overwatch }) => overwatch.address === address) as Site;
+  const group = await createGroup({ seed, draws, size: 2 + (seed % 4), count, onChanges, onRestored });
+  const { world, traffic } = group;
+  const begin = world.now();
   const files = [firstFile(draws)];
   const newestFile = () => files.at(-1) as Subjects;
   const hasSkew = draws.happens(0.6);
-  const sites = Array.from({ length: 2 + (seed % 4) }, (_, index): Site => {
-    const onRestored = (change) => {
-      note('restored by an assertion', sites[index], change);
-      model.restored(sites[index].disk, change);
-    };
-    const overwatch = createOverwatch(index + 1, hasSkew ? draws.pick([-dayMs, 0, dayMs]) : 0, {
-      clock,
-      draws,
-      network,
-      count,
-      onRestored,
-    });
-    return { overwatch, disk: new Map(), applied: undefined, file: newestFile() };
+  const sites = group.overwatches.map((overwatch): Site => {
+    const aheadMs = hasSkew ? draws.pick([-dayMs, 0, dayMs]) : 0;
+    overwatch.machine.stepClock(aheadMs);
+    return { overwatch, aheadMs, disk: new Map(), applied: undefined, file: newestFile() };
   });
   const joiner = draws.happens(0.3) ? sites.at(-1) : undefined;
   /** The only one that is ever removed, because nodes that remove each other stay apart. */
   const leaver = sites.length > 2 && draws.happens(0.3) ? sites[1] : undefined;
   const founders = sites.filter((site) => site !== joiner);
-  const configurationOf = (file: Subjects) =>
-    configurationFrom(
+  const fileOf = (file: Subjects) =>
+    contentOf(
       file,
       founders.map(({ overwatch }) => overwatch.member),
     );
   const running = () => sites.filter(({ overwatch }) => overwatch.isRunning);
-  const wait = (ms: number) => clock.moveTo(clock.now() + ms);
-  const view = ({ overwatch }: Site) => viewOf(overwatch.state, overwatch.aheadMs);
+  const wait = world.pass;
+  const view = ({ overwatch, aheadMs }: Site) => viewOf(overwatch.state, aheadMs);
+
+  function onChanges(address: string, changes: readonly IntentChange[], transitMs: number): void {
+    model.received(siteAt(address).disk, changes);
+    for (const { version } of changes) transitsMs.set(version, (transitsMs.get(version) ?? 0) + transitMs);
+  }
+
+  function onRestored(address: string, change: IntentChange): void {
+    note('restored by an assertion', siteAt(address), change);
+    model.restored(siteAt(address).disk, change);
+  }
 
   function note(what: string, site?: Site, detail: unknown = ''): void {
     count(what);
     const shown = JSON.stringify(detail, (_key, value) => (value instanceof Map ? Object.fromEntries(value) : value));
-    steps.push(`${clock.now() - begin} ms ${site?.overwatch.node ?? 'all'}: ${what} ${detail === '' ? '' : shown}`);
+    steps.push(`${world.now() - begin} ms ${site?.overwatch.node ?? 'all'}: ${what} ${detail === '' ? '' : shown}`);
   }
 
   function applied(site: Site): void {
@@ -85,7 +88,7 @@ export async function playScenario(seed: number, count: (what: string) => void):
   async function start(site: Site): Promise<void> {
     note('start', site, `file ${files.lastIndexOf(site.file)}`);
     applied(site);
-    await site.overwatch.start(configurationOf(site.file));
+    await site.overwatch.start(fileOf(site.file));
     if (draws.happens(0.8)) await enroll(site);
   }
 
@@ -96,28 +99,25 @@ export async function playScenario(seed: number, count: (what: string) => void):
     }
   }
 
-  function crash(site: Site): void {
+  async function crash(site: Site): Promise<void> {
     note('crash', site);
-    site.overwatch.crash();
+    await site.overwatch.crash();
   }
 
   async function reload(site: Site): Promise<void> {
     site.file = newestFile();
-    const events = await site.overwatch.system({
-      kind: 'applyConfiguration',
-      configuration: configurationOf(site.file),
-      force: draws.happens(0.5),
-    });
-    note(events === undefined ? 'reload rejected' : 'reload', site, `file ${files.length - 1}`);
-    if (events !== undefined) applied(site);
+    const isApplied = await site.overwatch.reload(fileOf(site.file), draws.happens(0.5));
+    note(isApplied ? 'reload' : 'reload rejected', site, `file ${files.length - 1}`);
+    if (isApplied) applied(site);
   }
 
   async function send(site: Site, order: Order): Promise<void> {
     const { overwatch, disk } = site;
-    // Lets the time of the node pass.
-    await overwatch.system({ kind: 'recordPrimaries', services: [] });
-    const [before, suspended] = [view(site), order.aim?.isUpdate ? suspendedOn(overwatch.state) : new Map()];
-    const outcome = await overwatch.change(order.envelope);
+    let [before, suspended]: [Subjects, ReadonlyMap<string, string>] = [new Map(), new Map()];
+    const outcome = await overwatch.change(order.envelope, () => {
+      before = view(site);
+      if (order.aim?.isUpdate) suspended = suspendedOn(overwatch.state);
+    });
     if (isRejection(outcome) || outcome.repeated || outcome.events.length === 0) {
       if (isRejection(outcome)) count('command rejected');
       else count(outcome.repeated ? 'command recognized by its key' : 'command without effect');
@@ -145,40 +145,33 @@ export async function playScenario(seed: number, count: (what: string) => void):
   };
 
   async function operate(): Promise<void> {
-    const ready = () => sites.filter(({ overwatch }) => overwatch.isReady);
-    const site = draws.pick(ready());
+    const site = draws.pick(running());
     if (site === undefined) return;
     if (leaver && site !== leaver && draws.happens(0.05)) return send(site, membership(leaver, draws.happens(0.4)));
     const order = randomOrder(draws, view(site), site.applied as Subjects, changeIds);
     if (draws.happens(0.85)) return send(site, order);
     count('key sent to several nodes');
-    const idempotencyKey = `key-${clock.now()}-${steps.length}`;
-    for (const each of ready()) {
+    const idempotencyKey = `key-${world.now()}-${steps.length}`;
+    for (const each of running()) {
       await send(each, { ...order, envelope: { ...order.envelope, idempotencyKey } });
       await wait(draws.pick([0, 0, 50]));
     }
   }
 
-  function partition(links: Set<string>, kind: string, isBothWays: boolean): void {
-    const apart = sites.filter(() => draws.happens(0.5));
-    for (const from of apart.map(({ overwatch }) => overwatch.member.url)) {
-      for (const to of sites.filter((site) => !apart.includes(site)).map(({ overwatch }) => overwatch.member.url)) {
-        links.add(`${from} ${to}`);
-        if (isBothWays) links.add(`${to} ${from}`);
-      }
-    }
-    if (apart.length % sites.length > 0)
-      note(
-        kind,
-        undefined,
-        apart.map(({ overwatch }) => overwatch.node),
-      );
+  function partition(kind: string, divide: (apart: readonly Overwatch[]) => void): void {
+    const apart = group.overwatches.filter(() => draws.happens(0.5));
+    const names = apart.map(({ node }) => node);
+    divide(apart);
+    if (apart.length % sites.length > 0) note(kind, undefined, names);
+  }
+
+  function buildWall(apart: readonly Overwatch[]): void {
+    for (const from of apart) for (const to of group.overwatches) if (!apart.includes(to)) traffic.walls.add(`${from.address} ${to.address}`);
   }
 
   function connect(): void {
     note('network repaired');
-    network.cuts.clear();
-    network.walls.clear();
+    group.connect();
   }
 
   async function checkpoint(site: Site, isDeleting: boolean): Promise<void> {
@@ -191,22 +184,22 @@ export async function playScenario(seed: number, count: (what: string) => void):
   async function longAbsence(absent: Site): Promise<void> {
     note('absence beyond retention', absent);
     const others = running().filter((site) => site !== absent);
-    crash(absent);
+    await crash(absent);
     for (let changes = 0; changes < 3; changes += 1) await operate();
-    for (const site of others) crash(site);
+    for (const site of others) await crash(site);
     await wait(draws.pick([2, 40]) * dayMs);
     for (const site of others) await start(site);
     for (const site of others) await checkpoint(site, true);
     await start(absent);
   }
 
-  function backUp(site: Site): void {
+  async function backUp(site: Site): Promise<void> {
     note('backup', site);
-    const [restoreLog, disk, { applied }] = [site.overwatch.backUp(), new Map(site.disk), site];
+    const [restoreDisk, disk, { applied }] = [await site.overwatch.backUp(), new Map(site.disk), site];
     site.restore = async () => {
-      if (site.overwatch.isRunning) crash(site);
+      if (site.overwatch.isRunning) await crash(site);
       note('restore', site);
-      await restoreLog();
+      restoreDisk();
       Object.assign(site, { disk: new Map(disk), applied });
     };
   }
@@ -221,12 +214,12 @@ export async function playScenario(seed: number, count: (what: string) => void):
   }
 
   async function join(site: Site): Promise<void> {
-    const inviter = founders.find(({ overwatch }) => overwatch.isReady);
+    const inviter = founders.find(({ overwatch }) => overwatch.isRunning);
     if (inviter !== undefined) await send(inviter, membership(site, true));
     note('late join', site);
     site.file = newestFile();
     await start(site);
-    backUp(site);
+    await backUp(site);
   }
 
   async function fault(): Promise<unknown> {
@@ -234,9 +227,9 @@ export async function playScenario(seed: number, count: (what: string) => void):
     if (site.applied === undefined) return join(site);
     if (!site.overwatch.isRunning) return start(site);
     return draws.pick<() => unknown>([
-      () => partition(network.cuts, 'partition', true),
-      () => partition(network.cuts, 'partition, packets one way', false),
-      () => partition(network.walls, 'partition, connections one way', false),
+      () => partition('partition', group.separate),
+      () => partition('partition, packets one way', (apart) => group.separate(apart, true)),
+      () => partition('partition, connections one way', buildWall),
       connect,
       connect,
       () => crash(site),
@@ -251,20 +244,19 @@ export async function playScenario(seed: number, count: (what: string) => void):
   /** Returns the nodes that were not removed. */
   async function heal(): Promise<readonly Site[]> {
     connect();
-    network.lossShare = 0;
+    traffic.lossShare = 0;
     for (const site of sites) {
       if (site.overwatch.isRunning && site.applied !== newestFile()) await reload(site);
-      if (site.overwatch.isRunning && site.applied !== newestFile()) crash(site);
+      if (site.overwatch.isRunning && site.applied !== newestFile()) await crash(site);
       site.file = newestFile();
       if (!site.overwatch.isRunning) await start(site);
     }
     await wait(exchangeLimits.firstMergeMsMax);
     // The invitation may have been on a lost disk only.
     if (joiner !== undefined) await send(sites[0] as Site, membership(joiner, true));
-    // A transfer that was lost ends with its timeout.
-    for (const request of [...network.waiting]) while (network.waiting.has(request)) await wait(1_000);
+    await group.endRequests();
     await wait(shortExpiryMsMax + 2 * exchangeLimits.compareEveryMs);
-    const members = membersOf((sites[0] as Site).overwatch.state).map(({ url }) => siteAt(url));
+    const members = membersOf((sites[0] as Site).overwatch.state).map(({ url }) => siteAt(new URL(url).hostname));
     assert(
       sites.every((site) => site === leaver || members.includes(site)),
       'a peer is missing',
@@ -273,15 +265,16 @@ export async function playScenario(seed: number, count: (what: string) => void):
   }
 
   async function judge(members: readonly Site[]): Promise<readonly string[]> {
-    const positions = () => members.map(({ overwatch }) => overwatch.state.position);
-    const healed = positions();
-    network.requests.clear();
+    const written = () => members.map(({ overwatch }) => overwatch.written);
+    const healed = written();
+    traffic.paths.clear();
     await wait(2 * exchangeLimits.compareEveryMs);
-    assert.deepEqual([...network.requests.keys()], [compare.path], 'healed peers exchange more than digests');
+    const ofIntent = [...traffic.paths].filter((path) => path.startsWith('/v1/intent/'));
+    assert.deepEqual(ofIntent, [compare.path], 'healed peers exchange more than digests');
     for (const { overwatch } of members) await overwatch.system({ kind: 'resumeIntent' });
-    const nodes = members.map(({ overwatch: { node, state, aheadMs }, disk }) => ({ node, state, aheadMs, disk }));
-    assert.deepEqual(positions(), healed, 'a healed node still writes events');
-    assertHealed(nodes, { model, file: newestFile(), now: clock.now(), count });
+    const nodes = members.map(({ overwatch: { node, state }, aheadMs, disk }) => ({ node, state, aheadMs, disk }));
+    assert.deepEqual(written(), healed, 'a healed node still writes events');
+    assertHealed(nodes, { model, file: newestFile(), now: world.now(), transitsMs, count });
     const disks = members.map(({ disk }) => disk);
     const isRemoved = model.winners(disks, new Map()).some(({ key, isTombstone }) => key.startsWith('peer ') && isTombstone);
     assert.equal(members.length, sites.length - Number(isRemoved), 'a removed peer is a member');
@@ -294,19 +287,18 @@ export async function playScenario(seed: number, count: (what: string) => void):
   const hasReloads = draws.happens(0.7);
   try {
     count(`scenario with ${sites.length} nodes`);
-    if (new Set(sites.map(({ overwatch }) => overwatch.aheadMs)).size > 1)
+    if (new Set(sites.map(({ aheadMs }) => aheadMs)).size > 1)
       note(
         'clocks a day or two apart',
         undefined,
-        sites.map(({ overwatch }) => overwatch.aheadMs / dayMs),
+        sites.map(({ aheadMs }) => aheadMs / dayMs),
       );
-    network.lossShare = draws.pick([0, 0.02, 0.1]);
+    traffic.lossShare = draws.pick([0, 0.02, 0.1]);
     note('first file', undefined, newestFile());
     const beginsApart = draws.happens(0.3);
-    if (beginsApart)
-      for (const from of sites) for (const to of sites) network.cuts.add(`${from.overwatch.member.url} ${to.overwatch.member.url}`);
+    if (beginsApart) for (const overwatch of group.overwatches) group.separate([overwatch]);
     for (const site of founders) await start(site);
-    for (const site of founders) backUp(site);
+    for (const site of founders) await backUp(site);
     await wait(exchangeLimits.firstMergeMsMax);
     if (beginsApart) {
       note('nodes begin with differing state');
@@ -320,7 +312,5 @@ export async function playScenario(seed: number, count: (what: string) => void):
     return await judge(await heal());
   } catch (error) {
     throw new Error(`after these steps:\n${steps.join('\n')}`, { cause: error });
-  } finally {
-    for (const { overwatch } of sites) overwatch.crash();
   }
 }
