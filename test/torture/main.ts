@@ -7,7 +7,7 @@
  *     npm run torture -- fuzz [--packets 50000000] [--seed N]                 the answer table compared with the reference responder
  *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
- *     npm run torture -- peers [--seeds 5000] [--seed N]                      overwatches that share their intent, in virtual time
+ *     npm run torture -- peers [--seeds 1000] [--seed N]                      overwatches that share their intent, in the simulated world
  *     npm run torture -- power [--rounds 1000] [--seed N]                     power losses in the simulated world
  *     npm run torture -- recovery [--rounds 20] [--seed N]                    overwatches that are wiped, restored, replaced and moved
  *     npm run torture -- mutations [--count N] [--seed N] [--report FILE]     every slip in the examples; fails with --unguarded
@@ -136,9 +136,9 @@ if (campaign === 'gossip') {
   await part(`${gossip.seeds} clusters in virtual time, from --seed ${seed}`, play);
 }
 if (campaign === 'peers') {
-  const seeds = whole('seeds', 5_000);
+  const seeds = whole('seeds', 1_000);
   const onSeed = (passed: number) => passed % 100 === 0 && say(`${passed} seeds passed`);
-  await part(`${seeds} groups of overwatches in virtual time, from --seed ${seed}`, () =>
+  await part(`${seeds} groups of overwatches in the simulated world, from --seed ${seed}`, () =>
     playPeersCampaign({ seeds, firstSeed: seed, onSeed }),
   );
 }

@@ -9,6 +9,7 @@ import { createWorld, type World } from '../../../src/cli/simulation/world/world
 import { fingerprintOfOverwatch } from '../../../src/cluster/identity/node-identity.ts';
 import { type Command, type CommandEnvelope, isRejection } from '../../../src/commands/command.ts';
 import { statementOf } from '../../../src/commands/configuration/apply-shared-file.ts';
+import { unsignedAcknowledgment } from '../../../src/commands/settings/validate.ts';
 import type { EventLog } from '../../../src/engine/log/log.ts';
 import { replay } from '../../../src/engine/replay.ts';
 import { openSnapshotFolder } from '../../../src/engine/snapshots.ts';
@@ -24,7 +25,6 @@ import { digest } from '../../../src/projections/digest.ts';
 import { isRestored } from '../../../src/projections/intent/change-kinds.ts';
 import { serialOf } from '../../../src/projections/intent/serials.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { unsignedAcknowledgment } from '../../../src/commands/settings/validate.ts';
 import type { Draws } from '../../torture/chance.ts';
 import { zone } from './files.ts';
 import { createTraffic, type Traffic, type TrafficParts } from './traffic.ts';
@@ -148,7 +148,8 @@ async function addOverwatch(index: number, { world, traffic, count, hasApi, onRe
     log.append = (events, at, options) => {
       checkSerial();
       written += events.filter(({ type }) => !periodic.includes(type)).length;
-      for (const event of events) if (event.type === 'intent.changed' && isRestored(event.data.change)) onRestored(address, event.data.change);
+      for (const event of events)
+        if (event.type === 'intent.changed' && isRestored(event.data.change)) onRestored(address, event.data.change);
       return append(events, at, options);
     };
     return log;
@@ -252,7 +253,11 @@ async function addOverwatch(index: number, { world, traffic, count, hasApi, onRe
         const [expected, isIncluded] = [digest(engine.state), ({ position }) => position <= end];
         async function assertReplay(of: string, state?: State): Promise<void> {
           count(`replay from ${of}`);
-          assert.equal((await replay(log, { isIncluded, ...(state && { state }) })).digest, expected, `${node} replays ${of} to another state`);
+          assert.equal(
+            (await replay(log, { isIncluded, ...(state && { state }) })).digest,
+            expected,
+            `${node} replays ${of} to another state`,
+          );
         }
         await assertReplay('the log');
         const snapshot = await snapshotsOf(io).restore(log);

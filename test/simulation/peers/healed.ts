@@ -70,7 +70,10 @@ function assertFollows({ node, state, aheadMs, disk }: Healed, disks: readonly D
     const { until = 0, ...actual } = view.get(key) ?? {};
     assert.deepEqual(actual, expected, `${key} on ${node} is ${text(actual)}, not ${text(expected)}`);
     const lateMs = Number(until) - Number(expectedUntil);
-    assert(lateMs >= 0 && lateMs <= (transitsMs.get(deciding?.version ?? '') ?? 0), `${key} on ${node} expires ${lateMs} ms after its time`);
+    assert(
+      lateMs >= 0 && lateMs <= (transitsMs.get(deciding?.version ?? '') ?? 0),
+      `${key} on ${node} expires ${lateMs} ms after its time`,
+    );
     if (until !== 0) count('expiry compared');
     assert.equal(suspended.has(key), shared !== undefined && deciding !== shared, `${node} reports ${key} wrongly`);
   }

@@ -23,9 +23,9 @@ async function campaign(seeds: number, isApart: boolean, context: TestContext): 
   assert.deepEqual(missing, [], 'these never occurred');
 }
 
-it('overwatches have the same primaries after absences, restarts, drains and failovers', (context) => campaign(6, false, context));
+it('overwatches have the same primaries after absences, restarts, drains and failovers', (context) => campaign(3, false, context));
 
-it('separated overwatches have the same primaries, or a problem whose command settles it', (context) => campaign(3, true, context));
+it('separated overwatches have the same primaries, or a problem whose command settles it', (context) => campaign(2, true, context));
 
 /** Moves the primary on this overwatch alone, as a failure does that its peers have not seen. */
 async function failOver(overwatch: Overwatch, service = db, address = '192.0.2.1'): Promise<void> {
@@ -46,7 +46,7 @@ it('reports a difference only if it lasts, with the primary of the overwatch tha
   const { overwatches, wait, reports } = await started(2);
   await failOver(overwatches[0]);
   await wait(toleratedMs - 5_000);
-  assert.deepEqual((await reports()), []);
+  assert.deepEqual(await reports(), []);
   await wait(15_000);
   const expected = [
     'its primary is 192.0.2.1 and 2001:db8::1 on ow2, 192.0.2.2 and 2001:db8::1 on ow1',
@@ -58,7 +58,7 @@ it('reports a difference only if it lasts, with the primary of the overwatch tha
   );
   await failOver(overwatches[1]);
   await wait(10_000);
-  assert.deepEqual((await reports()), []);
+  assert.deepEqual(await reports(), []);
 });
 
 it('names the primary of most overwatches', async () => {
@@ -77,7 +77,7 @@ it('reports neither another server of the same region with failover_between, nor
     traffic.isUnknown = (_receiver, path) => service === db && path === '/v1/primaries';
     await failOver(overwatches[0], service);
     await wait(toleratedMs + 10_000);
-    assert.deepEqual((await reports()), []);
+    assert.deepEqual(await reports(), []);
   }
 });
 

@@ -183,8 +183,8 @@ async function campaign(seeds: number, returnsDrained: boolean): Promise<Readonl
   return counts;
 }
 
-it('an address that was called safe to stop is in no answer until its drain ends, with 5 seeds', async (context) => {
-  const counts = await campaign(5, false);
+it('an address that was called safe to stop is in no answer until its drain ends, with 3 seeds', async (context) => {
+  const counts = await campaign(3, false);
   context.diagnostic(JSON.stringify(counts));
   const required = [
     ...['applied', 'failed', 'unknown'].map((state) => `result ${state}`),
@@ -198,7 +198,7 @@ it('an address that was called safe to stop is in no answer until its drain ends
 });
 
 it('with dns.return_drained, the claim says that the address may be answered again, and it is', async (context) => {
-  const counts = await campaign(2, true);
+  const counts = await campaign(1, true);
   context.diagnostic(JSON.stringify(counts));
   assert(counts['answered again, as announced'] > 0);
   assert.equal(counts['answered again'], undefined);

@@ -12,9 +12,9 @@ import { membersOf } from '../../../src/projections/intent/peers.ts';
 import { drawsFrom } from '../../torture/chance.ts';
 import { agents, type Order, orderOf, randomOrder, shortExpiryMsMax } from './commands.ts';
 import { contentOf, domains, firstFile, nextFile, type Subjects } from './files.ts';
+import { createGroup, type Overwatch } from './group.ts';
 import { assertHealed } from './healed.ts';
 import { createModel, type Disk } from './model.ts';
-import { createGroup, type Overwatch } from './group.ts';
 import { suspendedOn, viewOf } from './view.ts';
 
 const dayMs = 86_400_000;
@@ -166,7 +166,8 @@ export async function playScenario(seed: number, count: (what: string) => void):
   }
 
   function buildWall(apart: readonly Overwatch[]): void {
-    for (const from of apart) for (const to of group.overwatches) if (!apart.includes(to)) traffic.walls.add(`${from.address} ${to.address}`);
+    for (const from of apart)
+      for (const to of group.overwatches) if (!apart.includes(to)) traffic.walls.add(`${from.address} ${to.address}`);
   }
 
   function connect(): void {
