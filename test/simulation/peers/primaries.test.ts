@@ -19,7 +19,7 @@ async function campaign(seeds: number, isApart: boolean, context: TestContext): 
   for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1)
     await playPrimaries(seed, isApart, (what) => void (counts[what] = (counts[what] ?? 0) + 1));
   context.diagnostic(JSON.stringify(counts));
-  const missing = [...required, ...(isApart ? ['separated'] : [])].filter((what) => counts[what] === undefined);
+  const missing = (isApart ? ['separated', 'failover', 'end of a drain'] : required).filter((what) => counts[what] === undefined);
   assert.deepEqual(missing, [], 'these never occurred');
 }
 
@@ -74,7 +74,7 @@ it('names the primary of most overwatches', async () => {
 it('reports neither another server of the same region with failover_between, nor a peer of an earlier release', async () => {
   for (const service of [pool, db]) {
     const { overwatches, traffic, wait, reports } = await started(2);
-    traffic.isUnknown = (_receiver, path) => service === db && path === '/v1/primaries';
+    traffic.rejection = (path) => (service === db && path === '/v1/primaries' ? 404 : undefined);
     await failOver(overwatches[0], service);
     await wait(toleratedMs + 10_000);
     assert.deepEqual(await reports(), []);
@@ -86,7 +86,7 @@ it('a joining overwatch is not compared, and takes the primaries of its peer onc
   const [whole, joining] = overwatches;
   const ofNoPrimaries = createHash('sha256').digest('hex');
   // It cannot end its join without the answers of its peer, nor take the primaries without asking for all of them.
-  traffic.isUnknown = (_receiver, path, { digest }) => path === '/v1/answers' || digest === ofNoPrimaries;
+  traffic.rejection = (path, { digest }) => (path === '/v1/answers' || digest === ofNoPrimaries ? 503 : undefined);
   const entry = { section: 'peer', name: joining.member.fingerprint, value: { url: joining.member.url, joining: true } };
   await whole.change(order({ kind: 'setEntries', entries: [entry], force: false }));
   await wait(1_000);
@@ -95,7 +95,7 @@ it('a joining overwatch is not compared, and takes the primaries of its peer onc
   await wait(toleratedMs + 10_000);
   assert.notEqual(answersOn(joining, db), expected);
   assert.deepEqual(await reports(), []);
-  traffic.isUnknown = (_receiver, path) => path === '/v1/answers';
+  traffic.rejection = (path) => (path === '/v1/answers' ? 503 : undefined);
   await wait(3_000);
   const { position } = joining.state;
   traffic.paths.clear();

@@ -42,7 +42,7 @@ export function createTraffic({ now, draws, count, onChanges }: TrafficParts) {
     Object.assign(message, { [Symbol.asyncIterator]: readAgain });
     function arrive(): void {
       if (held.has(to)) held.get(to)?.push(() => lifetime.after(0, arrive));
-      else deliver(JSON.parse(String(body) || '{}'));
+      else deliver(JSON.parse(String(body) || 'null') ?? {});
     }
     if (delayMs === 0) arrive();
     else lifetime.after(delayMs, arrive);
@@ -59,7 +59,8 @@ export function createTraffic({ now, draws, count, onChanges }: TrafficParts) {
       if (traffic.walls.has(`${from} ${own}`)) return;
       void transmit(lifetime, from, own, request, (content) => {
         response.setHeader(sentAt, now());
-        if (traffic.isUnknown(own, request.url as string, content)) return void response.writeHead(404).end();
+        const status = traffic.rejection(request.url as string, content);
+        if (status !== undefined) return void response.writeHead(status).end();
         answer(request, response);
         // The sender is rejected at once, or not at all.
         setImmediate(() => response.statusCode === 200 && accepted(own, request, content));
@@ -96,8 +97,8 @@ export function createTraffic({ now, draws, count, onChanges }: TrafficParts) {
     lossShare: 0,
     /** `FROM TO`: no request of FROM reaches TO, as behind a firewall. */
     walls: new Set<string>(),
-    /** Whether the receiver responds as a release that does not have the operation. */
-    isUnknown: (_receiver: string, _path: string, _content: Record<string, unknown>): boolean => false,
+    /** The status with which a request is rejected before its receiver sees it. */
+    rejection: (_path: string, _content: Record<string, unknown>): number | undefined => undefined,
     /** Of the requests so far. */
     paths: new Set<string>(),
     /** Requests that wait for a response or their timeout. */
