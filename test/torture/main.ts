@@ -11,7 +11,7 @@
  *     npm run torture -- power [--rounds 1000] [--seed N]                     power losses in the simulated world
  *     npm run torture -- recovery [--rounds 20] [--seed N]                    overwatches that are wiped, restored, replaced and moved
  *     npm run torture -- mutations [--count N] [--seed N] [--report FILE]     every slip in the examples; fails with --unguarded
- *     npm run torture -- soak [--seconds 3600] [--seed N]                     memory under flapping servers, reloads and dashboards
+ *     npm run torture -- soak [--seconds 3600] [--seed N]                     memory of simulated nodes whose limits are lowered
  *     npm run torture -- starts [--rounds 1000] [--seed N]                    starts that are ended at random moments
  *     npm run torture -- packages                                             two builds of all packages, and arm64 under emulation
  *     npm run torture -- dashboard                                            the browser tests of causes, with 3,000 services
@@ -156,7 +156,9 @@ if (campaign === 'mutations') {
 }
 if (campaign === 'soak') {
   const seconds = whole('seconds', 3_600);
-  await part(`a soak of ${seconds} s, --seed ${seed}`, () => playSoak({ seed, seconds, onStep: say }));
+  await part(`a soak of ${seconds} simulated seconds, --seed ${seed}`, () =>
+    playSoak({ seed, fillingMinutes: 15, minutes: seconds / 60 }, say),
+  );
 }
 if (campaign === 'starts') {
   const starts = whole('rounds', 1_000);

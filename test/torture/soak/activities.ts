@@ -1,109 +1,176 @@
-/** What happens to the node of a soak, again and again. Each request must succeed, so that a soak cannot pass by doing nothing. */
+/** What happens to the nodes of a soak, again and again. Each request must succeed, so that a soak cannot pass by doing nothing. */
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { WebSocket } from 'ws';
-import { resolve } from '../../e2e/overwatch-process.ts';
+import type { Io } from '../../../src/cli/io.ts';
+import { lookUp } from '../../../src/cli/simulation/world/dns-client.ts';
+import { addresses, type HostName, service, zone } from '../../simulation/installation.ts';
 import type { Draws } from '../chance.ts';
-import { addressesOf, agents, type Installation, names, regions, zone } from './installation.ts';
+import { addressesOf, appliedFile, names, newAddress, overwatches, regions, type SoakedInstallation } from './installation.ts';
 
 export interface Activity {
   readonly everyMs: number;
-  run(round: number): Promise<void> | void;
+  run(round: number): Promise<unknown> | void;
 }
+
+type Overwatch = (typeof overwatches)[number];
 
 const firstScreen = ['/state?limit=1000', '/problems', '/state/regions', '/drains', '/shifts', '/freezes', '/overrides', '/peers'];
 const openedPage = ['/version', '/identity', '/events/start', '/features', '/timeline?limit=1000', '/outages', '/readiness', '/changes'];
 const ofScripts = ['/services', '/health/servers', '/servers', '/overwatch/agents', '/gossip/nodes', '/cluster/status', '/drift'];
-const pageOf = (service: string) => [
-  `/services/${service}/answers`,
-  `/services/${service}/answers?at=-5s`,
-  `/availability?services=${service}`,
-  `/traffic/history?service=${service}`,
-  `/connections?service=${service}`,
-  `/events?type=validation.recorded&service=${service}&from=-2000&limit=1000`,
+const pageOf = (name: string) => [
+  `/services/${name}/answers`,
+  `/services/${name}/answers?at=-5s`,
+  `/availability?services=${name}`,
+  `/traffic/history?service=${name}`,
+  `/connections?service=${name}`,
+  `/events?type=validation.recorded&service=${name}&from=-200&limit=1000`,
 ];
-/** On a busy machine, the node may close an idle connection just as it is used again. */
-const ownConnection = { connection: 'close' };
-const failingMax = 20;
+const failingMax = 3;
 const streamsOpen = 3;
 
-export function activitiesOf(installation: Installation, { pick, whole, happens }: Draws): Readonly<Record<string, Activity>> {
-  const { node, failing, webPort } = installation;
+/** `io`: of a process on ns1, where the metrics are. */
+export function activitiesOf(installation: SoakedInstallation, io: Io, draws: Draws): Readonly<Record<string, Activity>> {
+  const { world, hosts } = installation;
+  const { pick, whole, happens } = draws;
   const streams: WebSocket[] = [];
-  const flapping: string[] = [];
+  const recoveries: (() => void)[] = [];
+  const deployed: string[] = [];
+  let keys = 0;
 
-  async function send(method: string, path: string, body?: object): Promise<void> {
-    const headers = { ...(method !== 'GET' && { 'idempotency-key': randomUUID() }), ...(body && { 'content-type': 'application/json' }) };
-    const response = await fetch(`${node.apiUrl}${path}`, {
-      method,
-      headers: { ...headers, ...ownConnection },
-      body: body ? JSON.stringify(body) : null,
+  const authorization = (host: Overwatch) =>
+    `Bearer ${hosts[host].disk.files.readFileSync('/var/lib/opengslb/credentials/admin.token', 'utf8').trim()}`;
+  const apiOf = (host: Overwatch) => `${addresses[host]}:8080/api/v1`;
+  const turnOf = (round: number) => overwatches[round % overwatches.length] as Overwatch;
+  const fail = (address: string) => world.servers.disturb([{ address, port: 80 }], { kind: 'down' });
+
+  async function request(url: string, options: object = {}, body?: object): Promise<{ status: number; text: string }> {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const sent = io.network.request(new URL(url), { rejectUnauthorized: false, ...options }, resolve);
+      sent.on('error', reject).end(body && JSON.stringify(body));
     });
-    const text = await response.text();
-    assert.ok(response.ok, `${method} ${path}: ${text}`);
+    return { status: response.statusCode ?? 0, text: await text(response) };
   }
 
-  async function read(paths: readonly string[]): Promise<void> {
-    for (const path of paths) await send('GET', path);
+  function attempt(host: Overwatch, method: string, path: string, body?: object) {
+    const headers = {
+      authorization: authorization(host),
+      ...(method !== 'GET' && { 'idempotency-key': `key-${keys++}` }),
+      ...(body && { 'content-type': 'application/json' }),
+    };
+    return request(`https://${apiOf(host)}${path}`, { method, headers, localAddress: addresses.client }, body);
+  }
+
+  async function send(host: Overwatch, method: string, path: string, body?: object): Promise<void> {
+    const response = await attempt(host, method, path, body);
+    assert.ok(response.status < 300, `${method} ${path} on ${host}: ${response.text}`);
+  }
+
+  async function read(round: number, paths: readonly string[]): Promise<void> {
+    for (const path of paths) await send(turnOf(round), 'GET', path);
+  }
+
+  async function command(host: HostName, line: string): Promise<void> {
+    const started = hosts[host].spawn(line.split(' '));
+    while (started.exitCode === undefined) await io.time.sleep(200);
+    assert.equal(started.exitCode, 0, `opengslb ${line}\n${started.stdout}${started.stderr}`);
   }
 
   function flap(): void {
-    const address = pick(addressesOf(whole(regions.length), 1 + whole(names.length - 1)));
-    failing.add(address);
-    if (flapping.push(address) > failingMax) failing.delete(flapping.shift() ?? '');
+    const address = happens(0.1) ? addresses.web1 : pick(addressesOf(whole(regions.length), 1 + whole(names.length - 1)));
+    if (recoveries.push(fail(address)) > failingMax) recoveries.shift()?.();
   }
 
-  /** The first name loses a region for two minutes of three, which is notified. */
-  function failRegion(round: number): void {
-    for (const address of addressesOf(0, 0)) failing[round % 36 < 24 ? 'add' : 'delete'](address);
+  /** The first name loses a region for a minute of two, which is notified. */
+  async function failRegion(): Promise<void> {
+    const ends = addressesOf(0, 0).map(fail);
+    await io.time.sleep(60_000);
+    for (const end of ends) end();
   }
 
+  /** The servers of the passing name never work, so each is a new cause. */
   async function reload(round: number): Promise<void> {
-    await installation.configure(round + 1);
-    await send('POST', '/config/reload?force=true&reason=soak');
+    installation.configure(round + 1);
+    for (const host of overwatches) await send(host, 'POST', '/config/reload?force=true&reason=soak');
   }
 
-  /** A server that the node has never seen comes, is drained, and goes. */
+  /** A server comes, is drained, and goes. It has a new address until the limit of subjects rejects that. */
   async function deploy(round: number): Promise<void> {
-    const [service, address] = [pick(names), `127.6.${(round >> 7) & 255}.${(round & 127) + 1}`];
-    await send('POST', `/services/${service}/servers`, { address, port: webPort, region: pick(regions) });
-    await send('PUT', `/overrides/${service}/${address}?force=true`, { action: 'drain', reason: 'soak', expires_in: '10s' });
-    await send('DELETE', `/services/${service}/servers/${address}:${webPort}?force=true&reason=soak`);
+    const [host, name] = [turnOf(round), names[1]];
+    const server = (address: string) => ({ address, port: 80, region: pick(regions) });
+    let address = newAddress(6, round);
+    const response = await attempt(host, 'POST', `/services/${name}/servers`, server(address));
+    if (response.status < 300) {
+      deployed.push(address);
+      world.servers.add({ address, port: 80 });
+    } else {
+      assert.match(response.text, /too-many-changes/);
+      address = pick(deployed);
+      await send(host, 'POST', `/services/${name}/servers`, server(address));
+    }
+    await io.time.sleep(6_000);
+    await send(host, 'PUT', `/overrides/${name}/${address}?force=true`, { action: 'drain', reason: 'soak', expires_in: '10s' });
+    await send(host, 'DELETE', `/services/${name}/servers/${address}:80?force=true&reason=soak`);
+  }
+
+  async function drain(round: number): Promise<void> {
+    const [host, target] = [turnOf(round), [addressesOf(1, 2)[0], 'web1', 'west'][round % 3]];
+    await command(host, `drain ${target} --reason soak --force`);
+    await io.time.sleep(15_000);
+    await command(host, `undrain ${target} --reason soak --force`);
+  }
+
+  async function apply(round: number): Promise<void> {
+    installation.write('ns1', 'gslb.yaml', appliedFile(round + 1));
+    await command('ns1', 'apply gslb.yaml --force --reason soak');
+  }
+
+  /** The agent has a second backend, on a new port each time. */
+  async function moveBackend(round: number): Promise<void> {
+    installation.configureAgent(1_024 + (round % 60_000));
+    hosts.web1.systemd.processOf('opengslb-agent')?.signal('SIGHUP');
   }
 
   /** Another tab is closed, or loses its connection. */
-  async function openDashboard(): Promise<void> {
-    const stream = new WebSocket(`${node.apiUrl.replace('http', 'ws')}/events/stream?changes=true&type=configuration.applied`);
+  async function openDashboard(round: number): Promise<void> {
+    const host = turnOf(round);
+    const stream = new WebSocket(`wss://${apiOf(host)}/events/stream?changes=true&type=configuration.applied`, {
+      headers: { authorization: authorization(host) },
+      createConnection: () =>
+        io.network.connectTls({ host: addresses[host], port: 8080, localAddress: addresses.client, rejectUnauthorized: false } as object),
+    });
     await once(stream, 'message');
-    streams.push(stream);
-    if (streams.length > streamsOpen) streams.shift()?.[happens(0.5) ? 'close' : 'terminate']();
-    await read(openedPage);
+    if (streams.push(stream) > streamsOpen) streams.shift()?.[happens(0.5) ? 'close' : 'terminate']();
+    await read(round, openedPage);
   }
 
   async function query(round: number): Promise<void> {
-    await resolve(node.dnsPort, pick(names));
-    assert.equal(await resolve(node.dnsPort, `missing-${round}.${zone}`), 'NXDOMAIN');
+    const nameserver = addresses[turnOf(round)];
+    assert.equal((await lookUp(io, nameserver, pick([...names, service]))).rcode === undefined, false);
+    assert.equal((await lookUp(io, nameserver, `missing-${round}.${zone}`)).rcode, 'NXDOMAIN');
   }
 
-  function sendHeartbeats(): void {
-    for (const index of agents.keys()) installation.agents.heartbeat(index, happens(0.02) ? { healthy: happens(0.7) } : undefined);
+  async function forgetToken(round: number): Promise<void> {
+    const localAddress = `203.0.113.${1 + (round % 150)}`;
+    assert.equal((await request(`https://${apiOf('ns1')}/services`, { localAddress, agent: false })).status, 401);
   }
 
   return {
-    flaps: { everyMs: 1_000, run: flap },
-    outages: { everyMs: 5_000, run: failRegion },
-    heartbeats: { everyMs: 1_000, run: sendHeartbeats },
-    queries: { everyMs: 250, run: query },
-    reloads: { everyMs: 20_000, run: reload },
-    deployments: { everyMs: 10_000, run: deploy },
+    flaps: { everyMs: 5_000, run: flap },
+    outages: { everyMs: 120_000, run: failRegion },
+    queries: { everyMs: 1_000, run: query },
+    reloads: { everyMs: 60_000, run: reload },
+    deployments: { everyMs: 15_000, run: deploy },
+    drains: { everyMs: 40_000, run: drain },
+    applies: { everyMs: 60_000, run: apply },
+    backends: { everyMs: 60_000, run: moveBackend },
     dashboards: { everyMs: 60_000, run: openDashboard },
-    refreshes: { everyMs: 4_000, run: () => read(firstScreen) },
-    pages: { everyMs: 20_000, run: () => read(pageOf(pick(names))) },
-    scripts: { everyMs: 10_000, run: () => read(ofScripts) },
-    scrapes: {
-      everyMs: 15_000,
-      run: async () => assert.match(await (await fetch(installation.metricsUrl, { headers: ownConnection })).text(), /opengslb_/),
-    },
+    refreshes: { everyMs: 15_000, run: (round) => read(round, firstScreen) },
+    pages: { everyMs: 30_000, run: (round) => read(round, pageOf(pick(names))) },
+    scripts: { everyMs: 30_000, run: (round) => read(round, ofScripts) },
+    strangers: { everyMs: 15_000, run: forgetToken },
+    scrapes: { everyMs: 30_000, run: async () => assert.match((await request('http://127.0.0.1:9090/metrics')).text, /opengslb_/) },
   };
 }
