@@ -22,7 +22,7 @@ export const addresses = {
   client: '203.0.113.200',
 } as const;
 export type HostName = keyof typeof addresses;
-export const webHosts = ['web1', 'web2', 'web3', 'web4'] as const;
+const webHosts = ['web1', 'web2', 'web3', 'web4'] as const;
 export const webAddresses = webHosts.map((name) => addresses[name]).sort();
 
 export const blocksOf = (text: string, language: string) =>
