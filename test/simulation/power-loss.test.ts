@@ -17,12 +17,17 @@ function modesAndTexts(...paths: readonly string[]) {
   return (files: Files) => paths.map((path) => describe(files, path)).join(', ');
 }
 
-test('the files of a new node survive, and the user of the unit can read its configuration', async () => {
+test('the files of a new node survive, and its configuration is missing or complete and readable for the unit', async () => {
   const [config, secret] = ['/etc/opengslb/config.yaml', '/var/lib/opengslb/credentials/admin.token'];
   const ports = { dns: 53, api: 8080, peer: 8443, gossip: 7946 };
   const node = { name: 'ns1', address: '192.0.2.53', listen: '192.0.2.53', ports, config, dataDir: '/var/lib/opengslb' };
   const run = (files: Files) => writeFiles(files, node, { configuration: 'dns:', secrets: new Map([[secret, 'token']]) });
-  const { afterwards } = await leftByPowerLoss({ run, look: modesAndTexts('/etc/opengslb', config, secret) });
+  const { meanwhile, afterwards } = await leftByPowerLoss({ run, look: modesAndTexts('/etc/opengslb', config, secret) });
+  // A part of a configuration would neither start nor let the setup run again.
+  assert.deepEqual(
+    meanwhile.filter((left) => !left.includes(', missing, ')),
+    afterwards,
+  );
   assert.deepEqual(afterwards, ['755 folder, 644 dns:, 600 token']);
 });
 

@@ -123,13 +123,31 @@ async function checkPort(network: Network, node: NewNode, name: PortName): Promi
   }
 }
 
+/** Throws if the file exists. A power loss leaves no part of it: half a configuration neither starts nor lets the setup run again. */
+function createComplete(files: Files, path: string, content: string, mode: number): void {
+  const partial = `${path}.opengslb-partial`;
+  files.rmSync(partial, { force: true });
+  try {
+    files.writeFileSync(partial, '', { flag: 'wx', mode });
+    fillSynced(files, partial, content, mode);
+    try {
+      files.linkSync(partial, path);
+    } catch (error) {
+      // Unlike a rename, a link never replaces a file, but some file systems have no links.
+      if (files.lstatSync(path, { throwIfNoEntry: false }) !== undefined) throw error;
+      files.renameSync(partial, path);
+    }
+  } finally {
+    files.rmSync(partial, { force: true });
+  }
+}
+
 /** Writes all files, or none. The configuration comes last. */
 export function writeFiles(files: Files, { config }: NewNode, { configuration, secrets, agent }: NodeFiles): void {
   const written: string[] = [];
   const write = (path: string, content: string, mode: number) => {
-    files.writeFileSync(path, '', { flag: 'wx', mode });
+    createComplete(files, path, content, mode);
     written.push(path);
-    fillSynced(files, path, content, mode);
     syncFolder(files, dirname(path));
   };
   try {
