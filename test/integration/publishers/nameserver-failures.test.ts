@@ -141,7 +141,7 @@ describe('a nameserver behind a faulty network', { skip: bindSkip, timeout: 60_0
   const unsigned = ([high = 0, low = 0, flags = 0]: Buffer, rcode: number) =>
     Buffer.from([high, low, 0x80 | (flags & 0x78), rcode, 0, 0, 0, 0, 0, 0, 0, 0]);
 
-  const transfers: Readonly<Record<string, readonly [Relay['onResponse'], RegExp]>> = {
+  const transfers: Readonly<Record<string, readonly [Relay['onResponse'], RegExp, Partial<UpdateLimits>?]>> = {
     'is altered': [(message, index) => [index === 2 ? altered(message, 40) : message], /signature is wrong|malformed/],
     'has a missing message': [(message, index) => (index === 2 ? [] : [message]), /signature is wrong/],
     'repeats a message for ever': [(message, index) => (index === 2 ? Array(1_000).fill(message) : [message]), /signature is wrong/],
@@ -151,14 +151,14 @@ describe('a nameserver behind a faulty network', { skip: bindSkip, timeout: 60_0
     ],
     'is not signed': [(message) => [unsigned(message, 0)], /not signed/],
     'is cut': [(message, index) => (index === 2 ? 'close' : [message]), /closed before the end/],
-    'stops in the middle': [(message, index) => (index > 2 ? [] : [message]), /no complete response within 500 ms/],
+    'stops in the middle': [(message, index) => (index > 2 ? [] : [message]), /no complete response within 500 ms/, { transferMs: 500 }],
     'is not DNS': [() => [Buffer.from('HTTP/1.1 400 Bad Request')], /malformed/],
     'is empty': [() => [Buffer.alloc(0)], /malformed/],
   };
-  for (const [what, [onResponse, message]] of Object.entries(transfers)) {
+  for (const [what, [onResponse, message, limits = {}]] of Object.entries(transfers)) {
     test(`rejects a transfer that ${what}`, async () => {
       relay.onResponse = onResponse;
-      await assert.rejects(open(relay.port, { limits: { transferMs: 500 } }).read(signal), { message, remedy: /./ });
+      await assert.rejects(open(relay.port, { limits }).read(signal), { message, remedy: /./ });
     });
   }
 
