@@ -1,10 +1,10 @@
 /** Keys and signed zones for tests: real ones, made when they are asked for. */
-import { generateKeyPairSync } from 'node:crypto';
 import type { ZoneSigningSource } from '../../src/dns/authority/records-at.ts';
 import { createSignatureStore, type SignatureStore } from '../../src/dns/dnssec/signatures.ts';
 import { dnskeyRRset, signingKey } from '../../src/dns/dnssec/signing-key.ts';
 import type { SigningKey, ZoneSigning } from '../../src/dns/dnssec/zone-signing.ts';
 import { type Name, nameOf, textOf } from '../../src/dns/protocol/names.ts';
+import { machineRandomness } from '../../src/platform/host/randomness.ts';
 import type { Anchors } from './dnssec-validator.ts';
 
 export function named(text: string): Name {
@@ -14,7 +14,7 @@ export function named(text: string): Name {
 }
 
 export function newKey(namedCurve: 'P-256' | 'P-384' = 'P-256'): SigningKey {
-  return signingKey(generateKeyPairSync('ec', { namedCurve }).privateKey);
+  return signingKey(machineRandomness.privateKey(namedCurve));
 }
 
 /** A zone with one key that signs everything. */

@@ -13,10 +13,10 @@ import { connect as connectTls } from 'node:tls';
 import { type OwnIdentity, rotateIdentity } from '../../../src/cluster/identity/own-certificate.ts';
 import { signRotation } from '../../../src/cluster/identity/proofs.ts';
 import { rotationText, tlsIdentity } from '../../../src/cluster/peers/peer-identity.ts';
-import { signingKey } from '../../../src/dns/dnssec/signing-key.ts';
 import { machine } from '../../../src/platform/host/machine.ts';
 import type { Member } from '../../../src/projections/intent/peers.ts';
 import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
+import { newKey } from '../../support/dnssec-keys.ts';
 import { app } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 import { eachTurn, newFolder, start } from './node.ts';
@@ -177,8 +177,7 @@ async function asking(test: TestContext, answer: Answer, timeout = '2s', present
 const bytesBeforePoint = 4;
 
 function madeKey(): { privateKey: KeyObject; listed: Record<string, unknown> } {
-  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const { keyTag, dnskey } = signingKey(privateKey);
+  const { privateKey, keyTag, dnskey } = newKey();
   const publicKey = Buffer.from(dnskey.subarray(bytesBeforePoint)).toString('base64');
   const stage = { stage: 'active', created_at: start, stage_seconds: 0, left_seconds: null, successor_of: null };
   return { privateKey, listed: { key_tag: keyTag, algorithm: 13, public_key: publicKey, ...stage } };
