@@ -36,6 +36,7 @@ describe('opengslb deploy', { skip: engineMissing }, () => {
     run([await write(services), '--socket', engine.socket, ...words]);
   const idOf = (name: string) => engine.docker('inspect', '--format', '{{.Id}} {{.State.Running}}', name);
   const names = async () => (await engine.docker('ps', '--all', '--format', '{{.Names}}')).split('\n').sort();
+  const isRunning = async (name: string) => (await engine.docker('ps', '--format', '{{.Names}}')).includes(name);
 
   const runs = (script: string): Service => ({
     image: 'busybox',
@@ -107,12 +108,15 @@ describe('opengslb deploy', { skip: engineMissing }, () => {
   });
 
   test('rejects a second deployment of the same name while one runs', async () => {
-    const [first, second] = [await write({ slow: neverReady }), await write({ slow: sleeping }, 'second.mjs')];
+    // Its health check fails only when the test lets it, so the first deployment lasts however slowly the second one starts.
+    const command = ['sh', '-c', 'until test -e /tmp/fail; do sleep 0.1; done; exit 1'];
+    const [first, second] = [await write({ slow: { ...sleeping, health: { ...health, command } } }), await write({ slow: sleeping }, 'second.mjs')];
     const running = run([first, '--socket', engine.socket]);
-    await until('the first one has started a container', async () => (await names()).includes('slow.next'));
+    await until('the first one has started a container', () => isRunning('slow.next'));
     const rejected = await run([second, '--socket', engine.socket]);
     assert.match(rejected.stderr, /another process deploys test/);
     assert.equal(rejected.code, 1);
+    await engine.docker('exec', '--detach', 'slow.next', 'touch', '/tmp/fail');
     assert.match((await running).stderr, /the new container of slow is unhealthy/);
     assert(!(await names()).includes('slow.next'));
   });
@@ -152,7 +156,7 @@ describe('opengslb deploy', { skip: engineMissing }, () => {
     assert.equal((await deploy({ app: { ...ready, ports } })).code, 0);
     const before = await idOf('app');
     const deploying = deploy({ app: { ...neverReady, health: { ...health, retries: 100 }, ports } });
-    await until('the new container runs', async () => (await engine.docker('ps', '--format', '{{.Names}}')).includes('app.next'));
+    await until('the new container runs', () => isRunning('app.next'));
     running?.kill('SIGHUP');
     assert.match((await deploying).stderr, /deployment cancelled/);
     assert.deepEqual([await idOf('app'), await names()], [before, ['app', 'foreign']]);
