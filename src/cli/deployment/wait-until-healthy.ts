@@ -2,7 +2,9 @@
  * Waits until a started container is healthy.
  *
  *     state                                                   result
- *     ended or restarted                                      problem, with its last output
+ *     ended, or about to restart                              problem, with its exit code and last output
+ *     runs again, within the first five seconds               wait: the engine has the exit code only while it does not run
+ *     runs again, later                                       problem, with its last output
  *     health check: unhealthy                                 problem, with the output of the check
  *     health check: healthy                                   healthy
  *     health check: starting                                  wait, at most as long as all attempts can take
@@ -61,7 +63,8 @@ export async function waitUntilHealthy(
 
 /** `healthy`, `wait`, or a problem. */
 export function containerHealthOf({ RestartCount: restarts, State: state, Config: config }: InspectedContainer, waitedMs: number): string {
-  if (!state.Running || state.Restarting === true || (restarts ?? 0) > 0) return `ended with exit code ${state.ExitCode ?? 'unknown'}`;
+  if (!state.Running || state.Restarting === true) return `ended with exit code ${state.ExitCode ?? 'unknown'}`;
+  if ((restarts ?? 0) > 0) return waitedMs < stableMs ? 'wait' : 'ended, and was restarted';
   // Without a health check, Podman 4 sends an empty status.
   const status = state.Health?.Status || 'none';
   if (status === 'healthy') return 'healthy';
@@ -78,8 +81,8 @@ function longestStartMs({ Interval, Timeout, Retries, StartPeriod }: NonNullable
 }
 
 /** Of the failed health check, else of the program; empty if there is none. */
-async function lastOutput(engine: EngineClient, id: string, { State: { Health: health, Running: running } }: InspectedContainer) {
-  const ofCheck = running ? health?.Log?.at(-1)?.Output : undefined;
+async function lastOutput(engine: EngineClient, id: string, { RestartCount: restarts, State: state }: InspectedContainer) {
+  const ofCheck = state.Running && !restarts ? state.Health?.Log?.at(-1)?.Output : undefined;
   const text = ofCheck ?? (await outputOf(engine, id));
   const line = text.trim().split('\n').at(-1)?.trim() ?? '';
   return line === '' ? '' : `: ${truncateWithEllipsis(line, 300)}`;

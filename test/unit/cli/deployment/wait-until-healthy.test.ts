@@ -14,7 +14,9 @@ test('decides whether a started container is healthy', () => {
   const rows = [
     [container('starting', { Running: false, ExitCode: 7 }), 0, 'ended with exit code 7'],
     [container('healthy', { Restarting: true, ExitCode: 1 }), 0, 'ended with exit code 1'],
-    [container(undefined, { ExitCode: 0 }, 1), 60_000, 'ended with exit code 0'],
+    // The engine resets the exit code when the container runs again.
+    [container('healthy', { ExitCode: 0 }, 1), 4_999, 'wait'],
+    [container('healthy', { ExitCode: 0 }, 1), 5_000, 'ended, and was restarted'],
     [container('unhealthy'), 0, 'is unhealthy'],
     [container('healthy'), 0, 'healthy'],
     // The start period, three attempts of two seconds, and a margin.
