@@ -64,10 +64,14 @@ describe('the leader of overwatches', { timeout: 240_000 }, () => {
     spawnNode(site, first, etcd);
     await onlyLeader(site, third);
 
+    // The writer has a lease of its own, which the third node may have held all the time.
+    nodes.get(third)!.kill('SIGKILL');
+    await until('a second node has written records', () => new Set(tokensIn(site)).size > 1);
+
     // No receiver rejects them, so a write that began before the pause may end after it; all others keep the order of the tokens.
     const tokens = tokensIn(site);
     const late = tokens.filter((token, index) => token < Math.max(...tokens.slice(0, index)));
-    assert(new Set(tokens).size > 1 && late.length <= 1, `${late.length} late writes`);
+    assert(late.length <= 1, `${late.length} late writes`);
   });
 
   test('goes on while it is cut off from the store, until it learns of the next one', { skip: postgresMissing }, async (context) => {
