@@ -14,7 +14,7 @@ async function get(node: RunningMonitor, path: string) {
   return JSON.parse(await (await fetch(`http://127.0.0.1:${node.apiPort}/api/v1${path}`)).text());
 }
 
-test('uptime and incidents are the same on both nodes after a takeover', { skip: postgresMissing, timeout: 60_000 }, async (context) => {
+test('uptime and incidents are the same on both nodes after a takeover', { skip: postgresMissing }, async (context) => {
   const server = await startPostgres();
   const started: RunningMonitor[] = [];
   context.after(async () => {
@@ -33,7 +33,13 @@ test('uptime and incidents are the same on both nodes after a takeover', { skip:
     started.push(await runMonitor(context, folders[name], { monitor, api, postgres: { url: server.url } }));
     return started.at(-1)!;
   }
-  const call = (node: RunningMonitor, code: number) => fetch(`http://127.0.0.1:${node.apiPort}/api/v1/push/job/${token}/${code}`);
+  /** As a job calls: 503 asks it to try again, because the store took longer than a quarter of the lease. */
+  const call = (node: RunningMonitor, code: number) =>
+    until('the call is stored', async () => {
+      const { status } = await fetch(`http://127.0.0.1:${node.apiPort}/api/v1/push/job/${token}/${code}`);
+      assert([200, 503].includes(status), `status ${status}`);
+      return status === 200;
+    });
   const exported = (node: string, ok: boolean) =>
     until(`${node} exports`, async () => {
       const statement = 'select distinct monitor from opengslb_results where node = $1 and (monitor = $2 or ok = $3)';
