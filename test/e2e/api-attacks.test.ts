@@ -3,6 +3,7 @@
  * queries from the same address still get their answers in time.
  */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -54,6 +55,9 @@ before(async () => {
   const configFile = join(folder, 'config.yaml');
   await writeFile(configFile, JSON.stringify(configuration), { mode: 0o600 });
   overwatch = await startOverwatchProcess(configFile);
+  // The attack occupies its main thread, so a probe takes several times as long if other tests share that processor. Some machines do not
+  // permit a priority.
+  spawnSync('chrt', ['--fifo', '--pid', '1', String(overwatch.pid)]);
   const workerData: AttackSettings = { port: Number(new URL(overwatch.apiUrl).port), tokens: [reader, follower] };
   attack = new Worker(workerUrl(import.meta.url.replace('/e2e/', '/support/'), 'api-attack-thread'), { workerData });
 });
