@@ -110,7 +110,10 @@ describe('opengslb deploy', { skip: engineMissing }, () => {
   test('rejects a second deployment of the same name while one runs', async () => {
     // Its health check fails only when the test lets it, so the first deployment lasts however slowly the second one starts.
     const command = ['sh', '-c', 'until test -e /tmp/fail; do sleep 0.1; done; exit 1'];
-    const [first, second] = [await write({ slow: { ...sleeping, health: { ...health, command } } }), await write({ slow: sleeping }, 'second.mjs')];
+    const [first, second] = [
+      await write({ slow: { ...sleeping, health: { ...health, command } } }),
+      await write({ slow: sleeping }, 'second.mjs'),
+    ];
     const running = run([first, '--socket', engine.socket]);
     await until('the first one has started a container', () => isRunning('slow.next'));
     const rejected = await run([second, '--socket', engine.socket]);
