@@ -87,7 +87,7 @@ const limits = [
   ],
   ['api/http/limits.ts', 'streamChangesBytesMax: ', '8 * 1024 * 1024', '16 * 1024'],
   ['api/http/limits.ts', 'requestAddressesMax: ', '10_000', '10'],
-  ['outputs/notifications/sent-causes.ts', 'expiryMs: ', '86_400_000', '90_000'],
+  ['outputs/notifications/sent-causes.ts', 'expiryMs: ', '86_400_000', '40_000'],
   ['dns/server/recent-queries.ts', 'sliceMs = ', '30_000', '10_000'],
   // The world keeps the output of each process, and deleted files until their folder is synced.
   ['cli/simulation/world/disk/volume.ts', 'journalMax = ', '1000', '5'],

@@ -70,6 +70,7 @@ export async function install(seed: number) {
       const settings = parse(hosts[host].disk.files.readFileSync(configFile, 'utf8'));
       const log = { ...settings.log, retention: '1m', changes_retention: '2m' };
       const webhooks = [{ name: 'soak', url: `http://${addresses.client}/notifications`, problems: true }];
+      settings.overwatch.notifications = { group_wait: '2s', peer_wait: '2s', resolve_wait: '5s' };
       write(host, configFile, stringify({ ...settings, ...namesOf(round), log, webhooks }, { aliasDuplicateObjects: false }));
     }
   }
