@@ -267,3 +267,10 @@ describe('a broken product violates', () => {
     assert.deepEqual(new Set(violations.map(({ guarantee }) => guarantee)), new Set(['published-records-follow']));
   });
 });
+
+test('names the drain of an agent as the cause, and not the claim that arrives with it', async () => {
+  const { scenario, configurationPath } = readScenario('agents-cut-off');
+  const drain = { ...scenario, duration: 30_000, steps: schema.parse({ steps: [{ at: '10s', drain: 'web-3' }] }).steps };
+  const lines = linesOf(await simulate({ scenario: drain, configuration: configurationOf(configurationPath ?? ''), seed: 1 }));
+  assert.match(lines.at(-1) ?? '', /started to drain/);
+});

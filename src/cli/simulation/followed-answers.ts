@@ -46,12 +46,16 @@ interface AnswersOptions {
 /** Keeps the current answers, as the DNS answer table does: once for all events of a batch. */
 export function followAnswers({ name, state, now, changed, known: before, mustBeEqual }: AnswersOptions): Answers {
   const known = new Map(before);
-  /** Services whose answers may have changed, with the first cause. */
+  /** Services whose answers may have changed, with the first cause that has changed them. */
   const due = new Map<string, string>();
+  const textOf = (answer: ServiceAnswer | undefined): string => (answer === undefined ? '' : answerText(answer));
+  const hasChanged = (service: string): boolean => textOf(answerOf(state, service)) !== (known.get(service)?.text ?? '');
+  /** Those of `due` whose cause is final. */
+  const explained = new Set<string>();
   const update = (isRestart: boolean) => {
     for (const [service, cause] of due) {
       const answer = answerOf(state, service);
-      const text = answer === undefined ? '' : answerText(answer);
+      const text = textOf(answer);
       const last = known.get(service);
       const next = { text, answer, shown: answer === undefined ? null : shown(answer) };
       known.set(service, next);
@@ -59,6 +63,7 @@ export function followAnswers({ name, state, now, changed, known: before, mustBe
       changed({ at: now(), overwatch: name, service, from: last?.shown ?? null, to: next.shown, cause, isRestart });
     }
     due.clear();
+    explained.clear();
   };
   for (const service of servicesOf(state.configuration)) due.set(service, 'restart');
   update(mustBeEqual);
@@ -69,7 +74,10 @@ export function followAnswers({ name, state, now, changed, known: before, mustBe
       if (services.length === 0) return;
       if (due.size === 0) queueMicrotask(() => update(false));
       const text = () => ('event' in cause ? describeEvent(cause.event) : describeDeadline(cause.deadline));
-      for (const service of services) if (!due.has(service)) due.set(service, text());
+      for (const service of services.filter((each) => !explained.has(each))) {
+        due.set(service, text());
+        if (hasChanged(service)) explained.add(service);
+      }
     },
   };
 }

@@ -65,6 +65,11 @@ export function readScenario(source: string): ReadScenario {
   };
 }
 
+const noServers = {
+  message: 'the configuration has no servers',
+  remedy: 'add the regions and domains of "opengslb config export" to it, and servers or the agents of a scenario',
+} as const;
+
 function* unknownNames(scenario: Scenario, configuration: Configuration, tree: MapTree): Generator<Problem> {
   const endpoints = simulatedEndpointsOf(configuration, scenario);
   const addresses = [...new Set(endpoints.map(({ address }) => address))];
@@ -88,8 +93,10 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     const action = actionOf(step);
     const path = ['steps', index, action];
     const server = serverOf(step);
-    if (server !== undefined && server !== otherServers && serversOfStep(server, endpoints, endpoints[0]).length === 0)
-      yield unknown(path, server, 'server', [...addresses, 'all', anyServer, otherServers]);
+    if (server !== undefined && server !== otherServers && serversOfStep(server, endpoints, endpoints[0]).length === 0) {
+      const problem = unknown(path, server, 'server', [...addresses, 'all', anyServer, otherServers]);
+      yield endpoints.length === 0 ? { ...problem, ...noServers } : problem;
+    }
     if (step.crash !== undefined && !nodes.includes(step.crash)) yield unknown(path, step.crash, 'node', nodes);
     if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
     const { mistyped_check: region = 'all' } = step;
