@@ -47,13 +47,13 @@ async function install(node: NewNode, files: OverwatchFiles) {
   const client = createClient(machineIo, { endpoint: endpoints[0] as string, token, ca, timeoutMs: 30_000 });
   const send = async (request: ApiRequest) => (await client.send(request)).body;
   const read = () => readConfiguration(machine, { path: node.config, environment: {} }).configuration;
-  async function restart(meanwhile = () => {}): Promise<void> {
+  async function restart(meanwhile = () => {}, time = machine.time): Promise<void> {
     await stops.get(node.dataDir)?.();
     meanwhile();
     const configuration = read();
     if (!needsGossip) delete configuration.overwatch.gossip;
     const options = { path: node.config, configuration, version: '0.0.0', logger: pino({ level: 'silent' }), environment: {} };
-    const running = await startOverwatch(options, machineNodeHost);
+    const running = await startOverwatch(options, { ...machineNodeHost, time });
     stops.set(node.dataDir, () => running.stop('test'));
   }
   await restart();
@@ -248,7 +248,7 @@ test('reaches the first overwatch after it has moved and renewed twice, also fro
   await redeemToken(machine, await absent.invite(), { ...moverHost, name: 'later' }, {});
 });
 
-test('keeps an override, the log and its peer through starts with a clock that is years off, and follows a confirmed one', async (context) => {
+test('keeps an override, the log and its peer through starts with a clock that is years off, and follows a confirmed one', async () => {
   const wrongHost = await host('wrong');
   const files = overwatchFiles(machine.randomness, wrongHost, firstOverwatch(machine.randomness, 'example.com', ['127.0.0.0/8']));
   const server = `{ service: app.example.com, address: 127.0.0.1, port: ${wrongHost.ports.api} }`;
@@ -258,13 +258,9 @@ test('keeps an override, the log and its peer through starts with a clock that i
   const set = await wrong.run('overrides', 'set', 'app.example.com', '127.0.0.1', 'up', '--expires-in', '1h', '--reason', 'timed');
   assert.equal(set.code, 0, set.output);
 
-  const { now } = Date;
   const yearsMs = 3 * 365 * 86_400_000;
-  /** A node keeps the function that it finds at its start. */
   async function restartOff(node, offMs) {
-    const mocked = context.mock.method(Date, 'now', () => now() + offMs);
-    await node.restart();
-    mocked.mock.restore();
+    await node.restart(undefined, { ...machine.time, wall: () => Date.now() + offMs });
     await until('the merge', async () => (await node.peers())[0].synced_at !== null);
     const { event_time_offset_seconds: offset } = await node.send({ path: '/version' });
     const hasOverride = JSON.stringify(await node.send({ path: '/overrides' })).includes('timed');
