@@ -12,8 +12,8 @@ import { firstCheckpoint, firstConfigurationApplied } from '../events/first-rele
 import type { Logger } from '../platform/logger.ts';
 import type { Family } from '../projections/answers/address-family.ts';
 import { answerOf } from '../projections/answers/answers.ts';
-import { delaysFailback, failBack } from '../projections/answers/failover-state.ts';
 import { evolvePrimaries, primariesOf, type RecordedPrimary } from '../projections/answers/primaries.ts';
+import { delaysFailback, failBack } from '../projections/answers/primary.ts';
 import { hasAnswers, mayBeFirstRelease } from '../projections/node/recorded-answers.ts';
 import { endpointText } from '../projections/servers/endpoint.ts';
 import { type Server, serverOf } from '../projections/servers/registry.ts';

@@ -159,3 +159,11 @@ function replaceFirst(heap: Deadline[], deadline: Deadline): void {
   }
   heap[at] = deadline;
 }
+
+/** null: none of the times is set. */
+export function earliest(times: readonly (number | null)[]): number | null {
+  return times.reduce(
+    (earliestTime, time) => (time !== null && (earliestTime === null || time < earliestTime) ? time : earliestTime),
+    null,
+  );
+}

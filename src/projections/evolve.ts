@@ -22,9 +22,10 @@ import {
   removePin,
   stepAgentWeight,
 } from './agents/evolve-agents.ts';
-import { deferFailoverState, evolveChosenPrimary, updateFailoverState } from './answers/failover-state.ts';
+import { deferFailoverState, updateFailoverState } from './answers/failover-state.ts';
 import { updateLatencySelection } from './answers/latency-selection.ts';
 import { evolvePrimaries } from './answers/primaries.ts';
+import { evolveChosenPrimary } from './answers/primary.ts';
 import { excludesStopped } from './answers/safe-to-stop.ts';
 import { evolveCheckpoint, evolveCheckpointPart } from './checkpoint.ts';
 import { evolveGeoMappings, servicesByRegion } from './clients/geo-mappings.ts';

@@ -1,8 +1,8 @@
 /** A joining overwatch has seen no failover, so it takes the primaries of the peer that has run longest. */
 
 import type { Engine } from '../../engine/engine.ts';
-import { delaysFailback } from '../../projections/answers/failover-state.ts';
 import { arePrimariesApart, leadingAddress, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
+import { delaysFailback } from '../../projections/answers/primary.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
 import type { State } from '../../projections/state.ts';
 import type { PeerView } from '../peers/peer-links.ts';

@@ -12,7 +12,7 @@ import { runSteps } from '../../base/steps.ts';
 import { effectsOf } from '../../commands/intent/intent-effects.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
-import { delaysFailback } from '../../projections/answers/failover-state.ts';
+import { delaysFailback } from '../../projections/answers/primary.ts';
 import { primaryStatusOf } from '../../projections/answers/primary-status.ts';
 import { failingChanges, failingChangeText } from '../../projections/health/failing-changes.ts';
 import { type Entry, entriesOf, isRequested, isVoid, rivalOf, subjectKey, wholeEntry, wins } from '../../projections/intent/intent.ts';

@@ -4,8 +4,8 @@ import type { Entry } from '../intent/intent.ts';
 import { latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { State } from '../state.ts';
 import { candidatesWithin } from './answers.ts';
-import { delaysFailback, failBack } from './failover-state.ts';
 import { arePrimariesApart, leadingAddress, primariesOfService, primaryPlace } from './primaries.ts';
+import { delaysFailback, failBack } from './primary.ts';
 import { isUsable } from './primary-choice.ts';
 
 export interface PrimaryStatus {

@@ -270,3 +270,7 @@ export function statusRange(status: number | string): readonly [number, number] 
   const [from, to] = status.split('-');
   return [Number(from), Number(to)];
 }
+
+export function checkIntervalMsOf({ configuration }: { readonly configuration: ActiveConfiguration | undefined }, server: Server): number {
+  return checkSettingsOf(configuration as ActiveConfiguration, server).intervalMs;
+}

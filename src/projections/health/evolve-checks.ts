@@ -2,8 +2,9 @@
 
 import type { EventOf } from '../../events/event.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
-import { awaitsCheck, updateFailoverState } from '../answers/failover-state.ts';
+import { updateFailoverState } from '../answers/failover-state.ts';
 import { updateLatencySelection } from '../answers/latency-selection.ts';
+import { awaitsCheck } from '../answers/primary.ts';
 import { isUpWithoutAgent } from '../servers/effective-status.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import { evolveFirstCheck } from '../servers/inherited-state.ts';

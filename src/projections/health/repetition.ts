@@ -10,7 +10,7 @@
 
 import type { NewEvent } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
-import { awaitsCheck, delaysFailback } from '../answers/failover-state.ts';
+import { awaitsCheck, delaysFailback } from '../answers/primary.ts';
 import { holdOn } from '../freezes/freezes.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
 import type { State, StoppedAddress } from '../state.ts';

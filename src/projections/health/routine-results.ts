@@ -15,7 +15,7 @@
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { type Family, families, familyOf } from '../answers/address-family.ts';
-import { awaitsCheck } from '../answers/failover-state.ts';
+import { awaitsCheck } from '../answers/primary.ts';
 import { holdOn } from '../freezes/freezes.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { MutableState } from '../state.ts';

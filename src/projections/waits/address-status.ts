@@ -22,7 +22,7 @@ import { isOfCluster } from '../agents/cluster-names.ts';
 import { isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate, EvaluatedServer } from '../answers/candidate-tiers.ts';
 import { variantsOf } from '../answers/client-answers.ts';
-import { delaysFailback } from '../answers/failover-state.ts';
+import { delaysFailback } from '../answers/primary.ts';
 import { pausedAt } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
 import { isPassing } from '../health/votes.ts';

@@ -1,0 +1,204 @@
+/** Determines the primary of a failover service with `failback: manual` or `delay`. `failover-state.ts` remembers it. */
+
+import { durationMs } from '../../base/values/duration.ts';
+import type { DataOf } from '../../events/event.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { type ActiveConfiguration, fileOrderIn } from '../configuration/configuration.ts';
+import { earliest } from '../deadlines.ts';
+import { pausedAt } from '../freezes/freezes.ts';
+import { checkIntervalMsOf, thresholdsOf } from '../health/check-settings.ts';
+import { type BackendHealth, healthOf } from '../health/health.ts';
+import { regionsWithIpv4 } from '../routing/available-regions.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
+import type { FailoverMemory, MutableState, State } from '../state.ts';
+import { type Family, families, otherFamily } from './address-family.ts';
+import type { Candidate } from './candidate-tiers.ts';
+import { areFamiliesIndependent } from './family-groups.ts';
+import { isUsable } from './primary-choice.ts';
+
+/** Whether a recovered server may have to wait before it answers again. */
+export function delaysFailback({ routing_algorithm: algorithm, failback }: Domain): boolean {
+  return algorithm === 'failover' && failback !== 'auto';
+}
+
+/** The next update applies the choice: `primary-choice.ts`. */
+export function evolveChosenPrimary(state: MutableState, { service, primaries }: DataOf<'primary.chosen'>): readonly string[] {
+  const known = state.failoverStates.get(service);
+  if (known === undefined) return [];
+  const waitMs = [...serversOf(state.registry, service)].reduce((most, each) => Math.max(most, takeoverMsOf(state, each)), takeoverMsMin);
+  state.failoverStates.set(service, { ...known, choice: { primaries, until: state.at + waitMs } });
+  return [service];
+}
+
+/**
+ * The primaries of both families are in one region. The leading addresses of the regions compete for it (`routing/available-regions.ts`),
+ * and the other family gets its primary in the region of the winner.
+ */
+export function determinePrimaries(
+  state: State,
+  candidates: readonly Candidate[],
+  domain: Domain,
+  before: FailoverMemory | undefined,
+  allowed: readonly string[],
+): Readonly<Record<Family, PrimaryDecision>> {
+  if (!delaysFailback(domain)) return { A: noPrimary, AAAA: noPrimary };
+  const ofFamily = (family: Family) => candidates.filter((candidate) => candidate.family === family);
+  const within = (among: readonly Candidate[], family: Family) =>
+    determinePrimary(state, among, domain, { primary: before?.primary[family], takeoverSince: before?.takeoverSince[family] }, allowed);
+  if (areFamiliesIndependent((state.configuration as ActiveConfiguration).configuration, domain)) {
+    return { A: within(ofFamily('A'), 'A'), AAAA: within(ofFamily('AAAA'), 'AAAA') };
+  }
+  const withIpv4 = regionsWithIpv4(candidates);
+  const orderOf = ({ regions: [region = ''] }: Candidate) => domain.regions.indexOf(region);
+  const leading = candidates.filter(({ family, regions }) => family === 'A' || !regions.some((region) => withIpv4.has(region)));
+  const isIpv4Out = !leading.some(isUsable) && candidates.some(isUsable);
+  const competing = isIpv4Out ? ofFamily('AAAA') : leading.sort((one, other) => orderOf(one) - orderOf(other));
+  const remembered = families.flatMap((family) => candidates.find(({ address }) => address === before?.primary[family]) ?? []);
+  const primary = remembered.find((each) => competing.includes(each)) ?? competing.find((each) => sharesRegion(each, remembered[0]));
+  const takeoverSince = before?.takeoverSince[(primary ?? competing[0])?.family ?? 'A'];
+  const decision = determinePrimary(state, competing, domain, { primary: primary?.address, takeoverSince }, allowed);
+  const winner = competing.find(({ address }) => address === decision.primary);
+  const family = (winner ?? competing[0])?.family ?? 'A';
+  const other = otherFamily(family);
+  const following = within(
+    ofFamily(other).filter((each) => sharesRegion(each, winner)),
+    other,
+  );
+  return family === 'A' ? { A: decision, AAAA: following } : { A: following, AAAA: decision };
+}
+
+function sharesRegion({ regions }: Candidate, other: Candidate | undefined): boolean {
+  return regions.some((region) => other?.regions.includes(region));
+}
+
+interface PrimaryDecision {
+  readonly primary: string | null;
+  readonly takeoverSince: number | null;
+  readonly dueAt: number | null;
+}
+
+const noPrimary: PrimaryDecision = { primary: null, takeoverSince: null, dueAt: null };
+
+/**
+ * An unconfirmed takeover becomes final after this time, or after as many checks as a recovery needs if that is
+ * longer.
+ */
+const takeoverMsMin = 60_000;
+
+/**
+ * Determines the primary of a failover service: the server that is answered first while it is healthy. Otherwise the first healthy
+ * server in order is answered, and may become the primary by this table. The table depends on observations and not on which check
+ * ended first, so overwatches with the same observations agree.
+ *
+ *     primary                                        first healthy server                              new primary
+ *     healthy                                        any                                               by `failback`, see below
+ *     any, with `failover_between: regions`          its region has one                                that one, then by `failback`
+ *     any                                            none                                              unchanged
+ *     none yet, an earlier DNS name has no address   any                                               none yet
+ *     none yet, and no earlier server is unknown     any                                               the first healthy server
+ *     overridden, draining, or unhealthy by its agent  any                                             the first healthy server
+ *     healthy, its region below `min_healthy_share`  any                                               the first healthy server
+ *     unhealthy by health checks                     a check succeeded since, and none failed meanwhile  the first healthy server
+ *     unhealthy, stale or unknown                    otherwise: both may have been unreachable         unchanged; after a minute the first healthy server
+ */
+function determinePrimary(
+  state: State,
+  candidates: readonly Candidate[],
+  domain: Domain,
+  before: { readonly primary: string | null | undefined; readonly takeoverSince: number | null | undefined },
+  allowed: readonly string[],
+): PrimaryDecision {
+  const healthy = candidates.filter(isUsable);
+  const primary = candidates.find(({ address }) => address === before.primary);
+  const kept = primary && (healthy.includes(primary) ? primary : successorInRegion(primary, healthy, domain));
+  if (kept !== undefined) return { ...failBack(state, kept, healthy, domain), takeoverSince: null };
+  const unchanged = { ...noPrimary, primary: primary?.address ?? null };
+  const [first] = healthy;
+  if (first === undefined || (primary === undefined && followsUnresolvedName(state, domain, first, allowed))) return unchanged;
+  const expected =
+    primary ??
+    candidates.slice(0, candidates.indexOf(first)).find(({ servers: [{ effectiveStatus }] }) => effectiveStatus.status === 'unknown');
+  const takeoverSince = before.takeoverSince ?? state.at;
+  const dueAt = expected === undefined ? state.at : takeoverSince + takeoverMsOf(state, expected.servers[0].server);
+  if (expected === undefined || dueAt <= state.at || isReplaced(state, expected, first)) return { ...noPrimary, primary: first.address };
+  return { ...unchanged, takeoverSince, dueAt };
+}
+
+/** Between regions, the primary only stands for its region. So another server there replaces it at once, and no client moves. */
+function successorInRegion(primary: Candidate, healthy: readonly Candidate[], domain: Domain): Candidate | undefined {
+  return domain.failover_between === 'regions' ? healthy.find((candidate) => sharesRegion(candidate, primary)) : undefined;
+}
+
+function takeoverMsOf(state: State, server: Server): number {
+  const { configuration } = state;
+  return Math.max(takeoverMsMin, (thresholdsOf(configuration, server).success + 2) * checkIntervalMsOf(state, server));
+}
+
+/** Whether the configuration lists a server before this one whose DNS name was never resolved. */
+function followsUnresolvedName(
+  { configuration, dnsNames }: State,
+  domain: Domain,
+  { servers: [{ server }] }: Candidate,
+  allowed: readonly string[],
+): boolean {
+  const active = configuration as ActiveConfiguration;
+  const unresolved = (active.named.get(domain.name) ?? []).filter(
+    (named) => !dnsNames.has(named.dns_name) && allowed.includes(named.region),
+  );
+  if (unresolved.length === 0) return false;
+  const fileOrderOf = fileOrderIn(active, domain.name);
+  const regionOf = ({ region }: Pick<Server, 'region'>) => domain.regions.indexOf(region);
+  const fileOrder = fileOrderOf(server) ?? Number.MAX_SAFE_INTEGER;
+  return unresolved.some((named) => {
+    const regionsBefore = regionOf(server) - regionOf(named);
+    const order = fileOrderOf({ ...named, address: named.dns_name }) as number;
+    return regionOf(named) >= 0 && (regionsBefore > 0 || (regionsBefore === 0 && order < fileOrder));
+  });
+}
+
+/** The rows of the table above for a primary that is not healthy. */
+function isReplaced({ health }: State, { servers: [{ server, effectiveStatus }] }: Candidate, by: Candidate): boolean {
+  const { status, decidedBy } = effectiveStatus;
+  if (status === 'stale' || status === 'unknown') return false;
+  if (status !== 'unhealthy' || decidedBy !== 'validation') return true;
+  const failed = healthOf(health, server.service, server.address, server.port) as BackendHealth;
+  if (failed.last.ok) return false;
+  return by.servers.every(({ server: { service, address, port }, effectiveStatus: { decidedBy: decides } }) => {
+    if (decides !== 'validation') return true;
+    const { last, lastPosition, lastFailedAt } = healthOf(health, service, address, port) as BackendHealth;
+    const succeededSince = last.ok && lastPosition > (failed.decidedBy[0] as number);
+    return succeededSince && (lastFailedAt === null || (failed.lastOkAt !== null && lastFailedAt < failed.lastOkAt));
+  });
+}
+
+/** Whether a successful check may make a takeover final although no status changes. */
+export function awaitsCheck({ failoverStates }: State, service: string): boolean {
+  const failoverState = failoverStates.get(service);
+  if (failoverState === undefined) return false;
+  return [failoverState, ...(failoverState.views ?? [])].some(({ takeoverSince: { A, AAAA } }) => A !== null || AAAA !== null);
+}
+
+/**
+ * Selects between a healthy primary and the healthy servers before it in order.
+ *
+ *     before it              failback  new primary
+ *     none                   any       unchanged
+ *     some                   manual    unchanged, until it fails, drains or is overridden
+ *     some, long enough      delay     the first of those
+ *     some, not long enough  delay     unchanged; due when the earliest of them is
+ */
+export function failBack(
+  state: State,
+  primary: Candidate,
+  healthy: readonly Candidate[],
+  domain: Domain,
+): Pick<PrimaryDecision, 'primary' | 'dueAt'> {
+  if (domain.failback === 'manual') return { primary: primary.address, dueAt: null };
+  const delayMs = durationMs(domain.failback_delay);
+  const isPaused = ({ since }: Candidate) => since + delayMs > (pausedAt(state, domain.name, since) ?? Number.POSITIVE_INFINITY);
+  const better = healthy.slice(0, healthy.indexOf(primary)).filter((candidate) => !isPaused(candidate));
+  const next = better.find(({ since }) => since + delayMs <= state.at);
+  if (next === undefined) return { primary: primary.address, dueAt: earliest(better.map(({ since }) => since + delayMs)) };
+  const others = better.slice(0, better.indexOf(next));
+  return { primary: next.address, dueAt: earliest(others.map(({ since }) => since + delayMs)) };
+}
