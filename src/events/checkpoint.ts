@@ -400,12 +400,29 @@ const version10 = {
   parts: z.int().positive().optional(),
 };
 
+/** When a family had a healthy address again, while that keeps others among the last healthy ones. */
+const regainedAt = perFamily(timestamp.nullable()).optional();
+
+const version11 = {
+  ...version10,
+  failoverStates: z.array(
+    version10.failoverStates.element.extend({
+      regainedAt,
+      views: z.array(version10.failoverStates.element.shape.views.unwrap().element.extend({ regainedAt })).optional(),
+      /** What peers reported while no server passed the checks of this node. */
+      reports: z
+        .array(z.strictObject({ address, ok: z.boolean(), peers: z.array(z.string()), position, endedAt: timestamp.nullable() }))
+        .optional(),
+    }),
+  ),
+};
+
 export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,
   meaning: 'The complete state at this time. Replay can start here, so older events can be deleted.',
-  data: z.strictObject(version10),
-  older: [version1, version2, version3, version4, version5, version6, version7, version8, version9].map((fields) => ({
+  data: z.strictObject(version11),
+  older: [version1, version2, version3, version4, version5, version6, version7, version8, version9, version10].map((fields) => ({
     data: z.strictObject(fields),
     upcast: (data: never) => data,
   })),
