@@ -8,7 +8,7 @@
  *     buffer full       dropped and not applied                             rejected    the same
  *     available again   appended, applied, after the buffered batches       decided     `log.gap`, if events were dropped
  *
- *     * except commands that a node needs to start (`mayBuffer`): they are buffered as well
+ *     * except those with `mayBuffer`, which are buffered as well: what a node needs to start, and what peers and clusters send
  *
  * Dropped events are never applied, so the live state always equals a replay of the complete log.
  */

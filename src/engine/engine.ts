@@ -64,7 +64,7 @@ export interface Engine {
   flush(): void;
   /**
    * Executes a command. Resolves when its events are synced and applied, or with a rejection. With `mayBuffer` its
-   * events are buffered while the disk fails, like observations: for commands that a node needs to start.
+   * events are buffered while the disk fails, like observations. The caller acknowledges none as stored while there is a `logError`.
    */
   execute(envelope: CommandEnvelope, options?: { readonly mayBuffer?: boolean }): Promise<Tried<Outcome>>;
   /** Returns the events of a command and the resulting change of answers, or its rejection. Appends nothing. */

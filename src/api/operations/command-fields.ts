@@ -75,9 +75,11 @@ export const confirmationsSchema = z
         ),
       reason: z.string().optional(),
       cause: z
-        .enum(['publishing', 'sender-removed', 'earlier-release'])
+        .enum(['publishing', 'sender-removed', 'earlier-release', 'not-stored'])
         .optional()
-        .describe('Of `missing`: it has the change already, has removed this node, or applies the change only after an upgrade.'),
+        .describe(
+          'Of `missing`: it has the change already, has removed this node, applies the change only after an upgrade, or follows it but cannot write its log.',
+        ),
     }),
   )
   .describe('This node, then each of its peers.');

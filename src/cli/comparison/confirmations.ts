@@ -47,7 +47,8 @@ export function confirmationReader(time: Time, accepted: readonly Acceptance[]):
 
 /** A command that changed nothing may repeat one that a peer still lacks. The peer has it after their next comparison. */
 function syncStatuses({ peers }: PeerList, first: PeerList): readonly Confirmation[] {
-  return peers.map(({ name: node, url, synced_at: syncedAt, error, removed_this_node: isRemoved }) => {
+  return peers.map(({ name: node, url, synced_at: syncedAt, error, removed_this_node: isRemoved, log_writable: isWritable }) => {
+    if (isWritable === false && error === null) return { node, status: 'missing', reason: 'its log is not writable' };
     if (syncedAt !== null && syncedAt !== first.peers.find((peer) => peer.url === url)?.synced_at) return { node, status: 'applied' };
     const reason = typeof error === 'string' ? error : 'not compared yet';
     return { node, status: 'missing', reason, ...(isRemoved === true && { cause: 'sender-removed' }) };

@@ -12,7 +12,10 @@ export async function adoptPrimariesOf(peers: readonly PeerView[], engine: Engin
   const [oldest] = [...(await primariesOfPeers(peers, []))].sort((a, b) => b.runningMs - a.runningMs);
   const primaries = [...(oldest?.byService.values() ?? [])].filter((views) => views.some((view) => isMissing(engine.state, view))).flat();
   if (oldest === undefined || primaries.length === 0) return;
-  await engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'adoptPrimaries', peer: oldest.node, primaries } });
+  await engine.execute(
+    { actor: { kind: 'system', name: 'peer' }, command: { kind: 'adoptPrimaries', peer: oldest.node, primaries } },
+    { mayBuffer: true },
+  );
 }
 
 /** Whether this node has the view, and neither has these primaries nor waits for them. */

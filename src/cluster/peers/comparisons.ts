@@ -10,6 +10,7 @@ import { changesOf, entriesOf, mergeInto, rivalOf, wins } from '../../projection
 import type { DataStatus } from '../recovery/data-status.ts';
 import { bucketCount, type IntentDigests } from './intent-digests.ts';
 import { compare, exchangeLimits, push, toWire } from './intent-protocol.ts';
+import { NotStoredError } from './merge-received.ts';
 import { isUnsupported, type Peer } from './operation.ts';
 import type { PeerLinks } from './peer-links.ts';
 import { groupsForMessages, pullChanges } from './transfers.ts';
@@ -46,15 +47,20 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
 
   async function synchronize(peer: Peer): Promise<void> {
     const response = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
-    const { node: name, version, now, doubted, buckets, data = 'complete' } = response;
+    const { node: name, version, now, doubted, buckets, writable, data = 'complete' } = response;
     // Before the merge, whose times count from event time.
     if (!doubted) clock.trust?.compare(now, name);
-    links.succeeded(peer, { name, version, clockOffsetMs: now - clock.systemNow() });
+    links.succeeded(peer, {
+      name,
+      version,
+      clockOffsetMs: now - clock.systemNow(),
+      ...(writable !== undefined && { isLogWritable: writable }),
+    });
     onResponse();
     const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));
     if (differing.length > bucketCount / 2 && clock.now() < (fetchingUntil.get(peer) ?? 0)) return;
     if (differing.length > 0) await transfer(peer, name, differing);
-    links.succeeded(peer, { syncedAt: clock.now() });
+    links.succeeded(peer, { syncedAt: clock.now(), isLogWritable: writable ?? true });
     onSynced(peer, data);
   }
 
@@ -67,6 +73,7 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
   }
 
   async function afterFailure(peer: Peer, error: unknown): Promise<false> {
+    if (error instanceof NotStoredError) return false;
     links.failed(peer, error);
     if (!isUnsupported(error)) return false;
     onResponse();

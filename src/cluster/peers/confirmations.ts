@@ -17,7 +17,7 @@ export interface Confirmation {
   readonly status: ChangeStatus['status'] | 'missing';
   readonly reason?: string | undefined;
   /** Why it is missing, unless it still has to arrive. */
-  readonly cause?: 'publishing' | 'sender-removed' | 'earlier-release';
+  readonly cause?: 'publishing' | 'sender-removed' | 'earlier-release' | 'not-stored';
 }
 
 export interface Propagation {
@@ -36,6 +36,7 @@ interface ConfirmationParts {
 }
 
 const awaitStepMs = 100;
+const unwritable = 'its log is not writable';
 
 const sectionsOfManyNames: ReadonlySet<string> = new Set([...sectionsOfFile, 'cordon', 'drain', 'address-drain', 'challenge']);
 
@@ -58,20 +59,27 @@ export async function isStillPublishing(changes: readonly IntentChange[], isPubl
   return !isPublished();
 }
 
-export function confirmationOf(node: string, change: IntentChange, { status, isPublishing }: Receipt): Confirmation {
+export function confirmationOf(node: string, change: IntentChange, { status, isPublishing, isBuffered }: Receipt): Confirmation {
   if (status.status === 'applied' && isPublishing && changesNames(change))
     return { node, status: 'missing', reason: 'it is still publishing the names', cause: 'publishing' };
+  if (status.status === 'applied' && isBuffered)
+    return {
+      node,
+      status: 'missing',
+      reason: `${unwritable}: it follows the change, and stores it when its disk works again`,
+      cause: 'not-stored',
+    };
   return { node, ...status };
 }
 
 /** Pushes the change. Waits briefly, and only for a connected peer. */
 export async function confirmationBy(peer: Peer, change: IntentChange, parts: ConfirmationParts): Promise<Confirmation> {
   const { clock, links, send } = parts;
-  const sent = send(peer, change);
-  const receipt = links.isConnected(peer) ? await unlessLate(sent, clock) : undefined;
+  const sent = send(peer, change).then((receipt) => ({ receipt }));
+  const ended = links.isConnected(peer) ? await unlessLate(sent, clock) : undefined;
   // Further changes do not wait for it.
-  if (receipt === undefined) links.timedOut(peer);
-  return peerConfirmation(peer, change, receipt, parts);
+  if (ended === undefined) links.timedOut(peer);
+  return peerConfirmation(peer, change, ended?.receipt, parts);
 }
 
 /** Pushes the change again and again, until the peer answers with it or is down. */
@@ -105,11 +113,12 @@ function peerConfirmation(
   receipt: Receipt | undefined,
   { links, isTooLarge }: ConfirmationParts,
 ): Confirmation {
-  const { name, connection, error, version = '', hasRemovedThisNode } = links.viewOf(peer);
+  const { name, connection, error, version = '', hasRemovedThisNode, isLogWritable } = links.viewOf(peer);
   const tooOld = hasRemovedThisNode || receipt?.status.status === 'replaced' ? undefined : whyTooOld(version, change);
   if (tooOld !== undefined) return { node: name, status: 'missing', reason: tooOld, cause: 'earlier-release' };
   if (receipt !== undefined) return confirmationOf(name, change, receipt);
-  const reason = (connection === 'outdated' ? beyondRelease(change, isTooLarge) : undefined) ?? error ?? undefined;
+  const reason =
+    (connection === 'outdated' ? beyondRelease(change, isTooLarge) : undefined) ?? error ?? (isLogWritable ? undefined : unwritable);
   return { node: name, status: 'missing', reason, ...(hasRemovedThisNode && { cause: 'sender-removed' }) };
 }
 

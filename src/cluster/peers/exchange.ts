@@ -153,7 +153,9 @@ export function createExchange(given: ExchangeParts): Exchange {
       const peers = receiversOf(change);
       const isOver = () => !isRunning() || clock.now() >= until;
       const ofPeers = await Promise.all(peers.map((peer) => awaitedConfirmationBy(peer, change, isOver, confirming)));
-      const lacking = ofPeers.filter(({ status }, index) => status === 'missing' && !links.isDown(peers[index] as Peer));
+      const lacking = ofPeers.filter(
+        ({ status, cause }, index) => status === 'missing' && cause !== 'not-stored' && !links.isDown(peers[index] as Peer),
+      );
       return { overwatches: [{ node, ...(statusesOf(engine.state, [change])[0] as ChangeStatus) }, ...ofPeers], lacking };
     },
     stop() {
@@ -179,15 +181,17 @@ function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDiges
     onCompare(peer);
     const data = parts.recovery?.status() ?? 'complete';
     const doubted = clock.trust?.isPlausible() === false;
-    return { node, version, now: clock.systemNow(), doubted, data, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
+    const own = { node, version, now: clock.systemNow(), doubted, data, writable: engine.logError === undefined };
+    return { ...own, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
   });
   serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
   serve(push, async ({ node: from, changes, confirm }) => {
     const merged = await mergeReceived(parts, from, changes);
     if (!confirm) return { version, statuses: [] };
+    const statuses = statusesOf(engine.state, merged);
     return {
       version,
-      statuses: statusesOf(engine.state, merged),
+      ...(engine.logError === undefined ? { statuses } : { statuses: [], buffered: statuses }),
       publishing: await isStillPublishing(merged, () => isPublished() && hasKeys(engine.state, merged), clock),
     };
   });

@@ -51,7 +51,7 @@ function operation<Request, Response>(path: string, request: z.ZodType<Request>,
 
 /**
  * The response has the digests of all buckets if its own digest differs. `now`: the system clock. `doubted`: it is not plausible.
- * Earlier releases send no `data`.
+ * Earlier releases send no `data` and no `writable`, which is about the log.
  */
 export const compare = operation(
   '/v1/intent/compare',
@@ -63,6 +63,7 @@ export const compare = operation(
     doubted: z.boolean().optional(),
     buckets: z.array(z.int()).length(bucketCount).optional(),
     data: z.enum(dataStatuses).optional(),
+    writable: z.boolean().optional(),
   }),
   smallBytesMax,
 );
@@ -74,11 +75,14 @@ export const pull = operation(
   transferBytesMax,
 );
 
-/** With `confirm`, the response has the status of each change. `publishing`: DNS does not answer with their names yet. */
+/**
+ * With `confirm`, the response has the status of each change. `publishing`: DNS does not answer with their names yet. A node that has the
+ * changes only in memory sends `buffered` in place of `statuses`, so that no release takes them for stored.
+ */
 export const push = operation(
   '/v1/intent/push',
   z.object({ node, changes, confirm: z.boolean() }),
-  z.object({ version, statuses: z.array(changeStatus), publishing: z.boolean().optional() }),
+  z.object({ version, statuses: z.array(changeStatus), buffered: z.array(changeStatus).optional(), publishing: z.boolean().optional() }),
   transferBytesMax,
 );
 

@@ -20,7 +20,13 @@ interface MergeParts {
   readonly upgrade?: { beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]> };
 }
 
-/** Returns the changes with the times of this node. Rejects with a `PeerError` if it cannot store them. */
+/** The log of this node can neither write nor buffer the changes, which is no fault of the peer. */
+export class NotStoredError extends PeerError {}
+
+/**
+ * Returns the changes with the times of this node. Rejects with a `PeerError` if it cannot store them. While the disk fails, they apply and
+ * the log buffers them: `engine.logError` then shows that they are not stored.
+ */
 export async function mergeReceived(parts: MergeParts, from: string, received: readonly IntentChange[]): Promise<readonly IntentChange[]> {
   const { clock, upgrade } = parts;
   const changes = fromWire(received, clock.now());
@@ -34,14 +40,15 @@ export async function mergeReceived(parts: MergeParts, from: string, received: r
 /** In several merges, if one batch of the log cannot hold the changes with their effects. */
 async function merge(parts: MergeParts, from: string, changes: readonly IntentChange[]): Promise<void> {
   const command = { kind: 'mergeIntent', from, changes, unrecorded: parts.unrecorded } as const;
-  const outcome = await parts.engine.execute({ actor: { kind: 'system', name: 'peer' }, command });
+  const outcome = await parts.engine.execute({ actor: { kind: 'system', name: 'peer' }, command }, { mayBuffer: true });
   if (!isRejection(outcome)) {
     const last = outcome.events.at(-1);
     if (last?.type === 'intent.merged') logMerge(parts, from, last.data.changes);
     return;
   }
   const smaller = outcome.rejected === 'change-too-large' ? smallerMerges(changes) : undefined;
-  if (smaller === undefined) throw new PeerError(`${parts.node} cannot store changes: ${outcome.error}`);
+  const message = `${parts.node} cannot store changes: ${outcome.error}`;
+  if (smaller === undefined) throw outcome.rejected === 'log-unavailable' ? new NotStoredError(message) : new PeerError(message);
   for (const some of smaller) await merge(parts, from, some);
 }
 

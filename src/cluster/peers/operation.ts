@@ -38,6 +38,10 @@ export class RemovedError extends PeerError {}
 /** Whether the peer runs a release without the operation. */
 export const isUnsupported = (error: unknown): boolean => error instanceof PeerError && error.status === 404;
 
+/** Whether a node has dropped changes because its log is not writable. Release 0.3.0 sends the same words. */
+export const isUnwritable = (error: unknown): boolean =>
+  error instanceof PeerError && error.message.includes('cannot store changes: The log cannot be written');
+
 /** The error of a request to a peer that has removed this node. */
 export const removedMessage =
   'this node was removed from the peers, so it receives no changes, and its own stay on it: stop it, and take it out of the delegation';

@@ -81,9 +81,9 @@ export function serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge
     });
   }
 
-  async function merge(from: string, received: readonly IntentChange[]): Promise<Outcome> {
+  async function merge(from: string, received: readonly IntentChange[], mayBuffer = false): Promise<Outcome> {
     const command = { kind: 'mergeIntent', from, changes: await beforeMerge(received) } as const;
-    const outcome = await engine.execute({ actor: { kind: 'system', name: 'peer' }, command });
+    const outcome = await engine.execute({ actor: { kind: 'system', name: 'peer' }, command }, { mayBuffer });
     if (!isRejection(outcome) && outcome.events.length > 1) await raiseSerials();
     return outcome;
   }
@@ -101,7 +101,7 @@ export function serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge
       const { received, position } = await commandsOf(peer, after, clock, exchangeLimits.compareMsMax);
       const commands = received.map(({ command, at }) => ({ ...command, age_ms: clock.now() - at }));
       const changes = commands.length === 0 ? [] : await newChanges(peer.url, commands);
-      const outcome = changes.length === 0 ? undefined : await merge(peer.url, changes);
+      const outcome = changes.length === 0 ? undefined : await merge(peer.url, changes, true);
       if (outcome !== undefined && isRejection(outcome)) throw new PeerError(`its commands cannot be stored: ${outcome.error}`);
       if (outcome !== undefined) logger.info({ peer: peer.url, commands: changes.length }, 'commands of outdated peer merged');
       // A peer that was restored from a backup has an earlier position.

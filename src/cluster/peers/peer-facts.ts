@@ -32,12 +32,13 @@ export function isJoining({ peer, connection, differs, hasRemovedThisNode }: Pee
 }
 
 export function peerFactsOf(peer: PeerDrift): PeerFacts {
-  const { name, connection, error, hasRemovedThisNode, differs, differsSince } = peer;
+  const { name, connection, error, hasRemovedThisNode, isLogWritable, differs, differsSince } = peer;
   return {
     name,
     connection,
     error,
     hasRemovedThisNode,
+    isLogWritable,
     wrongClockMs: wrongClockMsOf(peer.clockOffsetMs),
     differing: differs === undefined ? null : sectionNames.filter((each) => differs.get(each)),
     differsSince: differsSince.size === 0 ? undefined : Math.min(...differsSince.values()),

@@ -6,7 +6,7 @@ import type { Clock } from '../../platform/clock.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { exchangeLimits } from './intent-protocol.ts';
-import { isUnsupported, type Peer, PeerError, RemovedError, removedMessage } from './operation.ts';
+import { isUnsupported, isUnwritable, type Peer, PeerError, RemovedError, removedMessage } from './operation.ts';
 
 /** A peer, as this node has seen it since its start. */
 export interface PeerView {
@@ -20,6 +20,8 @@ export interface PeerView {
   readonly version?: string;
   /** Whether any peer has reported the removal of this node, which holds for all. */
   readonly hasRemovedThisNode: boolean;
+  /** By its last response. While its log is not writable, it has the changes of this node only in memory, or not at all. */
+  readonly isLogWritable: boolean;
   /** When both last had the same intent; null: not since the start. */
   readonly syncedAt: number | null;
   /** Its clock minus that of this node. */
@@ -35,14 +37,20 @@ export interface PeerLinks {
   isDown(peer: Peer): boolean;
   isRemoved(): boolean;
   setName(peer: Peer, name: string): void;
-  succeeded(peer: Peer, seen?: Partial<Pick<Link, 'name' | 'version' | 'syncedAt' | 'clockOffsetMs'>>): void;
-  /** Throws the error again unless it is a `PeerError`. */
+  succeeded(peer: Peer, seen?: Partial<Pick<Link, 'name' | 'version' | 'syncedAt' | 'clockOffsetMs' | 'isLogWritable'>>): void;
+  /** Throws the error again unless it is a `PeerError`. A peer that cannot write its log has responded, so it stays connected. */
   failed(peer: Peer, error: unknown): void;
   /** A connected peer counts as unreachable until it responds. */
   timedOut(peer: Peer): void;
 }
 
-const notContacted = { connection: 'unreachable', error: 'not contacted yet', syncedAt: null, clockOffsetMs: null } as const;
+const notContacted = {
+  connection: 'unreachable',
+  error: 'not contacted yet',
+  syncedAt: null,
+  clockOffsetMs: null,
+  isLogWritable: true,
+} as const;
 
 /** `isRunning`: failures before the start and after the stop are not logged. */
 export function createPeerLinks(logger: Pick<Logger, 'info' | 'warn'>, isRunning: () => boolean, clock: Pick<Clock, 'now'>): PeerLinks {
@@ -55,6 +63,12 @@ export function createPeerLinks(logger: Pick<Logger, 'info' | 'warn'>, isRunning
   const update = (peer: Peer, seen: Partial<Link>): void => void links.set(peer, { ...linkTo(peer), ...seen });
   const isConnected = (peer: Peer): boolean => linkTo(peer).connection === 'connected';
 
+  function succeeded(peer: Peer, seen?: Partial<Link>): void {
+    if (!isConnected(peer)) logger.info({ peer: peer.url }, 'peer connected');
+    downAt.delete(peer);
+    update(peer, { ...seen, connection: 'connected', error: null });
+  }
+
   return {
     viewOf: (peer) => ({
       peer,
@@ -66,13 +80,10 @@ export function createPeerLinks(logger: Pick<Logger, 'info' | 'warn'>, isRunning
     isDown: (peer) => isRemoved || clock.now() >= (downAt.get(peer) ?? Infinity),
     isRemoved: () => isRemoved,
     setName: (peer, name) => update(peer, { name }),
-    succeeded(peer, seen) {
-      if (!isConnected(peer)) logger.info({ peer: peer.url }, 'peer connected');
-      downAt.delete(peer);
-      update(peer, { ...seen, connection: 'connected', error: null });
-    },
+    succeeded,
     failed(peer, error) {
       if (!(error instanceof PeerError)) throw error;
+      if (isUnwritable(error)) return succeeded(peer, { isLogWritable: false });
       isRemoved ||= error instanceof RemovedError;
       const isOutdated = isUnsupported(error);
       const isFinal = isOutdated || errorCode(error.cause) === 'ECONNREFUSED';

@@ -11,6 +11,8 @@ import type { PeerLinks } from './peer-links.ts';
 export interface Receipt {
   readonly status: ChangeStatus;
   readonly isPublishing: boolean;
+  /** Whether it has the change only in memory. Default: false. */
+  readonly isBuffered?: boolean;
 }
 
 /** Resolves to undefined if the push fails. The next comparison then repairs it. */
@@ -49,10 +51,11 @@ function createPushQueue(peer: Peer, links: PeerLinks, clock: Clock, node: strin
       const changes = queued.map(({ change }) => change);
       const message = { node, changes: toWire(changes, clock.now()), confirm: true };
       const response = await peer.request(push, message, timeoutMsOf(changes)).catch((error) => links.failed(peer, error));
-      if (response) links.succeeded(peer, { version: response.version });
+      const isBuffered = response?.buffered !== undefined;
+      if (response) links.succeeded(peer, { version: response.version, isLogWritable: !isBuffered });
       for (const [index, { settlers }] of queued.entries()) {
-        const status = response?.statuses[index];
-        for (const settle of settlers) settle(status && { status, isPublishing: response?.publishing === true });
+        const status = (response?.buffered ?? response?.statuses)?.[index];
+        for (const settle of settlers) settle(status && { status, isPublishing: response?.publishing === true, isBuffered });
       }
     }
     isPushing = false;

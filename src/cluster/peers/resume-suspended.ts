@@ -13,7 +13,7 @@ export interface Resumer {
 }
 
 export function createResumer(engine: Engine, clock: Clock): Resumer {
-  const resume = () => engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'resumeIntent' } });
+  const resume = () => engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'resumeIntent' } }, { mayBuffer: true });
   let isDue = false;
   return {
     resume,

@@ -104,6 +104,8 @@ export interface PeerFacts {
   readonly connection: 'connected' | 'unreachable' | 'outdated';
   readonly error: string | null;
   readonly hasRemovedThisNode: boolean;
+  /** By its last response, so it counts only while the peer is connected. Omitted: true. */
+  readonly isLogWritable?: boolean;
   /** Its clock minus that of this node; null: within the limit, or unknown. */
   readonly wrongClockMs: number | null;
   /** Sections in which it differs; null: not compared. */

@@ -118,6 +118,7 @@ export function createNamesOutbox(options: NamesOutboxOptions): NamesOutbox {
     recipient.notBefore = now + backoffMs({ firstMs, maxMs: intervalMs }, recipient.repeats++);
     recipient.waitingSince ??= now;
     recipient.lastKind = kind;
+    if (kind === 'changes') moveToEnd(recipient.changed, content);
     return { overwatch, ...message, repeats, waitingSince: recipient.waitingSince };
   }
 
@@ -180,6 +181,15 @@ function startSync(recipient: Recipient, names: ReadonlyMap<string, ClusterName>
   recipient.sync = { after: null };
   if (recipient.changed.size <= smallNamesMax) return;
   for (const name of recipient.changed.keys()) if (names.has(name)) recipient.changed.delete(name);
+}
+
+/** An overwatch with a full disk applies messages without acknowledging them, so a repetition begins with the changes that did not fit. */
+function moveToEnd(changed: Map<string, number>, { names, removed }: Pick<OutgoingNames['content'], 'names' | 'removed'>): void {
+  for (const name of [...names.map(({ name }) => name), ...removed]) {
+    const change = changed.get(name) as number;
+    changed.delete(name);
+    changed.set(name, change);
+  }
 }
 
 const hasWork = ({ changed, sync }: Recipient): boolean => changed.size > 0 || sync !== undefined;

@@ -10,7 +10,16 @@ import type { Channel } from '../../../cluster/peers/channel.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import type { PeerView } from '../../../cluster/peers/peer-links.ts';
 
-function encodePeer({ peer, name, connection, error, hasRemovedThisNode, syncedAt, clockOffsetMs }: PeerView): z.output<typeof peerSchema> {
+function encodePeer({
+  peer,
+  name,
+  connection,
+  error,
+  hasRemovedThisNode,
+  isLogWritable,
+  syncedAt,
+  clockOffsetMs,
+}: PeerView): z.output<typeof peerSchema> {
   return {
     name,
     url: peer.url,
@@ -18,6 +27,7 @@ function encodePeer({ peer, name, connection, error, hasRemovedThisNode, syncedA
     connection,
     error,
     removed_this_node: hasRemovedThisNode,
+    log_writable: isLogWritable,
     synced_at: syncedAt === null ? null : formatTime(syncedAt),
     clock_offset_ms: clockOffsetMs,
   };

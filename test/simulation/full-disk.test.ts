@@ -1,0 +1,36 @@
+/** An overwatch with a full disk follows the changes of its peers, and no command takes them for stored there. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { addresses, service, webAddresses, zone } from './installation.ts';
+import { createOperator } from './operator.ts';
+
+test('answers with the changes of a peer while the disk is full, and stores them afterwards', async () => {
+  const { world, hosts, setUp, run, attempt, json, answered, dig, problemsOf, kill, stop, start } = createOperator(1);
+  await setUp();
+  const free = hosts.ns2.disk.fill();
+  const others = webAddresses.filter((address) => address !== addresses.web1);
+
+  const output = await run('ns1', `overrides set ${service} ${addresses.web1} down --reason repair`);
+  assert.match(output, /missing on ns2 \(its log is not writable: it follows the change/);
+  assert.deepEqual(await answered('ns2'), others);
+  const waited = await attempt('ns1', `overrides set ${service} ${addresses.web1} down --reason again --wait --timeout 5s`);
+  assert.equal(waited.code, 3, waited.stdout + waited.stderr);
+  assert.match(waited.stderr, /its log is not writable/);
+
+  const heal = world.network.cut({ from: 'ns1', to: 'ns2', only: 'peers' });
+  await run('ns1', `records set www.${zone} A 192.0.2.99`);
+  heal();
+  await world.pass(15_000);
+  assert.equal(await dig('ns2', `www.${zone}`), '192.0.2.99', 'a comparison repairs a lost push');
+  const { peers } = await json('ns1', 'peers list');
+  assert.deepEqual([peers[0].connection, peers[0].log_writable], ['connected', false]);
+  for (const host of ['ns1', 'ns2'] as const) assert(!(await problemsOf(host)).includes('peer-unreachable'), host);
+
+  free();
+  await world.pass(40_000);
+  assert.equal((await json('ns1', 'peers list')).peers[0].log_writable, true);
+  await stop('ns1');
+  await kill('ns2');
+  await start('ns2');
+  assert.deepEqual([await answered('ns2'), await dig('ns2', `www.${zone}`)], [others, '192.0.2.99']);
+});
