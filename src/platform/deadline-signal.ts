@@ -1,20 +1,40 @@
 /**
- * A signal that aborts after a time, or with another signal. It does not use `AbortSignal.any`: on Node 20, such a signal stays in memory
- * for as long as it has a listener, even after it has aborted, and a garbage collection can remove a timeout that only it refers to.
+ * Signals that abort after a time, or with other signals. They do not use `AbortSignal.any`: on Node 20, such a signal stays in the memory of
+ * a long-lived one, and a garbage collection can remove a timeout that only it refers to.
  */
 import { setMaxListeners } from 'node:events';
 import type { Time } from './host/time.ts';
 
+interface LinkedAbort extends Pick<AbortController, 'signal' | 'abort'> {
+  /** Call it when the operation has ended. */
+  release(): void;
+}
+
+/** A controller that also aborts with these signals, until it is released. */
+export function linkedAbort(...sources: readonly (AbortSignal | undefined)[]): LinkedAbort {
+  const controller = new AbortController();
+  const signals = sources.filter((source) => source !== undefined);
+  const follow = (): void => controller.abort(signals.find(({ aborted }) => aborted)?.reason);
+  for (const source of signals) {
+    if (source.aborted) follow();
+    setMaxListeners(0, source);
+    source.addEventListener('abort', follow);
+  }
+  return {
+    signal: controller.signal,
+    abort: (reason) => controller.abort(reason),
+    release() {
+      for (const source of signals) source.removeEventListener('abort', follow);
+    },
+  };
+}
+
 export function deadlineSignal(time: Time, timeoutMs: number, signal?: AbortSignal): AbortSignal {
-  const deadline = new AbortController();
-  const follow = (): void => deadline.abort(signal?.reason);
+  const deadline = linkedAbort(signal);
   function expire(): void {
-    signal?.removeEventListener('abort', follow);
+    deadline.release();
     deadline.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
   }
-  if (signal?.aborted) follow();
-  if (signal !== undefined) setMaxListeners(0, signal);
-  signal?.addEventListener('abort', follow);
   time.setTimeout(expire, timeoutMs).unref();
   return deadline.signal;
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { deadlineSignal } from '../../../src/platform/deadline-signal.ts';
+import { deadlineSignal, linkedAbort } from '../../../src/platform/deadline-signal.ts';
 import { machine } from '../../../src/platform/host/machine.ts';
 import { until } from '../../support/until.ts';
 
@@ -39,4 +39,22 @@ test('an expired deadline leaves nothing in memory, although it has a listener',
   collect();
   assert.equal(deadline.deref(), undefined);
   assert.deepEqual(getEventListeners(signal, 'abort'), []);
+});
+
+test('a linked controller aborts with the reason of any of its signals', () => {
+  const second = new AbortController();
+  const { signal } = linkedAbort(new AbortController().signal, undefined, second.signal);
+  assert.equal(signal.aborted, false);
+  second.abort('closed');
+  assert.equal(signal.reason, 'closed');
+  assert.equal(linkedAbort(second.signal).signal.reason, 'closed');
+});
+
+test('a linked controller leaves nothing in its signals after the release', () => {
+  const signals = [new AbortController().signal, new AbortController().signal];
+  linkedAbort(...signals).release();
+  assert.deepEqual(
+    signals.flatMap((signal) => getEventListeners(signal, 'abort')),
+    [],
+  );
 });

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { parseEngineAddress } from '../../../base/values/engine-address.ts';
+import { linkedAbort } from '../../../platform/deadline-signal.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { type HttpRequest, isTimeout, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
@@ -103,11 +104,10 @@ export function createEngineClient(host: Host, socket: string): EngineClient {
       return parsed.data;
     },
     async *lines({ timeoutMs, ...request }, schema, opened) {
-      const timeout = new AbortController();
-      const timer = timeoutMs === undefined ? undefined : host.time.setTimeout(() => timeout.abort(timeoutError()), timeoutMs);
+      const ending = linkedAbort(request.signal);
+      const timer = timeoutMs === undefined ? undefined : host.time.setTimeout(() => ending.abort(timeoutError()), timeoutMs);
       try {
-        const signal = request.signal === undefined ? timeout.signal : AbortSignal.any([request.signal, timeout.signal]);
-        const answer = await openResponse(host.network, ...httpRequestOf({ ...request, signal }));
+        const answer = await openResponse(host.network, ...httpRequestOf({ ...request, signal: ending.signal }));
         const { statusCode: status = 0 } = answer;
         if (status >= 400) throw rejection(request.path, status, await readLimited(answer, engineLimits.lineBytesMax));
         host.time.clear(timer);
@@ -118,8 +118,9 @@ export function createEngineClient(host: Host, socket: string): EngineClient {
           if (parsed.success) yield parsed.data;
         }
       } catch (error) {
-        if (request.signal?.aborted !== true) throw failure(timeout.signal.reason ?? error, request.path);
+        if (request.signal?.aborted !== true) throw failure(ending.signal.reason ?? error, request.path);
       } finally {
+        ending.release();
         host.time.clear(timer);
       }
     },

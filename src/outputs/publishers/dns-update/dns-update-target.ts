@@ -8,6 +8,7 @@ import { nameOf } from '../../../dns/protocol/names.ts';
 import { opcodes, rcodes } from '../../../dns/update/message.ts';
 import type { DnsUpdateSettings } from '../../../events/settings/publishers.ts';
 import type { Clock } from '../../../platform/clock.ts';
+import { linkedAbort } from '../../../platform/deadline-signal.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import type { RecordTarget } from '../records/record-target.ts';
 import { DnsUpdateError } from './dns-update-error.ts';
@@ -116,19 +117,25 @@ export function createDnsUpdateTarget(host: Host, settings: Settings, options: D
     };
   }
 
+  function untilClosed<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const linked = linkedAbort(signal, closing.signal);
+    return work(linked.signal).finally(linked.release);
+  }
+
   return {
     name: `dns_update ${zone}`,
     ttlSeconds: { min: 0, max: 604_800 },
     requests: server.requests,
-    read: (signal) => transferZone(server, zoneName, limits, AbortSignal.any([signal, closing.signal])),
-    async write(changes, permission, signal) {
-      const writer = createWriter(permission, AbortSignal.any([signal, closing.signal]));
-      await writer.begin();
-      const updates = nameUpdates(changes, settings, limits.updateBytesMax);
-      for (const [index, names] of messagesOf(updates, limits.updateBytesMax).entries()) {
-        if ((await writer.update(names)) === 'changed') throw recordsChanged(names, index === 0);
-      }
-    },
+    read: (signal) => untilClosed(signal, (linked) => transferZone(server, zoneName, limits, linked)),
+    write: (changes, permission, signal) =>
+      untilClosed(signal, async (linked) => {
+        const writer = createWriter(permission, linked);
+        await writer.begin();
+        const updates = nameUpdates(changes, settings, limits.updateBytesMax);
+        for (const [index, names] of messagesOf(updates, limits.updateBytesMax).entries()) {
+          if ((await writer.update(names)) === 'changed') throw recordsChanged(names, index === 0);
+        }
+      }),
     async close() {
       closing.abort();
     },
