@@ -22,6 +22,7 @@ import type { Logger } from '../platform/logger.ts';
 import type { Causes } from '../projections/causes/causes.ts';
 import type { QueryMix } from '../projections/clients/query-mix.ts';
 import type { Rankings } from '../projections/problems/rankings.ts';
+import type { PublishedCopies } from '../projections/waits/published-copies.ts';
 import type { AccessSettings, Identity } from './http/authentication.ts';
 import type { Api } from './http/server.ts';
 import type { Access } from './operations/operation.ts';
@@ -91,6 +92,8 @@ export interface OverwatchContext extends RouteContext {
   /** Of the current state. */
   readonly rankings: Rankings;
   readonly availability: Pick<LiveAvailability, 'recordsSince'>;
+  /** What publishers have given to other systems. Undefined: nothing. */
+  readonly publishedCopies?: (() => Promise<PublishedCopies>) | undefined;
   /** The DNS queries of the last minutes. */
   readonly recentQueries: () => QueryMix;
 }

@@ -75,6 +75,7 @@ function joined(parts: readonly DrainStatus[]): DrainStatus {
             records: union(others.map(({ records }) => records)),
             cached_seconds: Math.max(...others.map((each) => each.cached_seconds)),
           },
+    publishers: parts.some((part) => part.publishers === undefined) ? undefined : parts.flatMap((part) => part.publishers ?? []),
     may_return: parts.some((part) => part.may_return),
     expires_seconds: firstExpiry(parts),
   };

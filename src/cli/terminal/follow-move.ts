@@ -7,13 +7,13 @@
  *     one has a problem, such as a drained server in use   1, or that of the problem
  *     one has a problem that may end, such as a server     1, if it lasts until `--timeout`
  *     that is not healthy yet
- *     one is unreachable, or cannot be read                3
+ *     one is unreachable, or cannot be read                3; once the wait has begun, only if that lasts, because it may restart
  *
  * For servers that leave or return, `projections/waits/wait-result.ts` decides about problems and the last sentence. With `--idle`, a drain is followed further: `idle-wait.ts`.
  */
 
 import type { Time } from '../../platform/host/time.ts';
-import { type WaitScope, waitScopeText } from '../../projections/waits/drain-status.ts';
+import { type PublisherReport, type WaitScope, waitScopeText } from '../../projections/waits/drain-status.ts';
 import { type Claim, type Wait, waitResultOf } from '../../projections/waits/wait-result.ts';
 import type { NodeClient } from '../client/client.ts';
 import { decaysIfAny, decayText, secondsBeyondTtl } from '../client/drain-decay.ts';
@@ -32,8 +32,8 @@ import { plain } from './table.ts';
 
 /** How often the nodes are queried. */
 const queryEveryMs = 1_000;
-/** Consecutive queries without a response after which a node counts as unreachable. */
-const failuresMax = 3;
+/** A node restarts within this time, and another one takes over its publishers. `--timeout` can only lengthen it. */
+const outageMsMin = 60_000;
 /** A peer that missed a change has it after its next comparison with the others. */
 const peerDelayMsMax = 4_000;
 /** Resolvers count whole seconds, so they keep an answer for up to a second more than its TTL. */
@@ -135,20 +135,14 @@ export async function followMove(
   };
   const isLive = !json && io.stderr.isTTY === true;
   const idle = flags.idle && scope !== undefined ? createIdleWait(io.time, scope, flags, { print, note, isLive, failure }) : undefined;
+  /** Consecutive queries in which a node did not respond. */
   let failures = 0;
-  const startedAt = io.time.monotonic();
-  let timeoutMs: number | undefined;
-  /** Whether the problem of the view may still end in time. It is named once, because its counts change. */
-  const mayEnd = async ({ awaited }: ViewOfAll): Promise<boolean> => {
-    if (awaited === undefined) return false;
-    if (timeoutMs === undefined) {
-      ({ timeoutMs } = await clientSettings(io, flags, io.env));
-      note(`waiting up to ${timeoutMs / 1_000} s: ${awaited}`);
-    }
-    return io.time.monotonic() < startedAt + timeoutMs;
-  };
+  let mayReturn = createPatience(io, flags, outageMsMin, note);
+  let mayPass = createPatience(io, flags, scope === undefined ? 0 : outageMsMin, note);
+  const mayEnd = async ({ awaited }: ViewOfAll): Promise<boolean> => awaited !== undefined && mayPass(awaited);
   /** Shows the time until `endsAt`, and queries the nodes again after a second, or then. */
-  const nextView = async (task: string, endsAt: number): Promise<ViewOfAll> => {
+  const nextView = async (task: string, dueAt: number): Promise<ViewOfAll> => {
+    const endsAt = failures > 0 && dueAt <= io.time.monotonic() ? Infinity : dueAt;
     for (const next = Math.min(io.time.monotonic() + queryEveryMs, endsAt); io.time.monotonic() < next; await io.time.sleep(refreshMs))
       line.show(() => {
         const left = Number.isFinite(endsAt) && `waiting until ${task}: ${Math.ceil((endsAt - io.time.monotonic()) / 1_000)} s left`;
@@ -157,8 +151,12 @@ export async function followMove(
     const next = await viewOfAll(io, clients, move);
     const isUnreachable = next.failure?.exitCode === exitCodes.unreachable;
     failures = isUnreachable ? failures + 1 : 0;
-    if (next.failure !== undefined && (isUnreachable ? failures === failuresMax : !next.mayPass && !(await mayEnd(next))))
-      throw next.failure;
+    if (failures === 1) mayReturn = createPatience(io, flags, outageMsMin, note);
+    // During a long drain, a publisher may fall behind more than once.
+    if (scope !== undefined && next.awaited === undefined) mayPass = createPatience(io, flags, outageMsMin, note);
+    if (next.failure === undefined) return next;
+    const goesOn = isUnreachable ? await mayReturn(next.failure.message) : next.mayPass || (await mayEnd(next));
+    if (!goesOn) throw next.failure;
     return next;
   };
   const stopListening = io.signals.on('SIGINT', interrupt);
@@ -186,11 +184,13 @@ export async function followMove(
       const appliedAt = io.time.monotonic();
       let { ttlSeconds } = view;
       const expiresAt = () => appliedAt + (ttlSeconds === 0 ? 0 : 1_000 * ttlSeconds + roundingMs);
+      const { name: publisher, cached_seconds: publishedSeconds = 0 } = view.cachedPublisher ?? {};
+      const from = publisher !== undefined && publishedSeconds >= ttlSeconds ? `, from publisher ${plain(publisher)}` : '';
       const nodes = view.overwatches.length === 1 ? 'the overwatch' : `all ${view.overwatches.length} overwatches`;
       print(
         words.steps[0],
         { ttl_seconds: ttlSeconds },
-        `${applied} ${nodes}; resolvers may cache ${words.failed === notSafe ? 'it' : 'earlier answers'} for ${ttlSeconds} s`,
+        `${applied} ${nodes}; resolvers may cache ${words.failed === notSafe ? 'it' : 'earlier answers'} for ${ttlSeconds} s${from}`,
       );
       // The last query must succeed.
       while (view.moving === undefined && (io.time.monotonic() < expiresAt() || failures > 0)) {
@@ -203,7 +203,9 @@ export async function followMove(
         while (view.moving === undefined && (failures > 0 || !(await idle.read(view.overwatches, expiresAt()))))
           view = await nextView('idle', Infinity);
       }
-      while (view.moving === undefined && (isUnsettled(view) || failures > 0)) view = await nextView('DNS has all changes', Infinity);
+      // A publisher may have lost the address later than the answers.
+      while (view.moving === undefined && (isUnsettled(view) || view.cachedPublisher !== undefined || failures > 0))
+        view = await nextView('DNS has all changes', Infinity);
     } while (view.moving !== undefined);
     if (view.failure !== undefined) throw view.failure;
     print(words.steps[1], ...lastStep(move, view.claim, idle?.result()));
@@ -211,6 +213,19 @@ export async function followMove(
     line.clear();
     stopListening();
   }
+}
+
+/** Returns a function that tells whether a problem may still end in time, counted from its first call. It names the problem once. */
+function createPatience(io: Io, flags: ClientFlags, msMin: number, note: (text: string) => void): (problem: string) => Promise<boolean> {
+  let until: number | undefined;
+  return async (problem) => {
+    if (until === undefined) {
+      const ms = Math.max(msMin, (await clientSettings(io, flags, io.env)).timeoutMs);
+      until = io.time.monotonic() + ms;
+      note(`waiting up to ${ms / 1_000} s: ${problem}`);
+    }
+    return io.time.monotonic() < until;
+  };
 }
 
 const isUnsettled = ({ isPublishing, awaited }: ViewOfAll) => isPublishing || awaited !== undefined;
@@ -248,12 +263,13 @@ interface ViewOfAll {
   /** The text of a failure that counts only at `--timeout`. */
   readonly awaited?: string | undefined;
   readonly claim?: Claim | undefined;
+  readonly cachedPublisher?: PublisherReport | undefined;
   /** Whether the failure is that of a peer that was not selected. */
   readonly isOfPeer?: boolean;
 }
 
 /** What the overwatches that responded show together. */
-interface Views extends Pick<ViewOfAll, 'ttlSeconds' | 'moving' | 'isPublishing' | 'claim'> {
+interface Views extends Pick<ViewOfAll, 'ttlSeconds' | 'moving' | 'isPublishing' | 'claim' | 'cachedPublisher'> {
   readonly problems: readonly (NonNullable<MoveView['problem']> & { readonly endpoint: string; readonly isAwaited?: boolean })[];
   readonly errors: readonly NodeError[];
 }
@@ -277,6 +293,7 @@ async function judgedViews(time: Time, overwatches: readonly NodeClient[], wait:
   const obstacles = 'obstacle' in result ? [result.obstacle] : [];
   return {
     ttlSeconds: result.ttlSeconds,
+    cachedPublisher: result.cachedPublisher,
     moving: result.moving ?? undefined,
     isPublishing: result.state === 'moving',
     claim: result.state === 'applied' ? result.claim : undefined,

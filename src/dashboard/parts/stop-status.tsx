@@ -66,6 +66,8 @@ function shownResult(result: WaitResult): readonly [Mark, string] {
   if (!('claim' in result)) return ['notice', 'not safe to stop yet: clients are still moving'];
   const { text, notes, isComplete } = result.claim;
   if (!isComplete) return ['warning', text];
+  const { name, cached_seconds: seconds } = result.cachedPublisher ?? {};
+  if (seconds === result.cachedSeconds) return ['notice', `not safe to stop yet: resolvers may cache it from ${name} for ${seconds} s`];
   if (result.cachedSeconds > 0) return ['notice', `not safe to stop yet: resolvers may cache it for ${result.cachedSeconds} s`];
   return ['fine', [text, ...notes].join('; ')];
 }

@@ -33,7 +33,16 @@ import { trafficMoveRoutes } from '../features/traffic-moves/routes.ts';
 interface OverwatchSources
   extends Pick<
     OverwatchContext,
-    'geography' | 'dnsNames' | 'gossip' | 'recentQueries' | 'redactionKey' | 'sharedSecrets' | 'causes' | 'rankings' | 'availability'
+    | 'geography'
+    | 'dnsNames'
+    | 'gossip'
+    | 'recentQueries'
+    | 'redactionKey'
+    | 'sharedSecrets'
+    | 'causes'
+    | 'rankings'
+    | 'availability'
+    | 'publishedCopies'
   > {
   readonly history: History;
   readonly problems: ProblemSource;

@@ -141,6 +141,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
           problems: { list: problems.list, comparePeers: drift.comparePeers },
           availability: setupAvailability(node, causes),
           history,
+          publishedCopies: publishers.copies,
           recentQueries: recentQueries.mix,
           redactionKey: node.redactionKey,
           sharedSecrets: peers.secrets,

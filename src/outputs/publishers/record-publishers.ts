@@ -15,10 +15,11 @@ import { withSecrets } from '../../inputs/configuration/secrets.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { mayChangeHosts } from '../../projections/agents/agent-host.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
+import type { PublishedCopies } from '../../projections/waits/published-copies.ts';
 import { cloudflareTargets } from './cloudflare/cloudflare-target.ts';
 import { createDnsUpdateTarget } from './dns-update/dns-update-target.ts';
 import type { PublisherStatus } from './publisher-status.ts';
-import { desiredRecords } from './records/desired-records.ts';
+import { desiredRecords, publishedNames } from './records/desired-records.ts';
 import { type Reconciler, type RecordStatistics, startReconciler } from './records/reconciler.ts';
 import type { RecordTarget } from './records/record-target.ts';
 
@@ -39,6 +40,7 @@ export interface RecordPublishers {
   readonly reconcilers: () => readonly Reconciler[];
   readonly status: () => readonly PublisherStatus[];
   readonly statistics: () => readonly RecordStatistics[];
+  readonly copies: PublishedCopies;
   /** Ends running requests. Call it before the lease is released. */
   stop(): Promise<void>;
 }
@@ -91,8 +93,17 @@ export function prepareRecordPublishers(host: Host, options: RecordPublisherOpti
       for (const reconciler of running.values()) reconciler.wake();
   };
 
+  /** A zone without any of the names holds up no drain, unless it is known to have the address. */
+  const copies: PublishedCopies = (query) =>
+    publishedZones(state.configuration?.configuration.publishers).flatMap(({ settings }) => {
+      const copy = running.get(JSON.stringify(settings))?.copy(query);
+      const hasName = [...query.names].some(publishedNames(settings));
+      return copy !== undefined && (hasName || copy.outdated.length > 0 || copy.cachedSeconds > 0) ? [copy] : [];
+    });
+
   return {
     listener,
+    copies,
     configure() {
       const publishers = new Map(configured().map((publisher) => [JSON.stringify(publisher.settings), publisher]));
       for (const [key, reconciler] of running) if (!publishers.has(key)) end(key, reconciler);

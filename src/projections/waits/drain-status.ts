@@ -41,6 +41,14 @@ export interface Progress {
   readonly text: string;
 }
 
+/** A publisher that may have copied one of the addresses of a drain. */
+export interface PublisherReport {
+  readonly name: string;
+  /** Whether another overwatch writes, and knows the records. */
+  readonly is_standby: boolean;
+  readonly cached_seconds: number;
+}
+
 export interface DrainStatus {
   /** The number of selected names with a server in the scope. */
   readonly services: number;
@@ -54,6 +62,8 @@ export interface DrainStatus {
   readonly cached_seconds: number;
   /** What else leads to the addresses of a drain. null: the release of the overwatch cannot tell. */
   readonly others: { readonly services: SomeNames; readonly records: SomeNames; readonly cached_seconds: number } | null;
+  /** Undefined: the release of the overwatch ignores its publishers. */
+  readonly publishers?: readonly PublisherReport[] | undefined;
   /** Whether a drained server is answered again if the other servers of its name fail. */
   readonly may_return: boolean;
   /** Until the first of the addresses returns, because its drain expires. */

@@ -23,8 +23,18 @@ import {
   leavingStatus,
   returningStatus,
 } from './address-status.ts';
-import { type Direction, type DrainStatus, type Finding, mergedFindings, type Progress, slowest, someNames } from './drain-status.ts';
+import {
+  type Direction,
+  type DrainStatus,
+  type Finding,
+  mergedFindings,
+  type Progress,
+  type PublisherReport,
+  slowest,
+  someNames,
+} from './drain-status.ts';
 import { isDrainedOrDown, regionFindings } from './findings.ts';
+import { copiesStatus, type PublishedCopies } from './published-copies.ts';
 
 /** Exactly one of `addresses`, `agent` and `region`. */
 export interface DrainQuery {
@@ -41,7 +51,7 @@ const addressesListedMax = 1_000;
 /** Resolvers count whole seconds, and DNS answers with a change a moment after the state has it. */
 const cacheMarginMs = 2_000;
 
-type OwnStatus = Omit<DrainStatus, 'publishing'> & { readonly others: object };
+type OwnStatus = Omit<DrainStatus, 'publishing' | 'publishers'> & { readonly others: object; readonly publishers: PublisherReport[] };
 
 interface Totals {
   services: number;
@@ -53,6 +63,8 @@ interface Totals {
   othersCachedSeconds: number;
   mayReturn: boolean;
   expiresAt: number;
+  /** The names with a server on the machines and their aliases, and the selected ones among them. */
+  readonly names: { readonly all: Set<string>; readonly selected: Set<string> };
 }
 
 interface Reading {
@@ -64,25 +76,33 @@ interface Reading {
   readonly totals: Totals;
 }
 
-export function* readDrainStatus(state: State, query: DrainQuery, now: number): Steps<OwnStatus> {
+export function* readDrainStatus(state: State, query: DrainQuery, now: number, copies: PublishedCopies = () => []): Steps<OwnStatus> {
   const machines = yield* addressesOf(state, query);
   const times = { ttlSeconds: 0, cachedSeconds: 0, othersCachedSeconds: 0, expiresAt: Number.POSITIVE_INFINITY };
   const ofRegion = yield* ofWholeRegion(state, query);
-  const totals: Totals = { services: 0, findings: ofRegion, moving: null, others: [], mayReturn: false, ...times };
+  const names = { all: new Set<string>(), selected: new Set<string>() };
+  const totals: Totals = { services: 0, findings: ofRegion, moving: null, others: [], mayReturn: false, names, ...times };
   const reading = { state, now, query, machines, selected: query.services && new Set(query.services), totals };
   for (const service of state.configuration?.domains.keys() ?? []) {
     addName(reading, service);
     yield;
   }
   const records = query.direction === 'drain' ? yield* recordsLeadingTo(state, machines) : [];
+  const published = copiesStatus(query.direction === 'drain' ? copies({ addresses: machines, names: names.all }) : [], names.selected);
+  const publishedSeconds = Math.max(0, ...published.publishers.map((each) => each.cached_seconds));
   return {
     services: totals.services,
     addresses: someNames(machines, addressesListedMax),
-    findings: mergedFindings(totals.findings),
+    findings: [...mergedFindings(totals.findings), ...published.findings],
     moving: totals.moving,
-    ttl_seconds: totals.ttlSeconds,
-    cached_seconds: totals.cachedSeconds,
-    others: { services: someNames(totals.others), records: someNames(records), cached_seconds: totals.othersCachedSeconds },
+    ttl_seconds: Math.max(totals.ttlSeconds, publishedSeconds),
+    cached_seconds: Math.max(totals.cachedSeconds, publishedSeconds),
+    others: {
+      services: someNames(totals.others),
+      records: someNames([...records, ...published.records]),
+      cached_seconds: totals.othersCachedSeconds,
+    },
+    publishers: published.publishers,
     may_return: totals.mayReturn,
     expires_seconds: Number.isFinite(totals.expiresAt) ? Math.max(0, Math.floor((totals.expiresAt - now) / 1_000)) : null,
   };
@@ -132,6 +152,10 @@ function addName(reading: Reading, service: string): void {
   if (meant.length > 0 || selected?.has(service)) {
     totals.ttlSeconds = Math.max(totals.ttlSeconds, keptSeconds(state, domain));
     totals.cachedSeconds = Math.max(totals.cachedSeconds, cachedSeconds(reading, domain));
+  }
+  for (const name of servers.length > 0 ? namesOf(domain) : []) {
+    totals.names.all.add(name);
+    if (meant.length > 0) totals.names.selected.add(name);
   }
   if (meant.length > 0) addSelected(reading, domain, meant);
   else if (servers.length > 0 && query.direction === 'drain') addOther(reading, domain, servers);

@@ -7,9 +7,10 @@
  *     a static record leads to a machine that is drained as a whole failed
  *     it cannot be read                                             unknown
  *     a finding that may end by itself                              waiting
+ *     a publisher is a standby, and no overwatch reports as writer  waiting
  *     a move has steps left, or DNS does not have the last one      moving
  *     other names or records lead there, or may still be cached     applied  the selected names have left; not safe to stop
- *     its release cannot tell about other names                     applied  the same
+ *     its release cannot tell about names or publishers             applied  the same
  *     otherwise                                                     applied  safe to stop, or returned
  *
  * A claim holds once resolvers have forgotten earlier answers: the caller waits for that.
@@ -24,6 +25,7 @@ import {
   firstExpiry,
   namesText,
   type Progress,
+  type PublisherReport,
   slowest,
   someNames,
   union,
@@ -63,6 +65,8 @@ export type WaitResult = {
   /** The longest TTL, and what is left of it at most. */
   readonly ttlSeconds: number;
   readonly cachedSeconds: number;
+  /** The publisher whose earlier records may be cached longest. Undefined: those of all have expired. */
+  readonly cachedPublisher: PublisherReport | undefined;
   readonly moving: Progress | null;
 } & (
   | { readonly state: 'failed' | 'waiting'; readonly obstacle: Obstacle }
@@ -75,6 +79,9 @@ export function waitResultOf(wait: Wait, reports: readonly Report[], unread: num
   const times = {
     ttlSeconds: Math.max(0, ...reports.map(({ status }) => status.ttl_seconds)),
     cachedSeconds: Math.max(0, ...reports.map(({ status }) => status.cached_seconds)),
+    cachedPublisher: publishersOf(reports)
+      .filter((each) => each.cached_seconds > 0)
+      .sort((a, b) => b.cached_seconds - a.cached_seconds)[0],
     moving: slowest(reports.map(({ status }) => status.moving)),
   };
   // An effect of a later release is an obstacle.
@@ -83,7 +90,7 @@ export function waitResultOf(wait: Wait, reports: readonly Report[], unread: num
   const [first] = reports;
   if (unread > 0 || first === undefined) return { ...times, state: 'unknown' };
   if (isEmpty(wait, reports)) return { ...times, state: 'failed', obstacle: noServer(wait, first) };
-  const pending = obstacleIn(reports, ({ effect }) => effect === 'waits');
+  const pending = obstacleIn(reports, ({ effect }) => effect === 'waits') ?? missingWriter(reports);
   if (pending !== undefined) return { ...times, state: 'waiting', obstacle: pending };
   if (times.moving !== null || reports.some(({ status }) => status.publishing)) return { ...times, state: 'moving' };
   return { ...times, state: 'applied', claim: wait.direction === 'drain' ? drainClaim(wait, reports) : returnClaim(wait, reports) };
@@ -95,6 +102,24 @@ function obstacleIn(reports: readonly Report[], matches: (finding: Finding) => b
     if (finding !== undefined) return { node, text: findingText(finding), remedy: finding.remedy };
   }
   return undefined;
+}
+
+const publishersOf = (reports: readonly Report[]) => reports.flatMap(({ status }) => status.publishers ?? []);
+const ignoresPublishers = ({ status }: Report) => status.publishers === undefined;
+
+function publishersWithoutWriter(reports: readonly Report[]): readonly string[] {
+  const all = publishersOf(reports);
+  const written = new Set(all.filter((each) => !each.is_standby).map(({ name }) => name));
+  return [...new Set(all.map(({ name }) => name))].filter((name) => !written.has(name));
+}
+
+/** An overwatch of an earlier release may be the writer, which only limits the claim. */
+function missingWriter(reports: readonly Report[]): Obstacle | undefined {
+  const [name] = reports.some(ignoresPublishers) ? [] : publishersWithoutWriter(reports);
+  const report = reports.find(({ status }) => status.publishers?.some((each) => each.name === name));
+  if (report === undefined) return undefined;
+  const text = `publisher ${name} may still have the address, because no overwatch holds the lease to write it`;
+  return { node: report.node, text, remedy: 'show the lease and the failures of its store with "opengslb status"' };
 }
 
 const isForAllNames = (scope: WaitScope) => scope.services === undefined && !('port' in scope && scope.port != null);
@@ -128,18 +153,22 @@ function drainClaim({ scope }: Wait, reports: readonly Report[]): Claim {
   const [services, records] = [union(others.map((each) => each.services)), union(others.map((each) => each.records))];
   const cachedSeconds = Math.max(0, ...others.map((each) => each.cached_seconds));
   const older = someNames(reports.flatMap(({ node, status }) => (status.others === null ? [node] : [])));
+  const unwritten = publishersWithoutWriter(reports);
+  const unknowns = [
+    ...(older.count > 0 ? [`the release of ${namesText(older)} cannot tell whether other names lead to it`] : []),
+    ...unwritten.map((name) => `an overwatch of an earlier release cannot tell whether publisher ${name} has it`),
+  ];
   const doubts = [
     ...(services.count > 0 ? [`it still serves ${namesText(services)}`] : []),
     ...(records.count > 0 ? [`static records lead to it: ${namesText(records)}`] : []),
     ...(services.count === 0 && cachedSeconds > 0 ? [`resolvers may cache it for other names for ${cachedSeconds} s`] : []),
-    ...(older.count > 0 ? [`the release of ${namesText(older)} cannot tell whether other names lead to it`] : []),
+    ...unknowns,
   ];
   const otherNames = [...services.names, ...records.names];
   if (doubts.length > 0) {
     const selected = scope.services === undefined ? waitScopeText(scope) : `for ${namesText(someNames(scope.services))}`;
     const subject = machines === selected ? 'it' : machines;
-    const isOnlyUnknown = older.count > 0 && doubts.length === 1;
-    const warning = isOnlyUnknown ? `${subject} is not known to be safe to stop` : `do not stop ${subject}`;
+    const warning = doubts.length === unknowns.length ? `${subject} is not known to be safe to stop` : `do not stop ${subject}`;
     return { text: `drained ${selected}, but ${warning}: ${doubts.join('; ')}`, isComplete: false, notes: [], otherNames };
   }
   const mayReturn = reports.some(({ status }) => status.may_return);
@@ -147,6 +176,7 @@ function drainClaim({ scope }: Wait, reports: readonly Report[]): Claim {
   const notes = [
     ...(expiry === null ? [] : [`the drain expires in ${durationText(1_000 * expiry)}, even if the work is not done`]),
     ...(mayReturn ? ['DNS may answer with it again if all other servers of a name fail (dns.return_drained)'] : []),
+    ...new Set(reports.flatMap(({ status }) => status.findings.map(findingText))),
   ];
   return { text: `safe to stop ${machines}`, isComplete: true, notes, otherNames };
 }

@@ -1,5 +1,6 @@
 /** Whether servers have left the answers of all names, or have returned to them. */
 import { z } from 'zod';
+import { later } from '../../../base/compatibility/response-marks.ts';
 import { address } from '../../../base/values/addresses.ts';
 import { regionName, textLine } from '../fields.ts';
 import { operation } from '../operation.ts';
@@ -30,10 +31,21 @@ const drainStatus = z.strictObject({
   others: z
     .strictObject({
       services: z.strictObject(someNames).describe('Names that are not selected and have not left, with their aliases.'),
-      records: z.strictObject(someNames).describe('Names of static records.'),
+      records: z.strictObject(someNames).describe('Names of static records, and of published ones that no publisher changes.'),
       cached_seconds: z.int().describe('Of the names that are not selected and have left.'),
     })
     .describe('What else leads to the addresses of a drain.'),
+  publishers: later(
+    z
+      .array(
+        z.strictObject({
+          name: z.string(),
+          is_standby: z.boolean().describe('Whether another overwatch writes, and knows the records.'),
+          cached_seconds: z.int().describe('For how long from now resolvers may have one of the addresses from its earlier records.'),
+        }),
+      )
+      .describe('Those that may have copied the addresses of a drain. One that still has an address is among the findings.'),
+  ),
   may_return: z.boolean().describe('Whether a drained server is answered again if the other servers of its name fail.'),
   expires_seconds: z.int().nullable().describe('Until the first of the addresses returns, because its drain expires.'),
 });

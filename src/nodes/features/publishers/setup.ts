@@ -9,6 +9,7 @@ import type { TraefikPublisher } from '../../../outputs/publishers/traefik/traef
 import { openTraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
+import type { PublishedCopies } from '../../../projections/waits/published-copies.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { publisherMetrics } from './metrics.ts';
@@ -24,8 +25,11 @@ interface PublisherSources extends Pick<RecordPublisherOptions, 'answerOf' | 'is
 export function setupPublishers(
   node: Node,
   { traefik, isStandby, ...sources }: PublisherSources,
-): { readonly facts: FactSources<'publishers' | 'routeFailures'> } {
-  const { listener, configure, stop, status, reconcilers, statistics } = prepareRecordPublishers(node.host, { ...node, ...sources });
+): { readonly facts: FactSources<'publishers' | 'routeFailures'>; readonly copies: () => Promise<PublishedCopies> } {
+  const { listener, configure, stop, status, reconcilers, statistics, copies } = prepareRecordPublishers(node.host, {
+    ...node,
+    ...sources,
+  });
   node.onChange(listener);
   node.onStart(configure, stop);
   node.onReload((applied) => {
@@ -39,7 +43,13 @@ export function setupPublishers(
   const publishers = () => [...(traefik ? [withRoutes(traefik.status(isStandby()))] : []), ...status()];
   node.routes((api) => publisherRoutes(api, { reconcilers, status: publishers }));
   node.metrics((exposition) => publisherMetrics(exposition, statistics));
-  return { facts: { publishers, routeFailures: () => routes?.failures() ?? [] } };
+  return {
+    facts: { publishers, routeFailures: () => routes?.failures() ?? [] },
+    async copies() {
+      const ofTraefik = await traefik?.copies();
+      return (query) => [...copies(query), ...(ofTraefik?.(query) ?? [])];
+    },
+  };
 }
 
 /** Serves the saved document until `setupTraefik`. Undefined: it is not configured. */

@@ -2,17 +2,18 @@
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { getDrainStatus } from '../../../api/operations/drains/drain-status.ts';
-import type { RouteContext } from '../../../api/route-context.ts';
+import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { unknownService } from '../../../commands/configuration/unknown-service.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { State } from '../../../projections/state.ts';
 import { type DrainQuery, readDrainStatus } from '../../../projections/waits/read-drain-status.ts';
 
-export function drainStatusRoutes(api: Api, { engine: { state }, clock, sharing, host }: RouteContext): void {
+export function drainStatusRoutes(api: Api, { engine: { state }, clock, sharing, host, publishedCopies }: OverwatchContext): void {
   serve(api, getDrainStatus, async ({ query }) => {
     requireKnown(state, query);
-    const status = await runInSlices(host.time, readDrainStatus(state, query, clock.now()));
+    const copies = await publishedCopies?.();
+    const status = await runInSlices(host.time, readDrainStatus(state, query, clock.now(), copies));
     return { ...status, publishing: sharing?.isPublished?.() === false };
   });
 }

@@ -28,6 +28,12 @@ export interface DesiredRecords {
 
 type DesiredSettings = Pick<RecordSettings, 'zone' | 'names' | 'host_names' | 'ttl'>;
 
+/** Returns the test of whether a publisher has records for a load-balanced name or an alias. */
+export function publishedNames({ zone, names }: Pick<RecordSettings, 'zone' | 'names'>): (name: string) => boolean {
+  const selected = names && new Set(names);
+  return (name) => isInZone(name, zone) && (selected?.has(name) ?? true);
+}
+
 /** `answerOf`: the current answer of a service. Undefined: there is no configuration yet. */
 export function desiredRecords(
   { configuration: active, claims }: Pick<State, 'configuration' | 'claims'>,
@@ -37,7 +43,6 @@ export function desiredRecords(
   if (active === undefined) return undefined;
   const sets: RecordSet[] = [];
   const names = new Set<string>();
-  const selected = published && new Set(published);
   const add = (name: string, ttlSeconds: number, addressesOf: (family: Family) => Iterable<string>) => {
     names.add(name);
     for (const type of families) {
@@ -45,7 +50,7 @@ export function desiredRecords(
       if (values.length > 0) sets.push({ name, type, ttlSeconds, values });
     }
   };
-  const isHere = (name: string) => isInZone(name, zone) && (selected?.has(name) ?? true);
+  const isHere = publishedNames({ zone, names: published });
   const behind: string[] = [];
   for (const domain of active.domains.values()) {
     if (domain.behind !== undefined && isHere(domain.name)) behind.push(domain.name);

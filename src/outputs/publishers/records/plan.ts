@@ -39,7 +39,7 @@ export interface RecordPlan {
 
 export type PlanOptions = Pick<RecordSettings, 'zone' | 'policy' | 'owner'> & Pick<RecordTarget, 'ttlSeconds'>;
 
-const keyOf = ({ name, type }: Pick<RecordSet, 'name' | 'type'>) => `${type} ${name}`;
+export const keyOf = ({ name, type }: Pick<RecordSet, 'name' | 'type'>) => `${type} ${name}`;
 
 export function planChanges(desired: DesiredRecords, found: FoundRecords, options: PlanOptions): RecordPlan {
   const { policy, owner, ttlSeconds: limits } = options;

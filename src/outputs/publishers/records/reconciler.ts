@@ -17,10 +17,12 @@ import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import type { CopyQuery, PublishedCopy } from '../../../projections/waits/published-copies.ts';
 import type { PublisherProblem, PublisherStatus } from '../publisher-status.ts';
 import type { RecordPlan } from './plan.ts';
 import type { TargetError } from './record-target.ts';
 import { createZoneComparison, type ZoneComparisonOptions } from './zone-comparison.ts';
+import { createZoneContents } from './zone-contents.ts';
 
 const pollMs = 1_000;
 const takeoverMs = 2_000;
@@ -49,6 +51,8 @@ export interface Reconciler {
   wake(): void;
   status(): PublisherStatus;
   statistics(): RecordStatistics;
+  /** What the zone has of these addresses, as far as this node knows. It sends no request. */
+  copy(query: CopyQuery): PublishedCopy;
   /** Reads the records and returns what would change. Undefined: the desired records are not known yet. */
   compare(): Promise<RecordPlan | undefined>;
   /** Ends running requests. Call it before the lease is released. */
@@ -58,7 +62,8 @@ export interface Reconciler {
 export function startReconciler(options: ReconcilerOptions): Reconciler {
   const { target, desired, permission, clock, random, logger } = options;
   const aborting = new AbortController();
-  const zone = createZoneComparison(options, aborting.signal);
+  const contents = createZoneContents({ ...options.settings, ttlSeconds: target.ttlSeconds });
+  const zone = createZoneComparison(options, contents, aborting.signal);
   let [failures, failedInRow] = [0, 0];
   let error: PublisherProblem | undefined;
   let token: number | null = null;
@@ -73,10 +78,12 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
     if (allowed === undefined) {
       error = undefined;
       zone.reset();
+      contents.forget();
       return now + pollMs;
     }
     if (allowed.token !== token) {
       token = allowed.token;
+      contents.forget();
       [notBefore, regularAt] = [token === null ? now : now + takeoverMs, now];
     }
     if (now < notBefore) return notBefore;
@@ -111,6 +118,16 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
     return zone.plan() === undefined ? 'starting' : 'active';
   }
 
+  function copy(query: CopyQuery): PublishedCopy {
+    const nothing = { publisher: target.name, failure: error, outdated: [], cachedSeconds: 0 };
+    const allowed = permission();
+    if (allowed === undefined) return { ...nothing, state: 'standby' };
+    const wanted = allowed.token === token && contents.isKnown() ? desired() : undefined;
+    if (wanted === undefined) return { ...nothing, state: 'unread' };
+    const cachedSeconds = contents.cachedSeconds(query, clock.now());
+    return { ...nothing, state: 'read', outdated: contents.outdated(query, wanted), cachedSeconds };
+  }
+
   const loop = startLoop({ clock, signal: aborting.signal, run, wokenAt: () => Math.max(notBefore, clock.now() + collectMs) });
   return {
     wake: loop.wake,
@@ -124,6 +141,7 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
       const records = plan && { equal: plan.equal, waiting: plan.changes.length, blocked: plan.problems.length };
       return { publisher: target.name, requests: target.requests(), writes: zone.writes(), failures, records };
     },
+    copy,
     compare: zone.preview,
     async stop() {
       aborting.abort();

@@ -8,8 +8,9 @@ import type { Clock } from '../../../platform/clock.ts';
 import type { PublisherProblem } from '../publisher-status.ts';
 import type { DesiredRecords } from './desired-records.ts';
 import { planChanges, type RecordPlan } from './plan.ts';
-import type { RecordChange, RecordTarget } from './record-target.ts';
+import type { FoundRecords, RecordChange, RecordTarget } from './record-target.ts';
 import { type PublishedChanges, writeChanges } from './write-changes.ts';
+import type { ZoneContents } from './zone-contents.ts';
 
 export interface ZoneComparisonOptions {
   readonly target: RecordTarget;
@@ -46,7 +47,7 @@ const repeatsMax = 2;
 /** Addresses of a record set in an event. Another program may have added any number. */
 const recordedMax = 1_000;
 
-export function createZoneComparison(options: ZoneComparisonOptions, signal: AbortSignal): ZoneComparison {
+export function createZoneComparison(options: ZoneComparisonOptions, contents: ZoneContents, signal: AbortSignal): ZoneComparison {
   const { target, settings, desired, onPublished, clock } = options;
   let writes = 0;
   let plan: RecordPlan | undefined;
@@ -58,12 +59,9 @@ export function createZoneComparison(options: ZoneComparisonOptions, signal: Abo
   /** The last token that the target stored. From then on, it rejects plans of earlier holders. */
   let storedToken: number | null = null;
 
-  const planFor = async (wanted: () => DesiredRecords | undefined): Promise<RecordPlan | undefined> => {
-    const found = await target.read(signal);
-    // Answers may have changed in the meantime.
-    const current = wanted();
-    return current && planChanges(current, found, { ...settings, ttlSeconds: target.ttlSeconds });
-  };
+  /** Compute the desired records after the read, because answers may change in the meantime. */
+  const planFor = (found: FoundRecords, wanted: DesiredRecords | undefined): RecordPlan | undefined =>
+    wanted && planChanges(wanted, found, { ...settings, ttlSeconds: target.ttlSeconds });
 
   function published({ changes, token: writtenWith }: PublishedChanges): void {
     writes += 1;
@@ -90,9 +88,12 @@ export function createZoneComparison(options: ZoneComparisonOptions, signal: Abo
   async function reconcile(allowed: LeasePermission): Promise<number | undefined> {
     if (allowed.token !== storedToken) await target.write([], allowed, signal);
     storedToken = allowed.token;
-    let wanted: DesiredRecords | undefined;
-    plan = await planFor(() => (wanted = desired()));
+    const found = await target.read(signal);
+    contents.read(found, clock.now());
+    const wanted = desired();
+    plan = planFor(found, wanted);
     if (plan === undefined) return undefined;
+    contents.willWrite(plan.changes);
     await writeChanges(target, plan.changes, { permission: allowed, signal, onWritten: published });
     reached = JSON.stringify(wanted?.sets);
     const nextAt = clock.now() + delayAfter(plan.changes);
@@ -109,7 +110,7 @@ export function createZoneComparison(options: ZoneComparisonOptions, signal: Abo
   }
 
   return {
-    preview: () => planFor(desired),
+    preview: async () => planFor(await target.read(signal), desired()),
     reconcile,
     plan: () => plan,
     hasReached: (wanted) => JSON.stringify(wanted.sets) === reached,

@@ -33,6 +33,8 @@ export interface DocumentListenerOptions {
   /** Undefined: the services are not known yet. */
   readonly document: () => Promise<PublishedDocument | undefined>;
   readonly requests: Requests;
+  /** Called when a client receives the whole document. */
+  readonly onDelivered: (client: string, published: PublishedDocument) => void;
   readonly onError: (error: unknown) => void;
 }
 
@@ -82,6 +84,7 @@ async function responseTo(options: DocumentListenerOptions, method: string | und
     const published = await options.document();
     // Traefik keeps its last configuration after any other status than 200.
     if (published === undefined) return { code: 503, text: 'The node is starting, and its services have no check results yet.\n' };
+    if (section === null && method === 'GET') options.onDelivered(client, published);
     if (section === null) return { code: 200, text: published.text, version: published.version };
     const [, protocol, map] = section as unknown as [string, 'http' | 'tcp' | 'udp', 'routers' | 'services' | 'middlewares'];
     return { code: 200, text: JSON.stringify(published.document[protocol]?.[map] ?? {}) };

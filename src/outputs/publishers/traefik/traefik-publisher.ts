@@ -9,9 +9,11 @@ import type { Host } from '../../../platform/host/host.ts';
 import type { Timer } from '../../../platform/host/time.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { State } from '../../../projections/state.ts';
+import type { PublishedCopies } from '../../../projections/waits/published-copies.ts';
 import type { PublisherStatus } from '../publisher-status.ts';
 import { createDocumentBuilder, type DocumentBuilder } from './document-builder.ts';
 import { listenForTraefik } from './document-listener.ts';
+import { createHeldDocuments } from './held-documents.ts';
 import { awaitsHeartbeat, describesServices, routesContainers, startMsMax } from './known-state.ts';
 import type { PublishedDocument } from './published-document.ts';
 import { createRequests } from './requests.ts';
@@ -26,6 +28,8 @@ export interface TraefikPublisher {
   /** Who received which version when, and what is missing in it. */
   status(isStandby?: boolean): PublisherStatus;
   statistics(): TraefikStatistics;
+  /** The documents that Traefiks use instead of the current one. */
+  copies(): Promise<PublishedCopies>;
   readonly delivered: RouteWatchOptions['delivered'];
   close(): Promise<void>;
 }
@@ -70,6 +74,7 @@ export async function openTraefikPublisher(
   const atStart = stored?.hasContainers ? undefined : stored;
   const startedAt = clock.now();
   const requests = createRequests(clock);
+  const held = createHeldDocuments();
   let published: Published | undefined;
   let isKnown = false;
   let storedVersion = stored?.version;
@@ -133,6 +138,7 @@ export async function openTraefikPublisher(
     allowedNetworks: () => settingsNow().allowed_networks,
     document: deliveredDocument,
     requests,
+    onDelivered: (client, found) => held.received(client, found.document, clock.now()),
     onError: (error) => logger.error({ err: error }, 'cannot build Traefik document'),
   });
   logger.info({ port: listener.port, stored: stored?.version }, 'serving Traefik documents');
@@ -155,6 +161,10 @@ export async function openTraefikPublisher(
       const lastAt = requests.lastAt();
       const ageMs = lastAt === undefined ? undefined : clock.now() - lastAt;
       return { requestsByCode: requests.byCode, documents, ageMs, last: delivered };
+    },
+    async copies() {
+      const current = (await published?.builder.current())?.document ?? {};
+      return (query) => held.copies(query, current, clock.now());
     },
     delivered() {
       const at = requests.lastAt();

@@ -52,6 +52,41 @@ const leaving = (scope: Wait['scope'], words = {}): Wait => ({ direction: 'drain
 const returning = (scope: Wait['scope']): Wait => ({ direction: 'return', scope });
 const ofApp = { address: a, services: [app] };
 
+describe('published copies', () => {
+  const publisher = 'cloudflare example.com';
+  const kept = { message: 'another owner', remedy: 'transfer it' };
+  /** One overwatch for each copy. Undefined: it has release 0.3.0. */
+  function saidWith(...copies: readonly (object | undefined)[]): string {
+    const state = stateOf(at(1, ...twoRegions([app]), addressDrained(a)));
+    const reports = copies.map((copy, index) => {
+      const published = () => [{ publisher, state: 'read', outdated: [], cachedSeconds: 0, ...copy } as const];
+      const status = runSteps(readDrainStatus(state, { direction: 'drain', addresses: [a] }, 1, published));
+      return { node: `ow${index}`, status: { ...status, publishing: false, publishers: copy && status.publishers } };
+    });
+    const result = waitResultOf(leaving({ address: a }), reports, 0);
+    const texts = 'claim' in result ? [result.claim.text, ...result.claim.notes] : [Object(result).obstacle.text];
+    return `${result.state} ${result.ttlSeconds}: ${texts.join('; ')}`;
+  }
+  const standby = { state: 'standby' };
+  for (const [what, copies, expected] of [
+    ['is current', [standby, {}], /^applied 30: safe to stop [\d.]+$/],
+    ['may be cached', [{ cachedSeconds: 300 }], /^applied 300: safe to stop/],
+    ['is unread', [{ state: 'unread' }], /^waiting 30: publisher cloudflare example.com may still have the address for 1 name/],
+    [
+      'lags',
+      [{ outdated: [{ name: app }], failure: kept }],
+      /^waiting 30: publisher .* fails \(another owner\), and still has the address/,
+    ],
+    ['keeps a name', [{ outdated: [{ name: app, kept }] }], /^failed 30: publisher .* keeps the address: another owner/],
+    ['keeps a removed name', [{ outdated: [{ name: 'old', kept }] }], /^failed 30: static records .*: old \(cloudflare example.com\)/],
+    ['is silent', [{ state: 'silent', outdated: [{ name: app }] }], /^applied 30: safe to stop .*no longer asks for the document/],
+    ['has no writer', [standby, standby], /^waiting 30: publisher .* no overwatch holds the lease/],
+    ['may be written by an earlier release', [standby, undefined], /^applied 30: .* is not known to be safe to stop/],
+  ] as const) {
+    test(`one that ${what}`, () => assert.match(saidWith(...copies), expected));
+  }
+});
+
 /** Each name has `a` in eu and `b` in us. */
 function twoRegions(names: readonly string[], dns = {}, domain = {}, eu = {}) {
   const servers = (address: string) => names.map((service) => ({ service, address }));
