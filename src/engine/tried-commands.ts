@@ -85,6 +85,7 @@ export function createTrials(tryChecks: TryChecks | undefined): Trials {
 const measurements: ReadonlySet<Event['type']> = new Set([
   'validation.recorded',
   'vote.recorded',
+  'peers.reported',
   'check.tried',
   'latency.reported',
   'drain.measured',

@@ -16,8 +16,9 @@ import type { State } from '../projections/state.ts';
 /** In the order of the log. */
 export function decidingEvents(state: State, { candidates }: ServiceAnswer): number[] {
   const positions = candidates.flatMap(({ servers }) =>
-    servers.flatMap(({ server, effectiveStatus: { status, causes } }) => [
+    servers.flatMap(({ server, effectiveStatus: { status, causes }, report }) => [
       ...causes,
+      report?.position ?? 0,
       // The tier of a server that drains depends on whether it is unhealthy as well.
       ...(status === 'draining' ? observedStatusOf(state, server).causes : []),
       ...confirmationOf(state, server),

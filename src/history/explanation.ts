@@ -201,7 +201,7 @@ function encodeCandidate(state: State, candidate: Candidate, answer: ServiceAnsw
     standby,
     weight: candidate.weight,
     explanation: explainCandidate(candidate, answer),
-    servers: candidate.servers.map(({ server, effectiveStatus }) => {
+    servers: candidate.servers.map(({ server, effectiveStatus, report: failure }) => {
       const { address, port, dnsName, region, source, weight, agent } = server;
       const overruled = overruledClaimOf(state, server, effectiveStatus);
       const report = clusterNameOf(state, server);
@@ -215,7 +215,9 @@ function encodeCandidate(state: State, candidate: Candidate, answer: ServiceAnsw
         weight,
         ...(agent !== undefined && { agent }),
         ...(report && { kubernetes: { cluster: agent ?? '', kind: report.kind, namespace: report.namespace, name: report.object } }),
-        health: encodeStatus(effectiveStatus),
+        health: encodeStatus(
+          failure === undefined ? effectiveStatus : { ...effectiveStatus, causes: [...effectiveStatus.causes, failure.position] },
+        ),
         ...(overruled && { overruled: { ...overruled, since: formatTime(overruled.since) } }),
       };
     }),

@@ -23,10 +23,10 @@ import {
   stepAgentWeight,
 } from './agents/evolve-agents.ts';
 import { deferFailoverState, updateFailoverState } from './answers/failover-state.ts';
+import { excludesStopped } from './answers/fallback.ts';
 import { updateLatencySelection } from './answers/latency-selection.ts';
 import { evolvePrimaries } from './answers/primaries.ts';
 import { evolveChosenPrimary } from './answers/primary.ts';
-import { excludesStopped } from './answers/safe-to-stop.ts';
 import { evolveCheckpoint, evolveCheckpointPart } from './checkpoint.ts';
 import { evolveGeoMappings, servicesByRegion } from './clients/geo-mappings.ts';
 import { evolveEnteredLatency, evolveLatencies, removeLatenciesOf } from './clients/latencies.ts';
@@ -39,6 +39,7 @@ import { endFreeze, evolveFreezes } from './freezes/freezes.ts';
 import { holdAfterCheck, updateHolds } from './freezes/update-holds.ts';
 import { evolveCheckResult, evolveCheckVotes } from './health/evolve-checks.ts';
 import { evolveForced, evolveTried } from './health/pending-checks.ts';
+import { evolvePeerReports } from './health/reports.ts';
 import { evolveCompacted, evolveIntent } from './intent/evolve-intent.ts';
 import { evolveKeys, setKeyDeadlines } from './keys/key-rotation.ts';
 import { evolveMonitors } from './monitors/monitors.ts';
@@ -121,6 +122,7 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
     return changed;
   },
   'vote.recorded': evolveCheckVotes,
+  'peers.reported': evolvePeerReports,
   'check.tried'(state, event) {
     evolveTried(state.pendingChecks, event);
     return none;

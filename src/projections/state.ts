@@ -47,6 +47,8 @@ interface LastCheckpoint {
 export interface FailoverMemory {
   /** The healthy addresses at the last time when there was any. */
   readonly lastHealthy: Readonly<Record<Family, readonly string[]>>;
+  /** When each family had a healthy address again, while that keeps others in `lastHealthy`; omitted: it keeps none. */
+  readonly regainedAt?: Readonly<Record<Family, number | null>> | undefined;
   /** With `dns.return_drained: false`: the addresses of the answering tiers. Replaced, never changed. */
   readonly answered?: string[] | undefined;
   /** The primary: the address that a failover service answers with first while it is healthy; null: none yet. */
@@ -55,10 +57,21 @@ export interface FailoverMemory {
   readonly takeoverSince: Readonly<Record<Family, number | null>>;
 }
 
-/** An address that was declared safe to stop: `safe-to-stop.ts`. */
+/** An address that was declared safe to stop: `fallback.ts`. */
 export interface StoppedAddress {
   readonly address: string;
   /** When the drain or override ended; null: it lasts. */
+  readonly endedAt: number | null;
+}
+
+/** What the checks of peers found for an address: `health/reports.ts`. */
+export interface PeerReport {
+  readonly address: string;
+  readonly ok: boolean;
+  /** The names of those with this result. */
+  readonly peers: string[];
+  readonly position: number;
+  /** Since when no peer reports the address; null: one still does. */
   readonly endedAt: number | null;
 }
 
@@ -68,6 +81,8 @@ export interface FailoverState extends FailoverMemory {
   readonly views?: readonly (FailoverMemory & { readonly allowed: readonly string[] })[] | undefined;
   /** Omitted if there are none. */
   readonly stopped?: readonly StoppedAddress[] | undefined;
+  /** Omitted while all clients have a server that passes the checks of this node. Replaced, never changed. */
+  readonly reports?: PeerReport[] | undefined;
   /** Chosen primaries that wait for their servers to become healthy here: `primary-choice.ts`. */
   readonly choice?: { readonly primaries: ViewPrimaries[]; readonly until: number } | undefined;
   /** When the answer may change without an event; null: it will not. */

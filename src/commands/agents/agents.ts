@@ -25,6 +25,7 @@ import { hasSharedToken } from '../../projections/agents/shared-tokens.ts';
 import { agentsMax, isNewer, type Pin, trusted } from '../../projections/agents/trust.ts';
 import { type Family, families, familyOf } from '../../projections/answers/address-family.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
+import { isNeededAsFallback } from '../../projections/answers/fallback.ts';
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { healthOf } from '../../projections/health/health.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
@@ -174,6 +175,7 @@ export function agentLeft({ agent, boot, sequence }: AgentLeft, state: State): D
  *     of a frozen service                       any                                        no
  *     of a discovered domain, and not up        any: DNS answers with the wildcard         yes, with the domain if it was the last
  *     up by checks (see `effective-status.ts`)  any                                        no
+ *     needed as a fallback (see `fallback.ts`)  any                                        no
  *     any other                                 the service loses its last healthy server  no
  *     any other                                 the service has no answer left             no
  *     any other                                 another server is returned                 yes
@@ -195,6 +197,7 @@ export function forgetAgent({ agent }: ForgetAgent, state: State): Decision {
     if (server.source !== 'agent' || state.holds.has(server.service) || isProvenUp(state, server, liveness)) continue;
     const next = withoutAgent(server);
     if (state.discovered.has(server.service)) events.push(next);
+    else if (isNeededAsFallback(state, server, durationMs(removeAfter))) continue;
     else if (othersAnswer(state, server, events) || !breaksService(state, server.service, [...events, next])) events.push(next);
   }
   return [...events, ...domainsRemoved(emptiedDomains(state, events))];

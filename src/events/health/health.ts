@@ -101,6 +101,19 @@ export const voteRecorded = defineEvent({
   data: z.strictObject({ service: serviceName, address, port, votes: z.array(vote).max(vantagePointsMax) }),
 });
 
+const peerNames = z.array(z.string());
+
+export const peersReported = defineEvent({
+  type: 'peers.reported',
+  code: 24,
+  meaning: 'What the checks of peers find for a service of which no server passes here. It replaces their earlier reports.',
+  data: z.strictObject({
+    service: serviceName,
+    /** With the names of the peers whose checks pass and fail. Empty: no peer sees the service. */
+    addresses: z.array(z.strictObject({ address, passes: peerNames, fails: peerNames })),
+  }),
+});
+
 export const checkTried = defineEvent({
   type: 'check.tried',
   code: 22,

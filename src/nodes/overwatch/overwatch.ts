@@ -28,6 +28,7 @@ import { setupGeography } from '../features/geography/setup.ts';
 import { setupLeases } from '../features/leases/setup.ts';
 import { unreadyReasons } from '../features/node/routes.ts';
 import { setupNotifications } from '../features/notifications/setup.ts';
+import { setupPeerReports } from '../features/peer-reports/setup.ts';
 import { setupPeers } from '../features/peers/setup.ts';
 import { setupPrimaries } from '../features/primaries/setup.ts';
 import { type OverwatchFacts, setupProblems } from '../features/problems/setup.ts';
@@ -84,6 +85,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const drift = setupDrift(node, peers);
     setupTrafficMoves(node, peers);
     const primaryFacts = setupPrimaries(node, peers);
+    setupPeerReports(node, peers);
     const causes = followCauses(node, peers.channel);
     // Its webhooks are among the facts of the problems, which it reads only after the start.
     const notifications = setupNotifications(node, peers, {

@@ -1,25 +1,9 @@
 /**
- * A candidate is an address of the service. Its tier is that of its worst port. Only the first tier that is not empty answers. So
- * neither a drain of all servers nor a node that cannot reach any server empties a name that could be served (I5):
- *
- *     status     weight  by              when_all_unhealthy  tier
- *     healthy    > 0     any             any                 healthy
- *     healthy    0       any             any                 draining
- *     draining   any     any             any                 draining; if it is unhealthy as well, as unhealthy by another source
- *     stale      > 0     liveness        any                 unknown
- *     unknown    > 0     nothing         any                 unknown
- *     either     0       any             any                 draining
- *     unhealthy  any     an override     any                 -
- *     unhealthy  any     another source  servfail, nodata    -
- *     unhealthy  any     another source  all                 unhealthy
- *     unhealthy  any     another source  last_healthy        unhealthy, if it was among the last that were healthy (`safe-to-stop.ts`)
- *
- * With `dns.return_drained: false`, a draining server that has left the answers has no tier (`drained-fallback.ts`).
- * Of the tier `draining`, addresses whose own status is unknown follow the tier `unknown`.
+ * A candidate is an address of the service. It has the tier and the rank of its worst port, and only the candidates of the best rank answer
+ * (I5). `fallback.ts` has the rule for both.
  *
  * The weight is what remains after the weight reduction by its agent's signals; an override restores the full weight.
- * A server that an agent added has no tier before its first successful check (`added-servers.ts`), unless an override decides, nor
- * while it is unconfirmed (`container-servers.ts`).
+ * A server that an agent added has no tier before its first successful check (`added-servers.ts`), unless an override decides.
  *
  * Most clients query both families and use what they get, but some fail for the whole name after a SERVFAIL for one. So a family
  * without healthy servers is decided together with the other family:
@@ -40,20 +24,19 @@
  *     unhealthy by checks, confirmed   any                             -
  *     unhealthy by another source      any                             -
  *     draining, and unhealthy as well  any                             -
- *     unhealthy by checks, stale,      has servers, and all are worse
- *     draining or weight 0             than healthy: the site is out   -
+ *     unhealthy by checks, stale,      has servers, but none is healthy
+ *     draining or weight 0             or answered as healthy last     -: the site is out
  *     unhealthy by checks              any other                       unknown: the family may be out of reach from here alone
  *     stale, draining, weight 0        any other                       as above
  */
 
-import { assertNever } from '../../base/assert-never.ts';
-import { tiers } from '../../base/values/vocabulary.ts';
+import type { tiers } from '../../base/values/vocabulary.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { type AddedServers, isAdmitted } from '../agents/added-servers.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { reducedWeight } from '../agents/weight-reduction.ts';
 import { type ClientView, viewKey } from '../clients/client-views.ts';
-import { type ActiveConfiguration, cnameTargetsOf, fallbackPolicyOf } from '../configuration/configuration.ts';
+import { type ActiveConfiguration, cnameTargetsOf } from '../configuration/configuration.ts';
 import { isFailureConfirmed, pausedAt, tenthsOf } from '../freezes/freezes.ts';
 import { latencyOfServer, type ServerLatency } from '../health/server-latencies.ts';
 import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
@@ -63,13 +46,13 @@ import { inAnswerOrder } from '../servers/server-order.ts';
 import { rampedWeight, rampMsOf } from '../servers/slow-start.ts';
 import type { FailoverMemory, State } from '../state.ts';
 import { type Family, families, familyOf, otherFamily } from './address-family.ts';
-import { staysOut } from './drained-fallback.ts';
+import { excluded, type Fallback, fallbackOf, ranks, type Standing } from './fallback.ts';
 import type { GroupedCandidate } from './family-groups.ts';
 
 export type Tier = (typeof tiers)[number];
 
 /** One server of a service with its effective status. */
-export interface EvaluatedServer {
+export interface EvaluatedServer extends Standing {
   readonly server: Server;
   readonly effectiveStatus: EffectiveStatus;
   /** The weight after weight reduction; the full weight where an override decides. */
@@ -80,8 +63,6 @@ export interface EvaluatedServer {
   /** Whether an agent added the server and no check has succeeded yet. */
   readonly awaitsFirstCheck: boolean;
   readonly isDrainedAndUnhealthy: boolean;
-  /** Undefined: the server is excluded from answers at present. */
-  readonly tier: Tier | undefined;
 }
 
 /** One address that a service can be answered with. */
@@ -108,7 +89,9 @@ export function candidatesByFamily(
   servers: readonly Server[],
   allowed: ClientView['allowed'],
 ): Readonly<Record<Family, readonly Candidate[]>> {
-  return candidatesOfBoth(context, evaluatedServers(context, servers, allowed));
+  const { state, domain } = context;
+  const fallback = fallbackOf(state, domain, failoverMemoryOf(state, domain.name, allowed));
+  return candidatesOfBoth(context, fallback, evaluatedServers(context, fallback, servers, allowed));
 }
 
 /** The failover state for clients that may receive servers of these regions; undefined: all regions. */
@@ -120,16 +103,17 @@ export function failoverMemoryOf({ failoverStates }: State, service: string, all
 
 function evaluatedServers(
   { state, active, domain, added }: ServiceContext,
+  fallback: Fallback,
   servers: readonly Server[],
   allowed: ClientView['allowed'],
 ): EvaluatedServer[] {
-  const memory = failoverMemoryOf(state, domain.name, allowed);
   return withReplacedServers(state, domain.name, inAnswerOrder(state.intent, active, domain, servers)).map((server) => {
     const effectiveStatus = effectiveStatusOf(state, server);
     const isOverridden = effectiveStatus.decidedBy === 'human-override' || effectiveStatus.decidedBy === 'tool-override';
     const baseWeight = isOverridden ? server.weight : added.weightOf(server);
     const weight = isOverridden ? baseWeight : reducedWeight(baseWeight, tenthsOf(state, server));
     const awaitsFirstCheck = !isOverridden && added.isAdded(server) && !isAdmitted(state, server);
+    const { tier, rank, report } = awaitsFirstCheck ? excluded : fallback.standingOf({ server, effectiveStatus, weight });
     return {
       server,
       effectiveStatus,
@@ -138,42 +122,19 @@ function evaluatedServers(
       latency: latencyOfServer(state.serverLatencies, server, allowed),
       awaitsFirstCheck,
       isDrainedAndUnhealthy: effectiveStatus.status === 'draining' && observedStatusOf(state, server).status === 'unhealthy',
-      tier: awaitsFirstCheck ? undefined : tierOf({ state, active, domain, memory }, { server, effectiveStatus, weight }),
+      tier,
+      rank,
+      report,
     };
   });
 }
 
-/** Implements the first truth table above. */
-function tierOf(
-  context: Pick<ServiceContext, 'state' | 'active' | 'domain'> & { readonly memory: FailoverMemory | undefined },
-  { server, effectiveStatus, weight }: Pick<EvaluatedServer, 'server' | 'effectiveStatus' | 'weight'>,
-): Tier | undefined {
-  if (effectiveStatus.status !== 'healthy' && isUnconfirmed(context.state, server)) return undefined;
-  switch (effectiveStatus.status) {
-    case 'healthy':
-      return weight > 0 ? 'healthy' : 'draining';
-    case 'draining': {
-      if (staysOut(context.state, context.memory, server)) return undefined;
-      const observed = observedStatusOf(context.state, server);
-      return observed.status === 'unhealthy' ? tierOf(context, { server, effectiveStatus: observed, weight }) : 'draining';
-    }
-    case 'stale':
-    case 'unknown':
-      return weight > 0 ? 'unknown' : 'draining';
-    case 'unhealthy': {
-      if (effectiveStatus.decidedBy !== 'validation' && effectiveStatus.decidedBy !== 'agent-claim') return undefined;
-      const policy = fallbackPolicyOf(context.active.configuration, context.domain);
-      const wasLastHealthy = context.memory?.lastHealthy[familyOf(server.address)].includes(server.address) ?? false;
-      const isFallback = policy === 'all' || (policy === 'last_healthy' && wasLastHealthy);
-      return isFallback ? 'unhealthy' : undefined;
-    }
-    default:
-      return assertNever(effectiveStatus.status);
-  }
-}
-
-/** Both families of a service, by the last two truth tables above. */
-function candidatesOfBoth(context: ServiceContext, evaluated: readonly EvaluatedServer[]): Readonly<Record<Family, readonly Candidate[]>> {
+/** Both families of a service, by the truth tables above. */
+function candidatesOfBoth(
+  context: ServiceContext,
+  fallback: Fallback,
+  evaluated: readonly EvaluatedServer[],
+): Readonly<Record<Family, readonly Candidate[]>> {
   const own = { A: candidatesOf(context, 'A', evaluated), AAAA: candidatesOf(context, 'AAAA', evaluated) };
   const tierOfFamily = (family: Family) => own[family].find(({ answers }) => answers)?.tier;
   const degradedFamily = families.find((family) => {
@@ -183,37 +144,27 @@ function candidatesOfBoth(context: ServiceContext, evaluated: readonly Evaluated
   if (degradedFamily === undefined) return own;
   const others = evaluated.filter(({ server }) => familyOf(server.address) === otherFamily(degradedFamily));
   const regionsOut = new Set(others.map(({ server }) => server.region));
-  for (const { server, effectiveStatus, tier } of others)
-    if (tier === 'healthy' || effectiveStatus.status === 'unknown') regionsOut.delete(server.region);
-  const reevaluated = evaluated.map((entry) => ({ ...entry, tier: tierWithOtherFamily(context.state, entry, regionsOut) }));
+  const answeringRank = own[otherFamily(degradedFamily)].find(({ answers }) => answers)?.tierRank;
+  const isFallback = answeringRank === ranks.healthyLast || answeringRank === ranks.reported;
+  for (const { server, effectiveStatus, tier, rank } of others)
+    if (tier === 'healthy' || effectiveStatus.status === 'unknown' || (isFallback && rank === answeringRank))
+      regionsOut.delete(server.region);
+  const reevaluated = evaluated.map((entry) => {
+    const { tier, rank, report } = standingWithOtherFamily(context.state, fallback, entry, regionsOut);
+    return { ...entry, tier, rank, report };
+  });
   return { ...own, [degradedFamily]: candidatesOf(context, degradedFamily, reevaluated) };
 }
 
 /** Implements the last truth table above. */
-function tierWithOtherFamily(
-  state: State,
-  { server, effectiveStatus, tier, awaitsFirstCheck }: EvaluatedServer,
-  regionsOut: ReadonlySet<string>,
-): Tier | undefined {
-  if (awaitsFirstCheck || effectiveStatus.status === 'unknown' || (tier === undefined && isUnconfirmed(state, server))) return tier;
-  if (effectiveStatus.status === 'draining' && tier !== 'draining') return undefined;
+function standingWithOtherFamily(state: State, fallback: Fallback, entry: EvaluatedServer, regionsOut: ReadonlySet<string>): Standing {
+  const { server, effectiveStatus, tier, awaitsFirstCheck } = entry;
+  if (awaitsFirstCheck || effectiveStatus.status === 'unknown' || (tier === undefined && isUnconfirmed(state, server))) return entry;
+  if (effectiveStatus.status === 'draining' && tier !== 'draining') return excluded;
   const isDown = effectiveStatus.status === 'unhealthy';
-  if (isDown && (effectiveStatus.decidedBy !== 'validation' || isFailureConfirmed(state, server))) return undefined;
-  if (regionsOut.has(server.region)) return undefined;
-  return isDown ? 'unknown' : tier;
-}
-
-/** A higher number is worse. */
-function tierRank(tier: Tier | undefined): number {
-  return tier === undefined ? tiers.length : tiers.indexOf(tier);
-}
-
-/** A drained server that is not known to work may have been stopped, so it follows those that only await their first check. */
-export function addressRank(state: State, servers: Candidate['servers']): number {
-  const [{ tier }] = servers;
-  const isUnchecked = ({ server, effectiveStatus: own }: EvaluatedServer) =>
-    (own.status === 'draining' ? observedStatusOf(state, server) : own).status === 'unknown';
-  return tier === 'draining' && servers.some(isUnchecked) ? tierRank('unknown') + 0.5 : tierRank(tier);
+  if (isDown && (effectiveStatus.decidedBy !== 'validation' || isFailureConfirmed(state, server))) return excluded;
+  if (regionsOut.has(server.region)) return excluded;
+  return isDown ? fallback.unreachedStandingOf(entry) : entry;
 }
 
 function candidatesOf(
@@ -228,15 +179,14 @@ function candidatesOf(
     if (familyOf(address) !== family) continue;
     const others = byAddress.get(address);
     if (others === undefined) byAddress.set(address, [entry]);
-    else if (tierRank(entry.tier) > tierRank(others[0].tier)) others.unshift(entry);
+    else if (entry.rank > others[0].rank) others.unshift(entry);
     else others.push(entry);
   }
   const all = [...byAddress.values()];
-  const ranks = all.map((servers) => addressRank(state, servers));
-  const best = ranks.reduce((least, rank) => Math.min(least, rank), tiers.length);
+  const best = all.reduce((least: number, [{ rank }]) => Math.min(least, rank), ranks.none);
   const targets = cnameTargetsOf(active, domain.name);
-  return all.map((servers, at) => {
-    const rank = ranks[at] as number;
+  return all.map((servers) => {
+    const [{ rank }] = servers;
     const cname = targets.find((target) => servers.every(({ server }) => server.dnsName === target));
     let { tier, weight, baseWeight } = servers[0];
     let { since } = servers[0].effectiveStatus;

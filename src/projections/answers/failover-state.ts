@@ -1,21 +1,28 @@
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { clientViewsOf, viewKey } from '../clients/client-views.ts';
-import { type ActiveConfiguration, fallbackPolicyOf } from '../configuration/configuration.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { earliest, setDeadline } from '../deadlines.ts';
 import { pausedAt } from '../freezes/freezes.ts';
+import { unseenAddresses } from '../health/reports.ts';
 import { sizeOf } from '../servers/registry.ts';
 import { nextStepAt, rampMsOf } from '../servers/slow-start.ts';
 import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
 import { families } from './address-family.ts';
 import { candidatesWithin } from './answers.ts';
 import { type Candidate, failoverMemoryOf } from './candidate-tiers.ts';
-import { answeredPart, returnsDrained } from './drained-fallback.ts';
-import { type Candidates, lastHealthy } from './fallback.ts';
+import {
+  answeredPart,
+  type Candidates,
+  excludesStopped,
+  lastHealthyPart,
+  returnsDrained,
+  returnsLastHealthy,
+  stoppedAddresses,
+} from './fallback.ts';
 import { areFamiliesIndependent } from './family-groups.ts';
 import { delaysFailback, determinePrimaries } from './primary.ts';
 import { applyChoice } from './primary-choice.ts';
-import { excludesStopped, stoppedAddresses } from './safe-to-stop.ts';
 
 /**
  * Updates the failover state of a service to the current time of the state. Must be called after every change that may
@@ -34,7 +41,9 @@ export function updateFailoverState(state: MutableState, service: string): void 
   const pending = state.failoverStates.get(service)?.choice;
   const chosen = pending !== undefined && pending.until > state.at && delaysFailback(domain) ? pending.primaries : [];
   const waiting: ViewPrimaries[] = [];
+  let usesFallback = false;
   const updated = (candidates: readonly Candidate[], allowed?: readonly string[]): ReturnType<typeof rememberedFrom> => {
+    usesFallback ||= candidates.some(({ answers, tier }) => answers && tier !== 'healthy');
     const before = failoverMemoryOf(state, service, allowed);
     const ofView = chosen.find((view) => viewKey(view.allowed) === viewKey(allowed));
     const applied = before && ofView && applyChoice(before, ofView, candidates, areFamiliesIndependent(active.configuration, domain));
@@ -49,8 +58,19 @@ export function updateFailoverState(state: MutableState, service: string): void 
   const dueAt = earliest([...[own, ...restricted].map((each) => each.dueAt), choice?.until ?? null]);
   const views = restricted.map(({ dueAt: _due, ...view }) => view);
   const lists = { ...(views.length > 0 && { views }), ...(stopped.length > 0 && { stopped }) };
-  state.failoverStates.set(service, { ...own, ...lists, ...(choice !== undefined && { choice }), dueAt });
+  const reports = state.failoverStates.get(service)?.reports;
+  const needsReports = reports !== undefined && unseenAddresses(state, service, { ...own, views }).size > 0;
+  state.failoverStates.set(service, { ...own, ...lists, ...(needsReports && { reports }), ...(choice !== undefined && { choice }), dueAt });
   setDeadline(state.deadlines, 'answer-due', service, dueAt);
+  if (usesFallback && !returnsDrained(state)) updateAnswered(state, service);
+}
+
+/** A fallback depends on the other lists of the failover state, so an address may have left the answers with their update. */
+function updateAnswered(state: MutableState, service: string): void {
+  const known = state.failoverStates.get(service) as FailoverState;
+  const answeredIn = (allowed?: readonly string[]) => answeredPart(state, candidatesWithin(state, service, allowed));
+  const views = known.views?.map((view) => ({ ...view, ...answeredIn(view.allowed) }));
+  state.failoverStates.set(service, { ...known, ...answeredIn(), ...(views !== undefined && { views }) });
 }
 
 /** Above so many servers, the last healthy addresses follow events about single servers after a delay. */
@@ -81,7 +101,7 @@ function rememberedFrom(
 ): FailoverMemory & Pick<FailoverState, 'dueAt'> {
   const results = determinePrimaries(state, answer.candidates, domain, before, allowed);
   return {
-    lastHealthy: { A: lastHealthy(state, 'A', answer, before), AAAA: lastHealthy(state, 'AAAA', answer, before) },
+    ...lastHealthyPart(state, answer, before),
     ...answeredPart(state, answer.candidates),
     primary: { A: results.A.primary, AAAA: results.AAAA.primary },
     takeoverSince: { A: results.A.takeoverSince, AAAA: results.AAAA.takeoverSince },
@@ -94,10 +114,6 @@ function rememberedFrom(
 
 function needsFailoverState(state: State, domain: Domain): boolean {
   return returnsLastHealthy(state, domain) || delaysFailback(domain) || rampMsOf(domain) > 0 || !returnsDrained(state);
-}
-
-function returnsLastHealthy({ configuration: active }: State, domain: Domain): boolean {
-  return fallbackPolicyOf((active as ActiveConfiguration).configuration, domain) === 'last_healthy';
 }
 
 function rampDue(state: State, domain: Domain, { tier, since }: Candidate): number | null {

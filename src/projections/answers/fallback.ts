@@ -1,52 +1,302 @@
-/** The addresses that were healthy last. `failover-state.ts` remembers them. */
+/**
+ * The fallback of a name follows evidence. Each server has a tier, which outputs show, and a rank. An address has the rank of its worst
+ * port, and only the addresses of the best rank are answered (I5). So neither a drain of all servers nor the loss of all sight empties or
+ * shrinks an answer. The first row that applies decides:
+ *
+ *     the server                                                          tier       rank
+ *     is healthy, with a weight                                           healthy    1 healthy
+ *     is healthy, with weight 0                                           draining   2 working
+ *     is set down, or is an unconfirmed container                         -          -
+ *     is drained, has left the answers, and `return_drained` is false     -          -
+ *     is drained, and works                                               draining   2 working
+ *     is drained, and its agent is stale                                  draining   4 spare
+ *     is drained, and unchecked                                           draining   7 unchecked and drained
+ *     is drained, and fails                                               as without the drain
+ *     was healthy last (`last_healthy`), and its agent decides: it fails  unhealthy  8 failed
+ *     was healthy last, and an agent or a peer reports that it fails      its own    5 reported
+ *     was healthy last, with weight 0                                     its own    4 spare
+ *     was healthy last                                                    its own    3 healthy last
+ *     is stale, with weight 0                                             draining   4 spare
+ *     is unchecked, with weight 0                                         draining   7 unchecked and drained
+ *     is stale or unchecked                                               unknown    6 unknown
+ *     fails, with `when_all_unhealthy: all`                               unhealthy  8 failed
+ *     fails                                                               -          -
+ *
+ * A report (`health/reports.ts`) only lowers a rank, so reports never remove the last address and add none. Three lists in the failover
+ * state of each view remember the past:
+ *
+ *     list         an address enters it                         and leaves it
+ *     lastHealthy  when it works and is answered                when it is `stopped`, or when another address has worked for two of its
+ *                                                               check intervals, and it has not
+ *     stopped      when it is drained, cordoned or set down,    when that has ended and a check has passed since: until then, failing
+ *                  or is not healthy and its agent has left     checks are no false alarm
+ *     answered     when it is answered                          when it is not; a drained server needs it with `return_drained: false`
+ */
 
-import { checkIntervalMsOf } from '../health/check-settings.ts';
+import { assertNever } from '../../base/assert-never.ts';
+import { isOlderThan } from '../../base/compatibility/versions.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { isUnconfirmed } from '../agents/container-servers.ts';
+import { clientViewsOf } from '../clients/client-views.ts';
+import { type ActiveConfiguration, fallbackPolicyOf } from '../configuration/configuration.ts';
+import { isFailureConfirmed } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
-import { observedStatusOf } from '../servers/effective-status.ts';
+import { hasMissedChecks, lastSuccessOf } from '../health/last-success.ts';
+import { type FailureReport, failureReportsOf } from '../health/reports.ts';
+import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
 import type { FailoverMemory, State, StoppedAddress } from '../state.ts';
-import type { Family } from './address-family.ts';
-import type { ServiceAnswer } from './answers.ts';
-import type { Candidate } from './candidate-tiers.ts';
+import { type Family, families, familyOf } from './address-family.ts';
+import type { Candidate, EvaluatedServer, Tier } from './candidate-tiers.ts';
 
-export interface Candidates extends Pick<ServiceAnswer, 'candidates'> {
+/** The last column of the first table above, from 0. */
+export const ranks = {
+  healthy: 0,
+  working: 1,
+  healthyLast: 2,
+  spare: 3,
+  reported: 4,
+  unknown: 5,
+  unchecked: 6,
+  failed: 7,
+  none: 8,
+} as const;
+
+export interface Standing {
+  /** Undefined: the server is excluded from answers at present. */
+  readonly tier: Tier | undefined;
+  /** One of `ranks`. A higher number is worse. */
+  readonly rank: number;
+  /** Set if the server was healthy last, but has the rank `reported`. */
+  readonly report?: FailureReport | undefined;
+}
+
+export const excluded: Standing = { tier: undefined, rank: ranks.none };
+const healthy: Standing = { tier: 'healthy', rank: ranks.healthy };
+
+/** What the rule reads of a server. */
+type Observed = Pick<EvaluatedServer, 'server' | 'effectiveStatus' | 'weight'>;
+
+export interface Fallback {
+  standingOf(observed: Observed): Standing;
+  /** The standing of a failing server whose address family may be out of reach from this overwatch alone. */
+  unreachedStandingOf(observed: Observed): Standing;
+}
+
+/** Implements the first table above. `memory`: of the view of the clients. */
+export function fallbackOf(state: State, domain: Domain, memory: FailoverMemory | undefined): Fallback {
+  const policy = policyOf(state, domain);
+  const reportOn = failureReportsOf(state, domain.name);
+  let listed: ReadonlySet<string> | undefined;
+  const wasHealthyLast = ({ address }: Server): boolean =>
+    policy === 'last_healthy' && (listed ??= new Set(families.flatMap((family) => memory?.lastHealthy[family] ?? []))).has(address);
+
+  function standingOf(observed: Observed): Standing {
+    const { server, effectiveStatus, weight } = observed;
+    if (effectiveStatus.status !== 'healthy' && isUnconfirmed(state, server)) return excluded;
+    switch (effectiveStatus.status) {
+      case 'healthy':
+        return weight > 0 ? healthy : { tier: 'draining', rank: ranks.working };
+      case 'draining':
+        return staysOut(state, memory, server) ? excluded : drainedStandingOf(observed);
+      case 'stale':
+      case 'unknown':
+        if (weight > 0) return uncertainStandingOf(observed, 'unknown', ranks.unknown);
+        return uncertainStandingOf(observed, 'draining', drainedRanks[effectiveStatus.status]);
+      case 'unhealthy':
+        return failedStandingOf(observed);
+      default:
+        return assertNever(effectiveStatus.status);
+    }
+  }
+
+  function drainedStandingOf({ server, weight }: Observed): Standing {
+    const effectiveStatus = observedStatusOf(state, server);
+    const { status } = effectiveStatus;
+    return status === 'unhealthy'
+      ? failedStandingOf({ server, effectiveStatus, weight })
+      : { tier: 'draining', rank: drainedRanks[status] };
+  }
+
+  function failedStandingOf(observed: Observed): Standing {
+    const { decidedBy } = observed.effectiveStatus;
+    if (decidedBy !== 'validation' && decidedBy !== 'agent-claim') return excluded;
+    if (policy !== 'all' && !wasHealthyLast(observed.server)) return excluded;
+    return decidedBy === 'validation'
+      ? uncertainStandingOf(observed, 'unhealthy', ranks.failed)
+      : { tier: 'unhealthy', rank: ranks.failed };
+  }
+
+  /** `rank`: of a server that was not healthy last. */
+  function uncertainStandingOf({ server, weight }: Observed, tier: Tier, rank: number): Standing {
+    if (!wasHealthyLast(server)) return { tier, rank };
+    const report = reportOn(server);
+    if (report !== undefined) return { tier, rank: ranks.reported, report };
+    return { tier, rank: weight > 0 ? ranks.healthyLast : ranks.spare };
+  }
+
+  return { standingOf, unreachedStandingOf: (observed) => uncertainStandingOf(observed, 'unknown', ranks.unknown) };
+}
+
+/** By the status without the drain. A drained server that is not known to work may have been stopped. */
+const drainedRanks = { healthy: ranks.working, draining: ranks.working, stale: ranks.spare, unknown: ranks.unchecked } as const;
+
+function policyOf({ configuration: active }: State, domain: Domain): ReturnType<typeof fallbackPolicyOf> {
+  return fallbackPolicyOf((active as ActiveConfiguration).configuration, domain);
+}
+
+export function returnsLastHealthy(state: State, domain: Domain): boolean {
+  return policyOf(state, domain) === 'last_healthy';
+}
+
+export interface Candidates {
+  readonly candidates: readonly Candidate[];
   readonly stopped: readonly StoppedAddress[];
 }
 
+/** The list `lastHealthy` of the second table above. */
+export function lastHealthyPart(
+  state: State,
+  answer: Candidates,
+  before: FailoverMemory | undefined,
+): Pick<FailoverMemory, 'lastHealthy' | 'regainedAt'> {
+  const [A, AAAA] = [lastHealthyOf(state, 'A', answer, before), lastHealthyOf(state, 'AAAA', answer, before)];
+  const lastHealthy = { A: A.addresses, AAAA: AAAA.addresses };
+  return { lastHealthy, ...((A.regainedAt ?? AAAA.regainedAt) !== null && { regainedAt: { A: A.regainedAt, AAAA: AAAA.regainedAt } }) };
+}
+
 /**
- * The addresses that were healthy last. If all servers fail at once, for example because this overwatch loses its
- * network, they become unhealthy one after another. So addresses whose last successful checks are less than two
- * intervals apart count as healthy at the same time.
+ * If all servers fail at once, for example because this overwatch loses its network, they become unhealthy one after another. They also
+ * return one after another, so the time without any healthy address, which ends at `regainedAt`, does not count against the later ones.
  */
-export function lastHealthy(
+function lastHealthyOf(
   state: State,
   family: Family,
   { candidates, stopped }: Candidates,
   before: FailoverMemory | undefined,
-): readonly string[] {
-  const lastBefore = new Set(before?.lastHealthy[family]);
-  for (const { address } of stopped) lastBefore.delete(address);
+): { readonly addresses: readonly string[]; readonly regainedAt: number | null } {
+  const listed = new Set(before?.lastHealthy[family]);
+  for (const { address } of stopped) listed.delete(address);
   const ofFamily = candidates.filter((candidate) => candidate.family === family);
-  const hasHealthy = ofFamily.some(({ tier }) => tier === 'healthy');
-  const isKnown = ({ address, tier, servers: [{ effectiveStatus }] }: Candidate) =>
-    tier === 'healthy' || (lastBefore.has(address) && (!hasHealthy || effectiveStatus.status === 'unhealthy'));
-  const known = ofFamily.filter(isKnown).map((candidate) => ({ lastSuccessAt: lastSuccessAtOf(state, candidate), ...candidate }));
-  const newest = known.reduce((latest, { lastSuccessAt }) => Math.max(latest, lastSuccessAt ?? 0), 0);
-  const isRecent = ({ servers: [{ server }], lastSuccessAt }: (typeof known)[number]) =>
-    lastSuccessAt === null ? !hasHealthy : newest - lastSuccessAt < 2 * checkIntervalMsOf(state, server);
-  // A freeze keeps the list too: during an outage it is the answer.
-  const isHeld = ({ servers: [{ server }] }: Candidate) => !hasHealthy && state.holds.has(server.service);
-  return known
-    .filter((candidate) => candidate.tier === 'healthy' || isHeld(candidate) || isRecent(candidate))
-    .map(({ address }) => address);
+  const serving = new Set(ofFamily.filter(isServing));
+  const hasFailed = ({ servers: [{ effectiveStatus: own }] }: Candidate) => own.status === 'unhealthy' || own.status === 'stale';
+  const known = ofFamily.filter((each) => serving.has(each) || (listed.has(each.address) && (serving.size === 0 || hasFailed(each))));
+  if (known.length === serving.size) return { addresses: known.map(({ address }) => address), regainedAt: null };
+
+  const successes = new Map(known.map((candidate) => [candidate, lastSuccessAtOf(state, candidate)]));
+  const newest = [...successes.values()].reduce((latest: number, at) => Math.max(latest, at ?? 0), 0);
+  const stays = (candidate: Candidate, seenSince: number): boolean => {
+    // A freeze keeps the list too: during an outage it is the answer.
+    if (serving.has(candidate) || (serving.size === 0 && state.holds.has(candidate.servers[0].server.service))) return true;
+    if (successes.get(candidate) === null) return serving.size === 0;
+    return !candidate.servers.some(({ server }) => hasMissedChecks(state, server, { from: seenSince, until: newest }));
+  };
+  const firstHealthyAt = [...serving].reduce((first, candidate) => Math.min(first, healthySinceOf(state, candidate)), state.at);
+  const regainedAt = serving.size > 0 ? firstHealthyAt : (before?.regainedAt?.[family] ?? 0);
+  const kept = known.filter((candidate) => stays(candidate, regainedAt));
+  return { addresses: kept.map(({ address }) => address), regainedAt: kept.every((each) => stays(each, 0)) ? null : regainedAt };
 }
 
-/** When a check of the address last succeeded, regardless of overrides; null: never, it replaces an address that was healthy. */
+/** A server with weight 0 serves while no other one works. */
+function isServing({ tier, answers, servers }: Candidate): boolean {
+  return tier === 'healthy' || (answers && servers.every(({ effectiveStatus }) => effectiveStatus.status === 'healthy'));
+}
+
+/** Null: never, it replaces an address that was healthy. */
 function lastSuccessAtOf(state: State, { servers }: Candidate): number | null {
-  const times = servers.map(({ server }) => {
-    const { status, decidedBy, since } = observedStatusOf(state, server);
-    if (decidedBy === 'nothing') return null;
-    if (decidedBy === 'validation') return healthOf(state.health, server.service, server.address, server.port)?.lastOkAt ?? null;
-    return status === 'unhealthy' ? since : state.at;
-  });
+  const times = servers.map(({ server }) => lastSuccessOf(state, server));
   return times.includes(null) ? null : Math.min(...(times as number[]));
+}
+
+/** Neither an override nor a stale agent begins this time again. */
+function healthySinceOf(state: State, { servers }: Candidate): number {
+  const sinceOf = ({ server }: EvaluatedServer): number =>
+    (healthOf(state.health, server.service, server.address, server.port) ?? observedStatusOf(state, server)).since;
+  return Math.max(...servers.map(sinceOf));
+}
+
+/**
+ * Whether the fallback needs a server whose agent has been silent for `removeAfterMs`. Silence is evidence against the server only if
+ * each client that may receive it has another address that has worked meanwhile. One that has just recovered does not count, because the
+ * sight of the others may be about to return.
+ */
+export function isNeededAsFallback(state: State, server: Server, removeAfterMs: number): boolean {
+  const domain = state.configuration?.domains.get(server.service);
+  if (domain === undefined || !domain.regions.includes(server.region) || !['last_healthy', 'all'].includes(policyOf(state, domain)))
+    return false;
+  if (isUnconfirmed(state, server) || isSafeToStop(state, server, effectiveStatusOf(state, server))) return false;
+  // Another family proves nothing about a failure that may be one of this overwatch's network.
+  const family = isFailureConfirmed(state, server) ? undefined : familyOf(server.address);
+  const isWitness = (other: Server): boolean => {
+    const health = healthOf(state.health, other.service, other.address, other.port);
+    if (health !== undefined && (health.status !== 'healthy' || (health.lastFailedAt !== null && state.at - health.since < removeAfterMs)))
+      return false;
+    if (other.address === server.address || (family ?? familyOf(other.address)) !== familyOf(other.address)) return false;
+    const until = effectiveStatusOf(state, other).status === 'healthy' ? lastSuccessOf(state, other) : null;
+    return until !== null && hasMissedChecks(state, server, { from: 0, until });
+  };
+  const servers = [...serversOf(state.registry, server.service)].filter(({ region }) => domain.regions.includes(region));
+  return clientViewsOf(state.configuration as ActiveConfiguration, domain).some(
+    ({ allowed = domain.regions }) =>
+      allowed.includes(server.region) && !servers.some((other) => allowed.includes(other.region) && isWitness(other)),
+  );
+}
+
+/** Releases before 0.3 returned stopped servers, and a replay of their logs must give their answers. */
+export function excludesStopped({ version }: Pick<State, 'version'>): boolean {
+  return version !== undefined && /^\d/.test(version) && !isOlderThan(version, '0.3');
+}
+
+/** The list `stopped` of the second table above. */
+export function stoppedAddresses(
+  state: State,
+  candidates: readonly Candidate[],
+  before: readonly StoppedAddress[] | undefined,
+): readonly StoppedAddress[] {
+  const ends = new Map(before?.map(({ address, endedAt }) => [address, endedAt ?? state.at]));
+  return candidates.flatMap(({ address, servers }): StoppedAddress[] => {
+    if (servers.some(({ server, effectiveStatus }) => isSafeToStop(state, server, effectiveStatus))) return [{ address, endedAt: null }];
+    const endedAt = ends.get(address);
+    return endedAt === undefined || servers.every((server) => hasWorkedAfter(state, server, endedAt)) ? [] : [{ address, endedAt }];
+  });
+}
+
+export function isSafeToStop({ liveness }: State, server: Server, { status, decidedBy }: EffectiveStatus): boolean {
+  if (status === 'healthy') return false;
+  if (status === 'draining' || decidedBy === 'human-override' || decidedBy === 'tool-override') return true;
+  return server.agent !== undefined && liveness.get(server.agent)?.left === true;
+}
+
+function hasWorkedAfter(state: State, { server }: EvaluatedServer, at: number): boolean {
+  const health = healthOf(state.health, server.service, server.address, server.port);
+  if (health !== undefined) return (health.lastOkAt ?? 0) > at;
+  // Without checks of this node: its agent reported it healthy until then.
+  const { status, since } = observedStatusOf(state, server);
+  return status === 'unhealthy' && since > at;
+}
+
+export function returnsDrained({ configuration: active }: Pick<State, 'configuration'>): boolean {
+  return active?.configuration.dns.return_drained !== false;
+}
+
+/** The list `answered` of the second table above. */
+export function answeredPart(state: State, candidates: readonly Candidate[]): Pick<FailoverMemory, 'answered'> {
+  return returnsDrained(state) ? {} : { answered: candidates.filter(({ answers }) => answers).map(({ address }) => address) };
+}
+
+type Address = Pick<Server, 'service' | 'address'>;
+
+/**
+ * Whether a drained server has left the answers for good. A new view follows the default one. Without a list, the setting has just been
+ * switched, which must empty no name, or the name is new.
+ */
+function staysOut(state: State, memory: FailoverMemory | undefined, { service, address }: Address): boolean {
+  if (returnsDrained(state)) return false;
+  const { answered } = memory ?? state.failoverStates.get(service) ?? {};
+  return answered === undefined ? !state.changedAt.has(service) : !answered.includes(address);
+}
+
+/** The same for all clients. */
+export function staysOutOfAllViews(state: State, server: Address): boolean {
+  return [undefined, ...(state.failoverStates.get(server.service)?.views ?? [])].every((view) => staysOut(state, view, server));
 }

@@ -1,6 +1,7 @@
 /** Explains in one sentence why a candidate of a service answers or not. */
 
 import { memoize } from '../../base/memoize.ts';
+import { tiers } from '../../base/values/vocabulary.ts';
 import { otherFamily } from '../answers/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
@@ -38,7 +39,7 @@ export function isStandby(candidate: Candidate, answer: ServiceAnswer): boolean 
  *
  *     tier    answers  selected  explanation
  *     none    no       no        excluded
- *     a tier  no       no        excluded: a better tier answers
+ *     a tier  no       no        excluded: a better rank answers, or an agent or a peer reported its failure
  *     a tier  no       yes       active: a shift gives clients to a server with weight 0
  *     a tier  yes      no        standby: the routing algorithm selects others, or its region is below `min_healthy_share`
  *     a tier  yes      yes       active
@@ -61,7 +62,7 @@ export function explainCandidate(candidate: Candidate, answer: ServiceAnswer): s
   // Without a tier of its own, a family follows the other one.
   const deciding = family?.tier === undefined ? families[other] : family;
   if (!candidate.answers && isSelected(candidate, answer)) return `active: ${status}; the target of a shift`;
-  if (!candidate.answers) return `excluded: ${status}; ${deciding?.tier ?? 'other'} servers take precedence${withheld}`;
+  if (!candidate.answers) return `excluded: ${status}; ${precedenceText(candidate, deciding)}${withheld}`;
   if (isStandby(candidate, answer) && candidate.leftAtShare !== undefined) {
     const region = candidate.servers[0].server.region;
     if (candidate.leftAtShare === 1)
@@ -74,6 +75,15 @@ export function explainCandidate(candidate: Candidate, answer: ServiceAnswer): s
     return `active: ${status}; ${candidate.family === 'A' ? 'IPv4' : 'IPv6'} may be unreachable from this overwatch`;
   }
   return `active: ${status}; no better server is available`;
+}
+
+/** Why a candidate that has a tier does not answer. The ranks of the fallback do not follow the order of the tiers. */
+function precedenceText({ tier, servers: [{ report }] }: Candidate, deciding: FamilyAnswer | undefined): string {
+  if (report !== undefined && deciding?.tier !== 'healthy') return `${report.source} reported that it fails`;
+  const isLaterTier = tier !== undefined && deciding?.tier !== undefined && tiers.indexOf(deciding.tier) >= tiers.indexOf(tier);
+  return isLaterTier && tier !== 'draining'
+    ? 'servers with better evidence take precedence'
+    : `${deciding?.tier ?? 'other'} servers take precedence`;
 }
 
 /** The regions whose clients alone receive the address. Empty: all may receive it, or none. */

@@ -90,6 +90,14 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   },
   'vote.recorded': ({ data: { address, port, votes } }) =>
     `check of ${endpointText(address, port)} failed here; ${votesText(votes) || 'no site repeated it'}`,
+  'peers.reported'({ data: { addresses } }) {
+    if (addresses.length === 0) return 'no peer sees its servers any more';
+    const failing = addresses
+      .filter(({ passes }) => passes.length === 0)
+      .map(({ address, fails }) => `${address} fails from ${fails.join(', ')}`);
+    const shown = failing.length > 3 ? [...failing.slice(0, 3), `${failing.length - 3} more fail`] : failing;
+    return `checks of peers: ${[...shown, `${addresses.length - failing.length} of ${addresses.length} addresses pass`].join('; ')}`;
+  },
   'check.tried': ({ data: { address, port, error } }) =>
     `new check of ${endpointText(address, port)} ${error === null ? 'passed, and replaces the old one' : `failed, so the old one counts: ${error}`}`,
   'check.forced': ({ data: { region } }, by) => `new checks in ${region} forced${by}`,

@@ -12,7 +12,7 @@
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
-import { isSafeToStop } from '../answers/safe-to-stop.ts';
+import { isSafeToStop } from '../answers/fallback.ts';
 import { isManual } from '../causes/failed-servers.ts';
 import { healthOf } from '../health/health.ts';
 import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';

@@ -13,6 +13,7 @@ import type { MutableState, State } from '../state.ts';
 import { thresholdsOf } from './check-settings.ts';
 import { evolveFamilyChecks } from './family-failures.ts';
 import { evolveHealth, healthOf } from './health.ts';
+import { failureReportsOf } from './reports.ts';
 import { evolveServerLatencies, latencySettingsOf } from './server-latencies.ts';
 import { evolveVotes, hasVantagePoints } from './votes.ts';
 
@@ -26,13 +27,15 @@ export function evolveCheckResult(state: MutableState, event: EventOf<'validatio
     return none;
   }
   const before = standingWithoutAgent(state, server);
+  // One success refutes an old report, although the status may need more.
+  const refutes = event.data.ok && isReportedAsFailing(state, server);
   const flips = evolveHealth(state.health, event, thresholdsOf(state.configuration, server), hasVantagePoints(state.configuration));
   const confirms = evolveFamilyChecks(state, event);
   // A freeze keeps the averages, and so the selection by latency.
   const selectsAgain =
     !state.holds.has(service) && evolveServerLatencies(state.serverLatencies, event, latencySettingsOf(state.configuration, service));
   if (flips) endReplacements(state, service);
-  if (flips || confirms || standingWithoutAgent(state, server) !== before) return [service];
+  if (flips || confirms || refutes || standingWithoutAgent(state, server) !== before) return [service];
   if (event.data.ok && awaitsCheck(state, service)) updateFailoverState(state, service);
   return selectsAgain && updateLatencySelection(state, service) ? [service] : none;
 }
@@ -44,6 +47,12 @@ export function evolveCheckVotes(state: MutableState, event: EventOf<'vote.recor
   const before = standingWithoutAgent(state, server);
   const flips = evolveVotes(state.health, event, state.configuration, thresholdsOf(state.configuration, server));
   return flips || standingWithoutAgent(state, server) !== before ? [service] : none;
+}
+
+function isReportedAsFailing(state: State, server: Server): boolean {
+  const health = healthOf(state.health, server.service, server.address, server.port);
+  if (health?.last.ok !== false || !state.failoverStates.has(server.service)) return false;
+  return failureReportsOf(state, server.service)(server) !== undefined;
 }
 
 /**

@@ -14,8 +14,8 @@
  */
 
 import { candidatesWithin, groupsWithin } from '../answers/answers.ts';
+import { stoppedAddresses } from '../answers/fallback.ts';
 import { targetIn } from '../answers/family-groups.ts';
-import { stoppedAddresses } from '../answers/safe-to-stop.ts';
 import { withoutHolds } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
 import { isWeak } from '../routing/region-health.ts';

@@ -6,7 +6,7 @@ import type { Steps } from '../../base/steps.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
-import { staysOutOfAllViews } from '../answers/drained-fallback.ts';
+import { staysOutOfAllViews } from '../answers/fallback.ts';
 import { answerKeptSeconds } from '../answers/record-ttls.ts';
 import { type ActiveConfiguration, namesOf, ttlSecondsOf } from '../configuration/configuration.ts';
 import { ownerName } from '../configuration/record-sets.ts';

@@ -183,9 +183,8 @@ async function campaign(seeds: readonly number[], returnsDrained: boolean): Prom
   return counts;
 }
 
-// Seeds 1 and 6 show a known fault: the claim warns that the address may return, although `dns.return_drained` is false.
 it('an address that was called safe to stop is in no answer until its drain ends, with 2 seeds', async (context) => {
-  const counts = await campaign([2, 7], false);
+  const counts = await campaign([1, 6], false);
   context.diagnostic(JSON.stringify(counts));
   const required = [
     ...['applied', 'failed', 'unknown'].map((state) => `result ${state}`),

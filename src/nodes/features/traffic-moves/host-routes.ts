@@ -17,7 +17,7 @@ import type { DrainHost, UndrainHost } from '../../../commands/traffic-moves/mov
 import type { Event } from '../../../events/event.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
-import { isSafeToStop } from '../../../projections/answers/safe-to-stop.ts';
+import { isSafeToStop } from '../../../projections/answers/fallback.ts';
 import { allServers } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import { drainedAddressText } from '../../../projections/traffic-moves/address-drains.ts';

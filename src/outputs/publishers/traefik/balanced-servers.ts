@@ -13,7 +13,7 @@
 import { isUnreadyContainer } from '../../../projections/agents/container-servers.ts';
 import { familyOf } from '../../../projections/answers/address-family.ts';
 import type { ServiceAnswer } from '../../../projections/answers/answers.ts';
-import { addressRank, type Candidate, type EvaluatedServer } from '../../../projections/answers/candidate-tiers.ts';
+import type { Candidate, EvaluatedServer } from '../../../projections/answers/candidate-tiers.ts';
 import type { Server } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 
@@ -33,9 +33,8 @@ export function balancedServers(state: State, answer: ServiceAnswer, mayUse: (se
   const entries = answer.candidates.flatMap((candidate) =>
     candidate.servers.map((evaluated): Entry => ({ ...evaluated, candidate })).filter(isUsed),
   );
-  const ranks = entries.map((entry) => addressRank(state, [entry]));
-  const best = ranks.reduce((least, rank) => Math.min(least, rank), Number.POSITIVE_INFINITY);
-  const ofTier = entries.filter(({ tier }, at) => tier !== undefined && ranks[at] === best);
+  const best = entries.reduce((least, { rank }) => Math.min(least, rank), Number.POSITIVE_INFINITY);
+  const ofTier = entries.filter(({ tier, rank }) => tier !== undefined && rank === best);
   const used = answer.algorithm === 'failover' ? primariesOf(answer, ofTier) : ofTier;
   const weights = used.map(weightOf);
   const isEven = answer.algorithm === 'round-robin' || weights.every((weight) => weight === weights[0]);

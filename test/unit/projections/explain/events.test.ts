@@ -83,6 +83,20 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     { type: 'check.tried', data: { service: app, address: a, port: 80, changedBy: 7, error: 'status 404' } },
     'new check of 192.0.2.1:80 failed, so the old one counts: status 404',
   ],
+  [{ type: 'peers.reported', data: { service: app, addresses: [] } }, 'no peer sees its servers any more'],
+  [
+    {
+      type: 'peers.reported',
+      data: {
+        service: app,
+        addresses: [
+          { address: a, passes: [], fails: ['ns2', 'ns3'] },
+          { address: '192.0.2.2', passes: ['ns2'], fails: ['ns3'] },
+        ],
+      },
+    },
+    'checks of peers: 192.0.2.1 fails from ns2, ns3; 1 of 2 addresses pass',
+  ],
   [{ type: 'check.forced', data: { region: 'eu', services: [app] } }, 'new checks in eu forced'],
   [
     {

@@ -1,0 +1,127 @@
+/**
+ * Asks peers what their checks find for the names of which no server passes here, and records each change as `peers.reported`. While all
+ * names have a passing server, nothing is sent. A peer that does not respond, or runs an earlier release, reports nothing.
+ */
+import { z } from 'zod';
+import { getOrCreate } from '../../base/maps.ts';
+import type { Engine, Listener } from '../../engine/engine.ts';
+import type { DataOf } from '../../events/event.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { returnsLastHealthy } from '../../projections/answers/fallback.ts';
+import { hasPeerReports, type Sight, sightOf, unseenAddresses } from '../../projections/health/reports.ts';
+import type { State } from '../../projections/state.ts';
+import type { Exchange } from './exchange.ts';
+import { PeerError, type Peers } from './operation.ts';
+import type { PeerView } from './peer-links.ts';
+
+const limits = { askEveryMs: 1_000, requestMsMax: 2_000, servicesInRequest: 200 } as const;
+
+/** The response has an element for each service of the request, in its order. */
+const ask = {
+  path: '/v1/sight',
+  request: z.object({ services: z.array(z.string()).max(limits.servicesInRequest) }),
+  response: z.object({ services: z.array(z.object({ passing: z.array(z.string()), failing: z.array(z.string()) })) }),
+  requestBytesMax: 128 * 1024,
+  responseBytesMax: 32 * 1024 * 1024,
+};
+
+export interface ReportParts {
+  readonly engine: Pick<Engine, 'state' | 'observe'>;
+  readonly clock: Clock;
+  readonly channel: Peers;
+  readonly exchange: Pick<Exchange, 'views'>;
+}
+
+export interface PeerReports {
+  readonly listener: Listener;
+  start(): void;
+  stop(): void;
+}
+
+interface Response {
+  readonly view: PeerView;
+  readonly sights: readonly Sight[];
+}
+
+export function createPeerReports({ engine, clock, channel, exchange }: ReportParts): PeerReports {
+  const { state } = engine;
+  /** The services that have changed since the last round, and those that were unseen in it. */
+  const due = new Set<string>();
+  let cancel: (() => void) | undefined;
+  let isStopped = false;
+
+  channel.serve(ask, ({ services }) => ({ services: services.map((service) => sightOf(state, service)) }));
+
+  function record(services: readonly string[], responses: readonly Response[]): void {
+    for (const [index, service] of services.entries()) {
+      const unseen = addressesToAskFor(state, service);
+      const addresses = reportedAddresses(unseen, responses, index);
+      if (unseen.size > 0 && !hasPeerReports(state, service, addresses))
+        engine.observe({ type: 'peers.reported', data: { service, addresses } });
+    }
+  }
+
+  async function round(): Promise<void> {
+    let peers = exchange.views().filter(({ connection }) => connection === 'connected');
+    for (const service of due) if (addressesToAskFor(state, service).size === 0) due.delete(service);
+    const unseen = [...due];
+    for (let first = 0; first < unseen.length; first += limits.servicesInRequest) {
+      const services = unseen.slice(first, first + limits.servicesInRequest);
+      const responses = (await Promise.all(peers.map((view) => askPeer(view, services)))).flat();
+      if (isStopped) return;
+      record(services, responses);
+      // A silent peer must not delay each further request of this round.
+      peers = responses.map(({ view }) => view);
+    }
+    cancel = clock.schedule(clock.now() + limits.askEveryMs, () => void round());
+  }
+
+  return {
+    listener({ services }) {
+      for (const service of services) if (state.failoverStates.has(service)) due.add(service);
+    },
+    start() {
+      for (const service of state.failoverStates.keys()) due.add(service);
+      void round();
+    },
+    stop() {
+      isStopped = true;
+      cancel?.();
+    },
+  };
+}
+
+/** Empty: no report could change an answer of the service. Reports never remove its only address. */
+function addressesToAskFor(state: State, service: string): ReadonlySet<string> {
+  const [domain, remembered] = [state.configuration?.domains.get(service), state.failoverStates.get(service)];
+  if (domain === undefined || remembered === undefined || !returnsLastHealthy(state, domain) || state.holds.has(service)) return new Set();
+  const unseen = unseenAddresses(state, service, remembered);
+  return unseen.size > 1 ? unseen : new Set();
+}
+
+async function askPeer(view: PeerView, services: string[]): Promise<Response[]> {
+  try {
+    return [{ view, sights: (await view.peer.request(ask, { services }, limits.requestMsMax)).services }];
+  } catch (error) {
+    if (error instanceof PeerError) return [];
+    throw error;
+  }
+}
+
+/** `index`: of the service in the request. Other addresses than the `unseen` ones are ignored, so a peer cannot make the log grow. */
+function reportedAddresses(
+  unseen: ReadonlySet<string>,
+  responses: readonly Response[],
+  index: number,
+): DataOf<'peers.reported'>['addresses'] {
+  const byAddress = new Map<string, { address: string; passes: string[]; fails: string[] }>();
+  const entriesOf = (addresses: readonly string[] = []) =>
+    [...new Set(addresses)]
+      .filter((address) => unseen.has(address))
+      .map((address) => getOrCreate(byAddress, address, () => ({ address, passes: [], fails: [] })));
+  for (const { view, sights } of responses) {
+    for (const { passes } of entriesOf(sights[index]?.passing)) passes.push(view.name);
+    for (const { fails } of entriesOf(sights[index]?.failing)) fails.push(view.name);
+  }
+  return [...byAddress.values()];
+}
