@@ -11,7 +11,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer Prometheus"
           runbook: docs/runbooks/node-down.md
       - alert: OpengslbNoHealthyServer
-        expr: opengslb_service_candidates{tier="healthy"} == 0
+        expr: opengslb_service_candidates{tier="healthy"} == 0 unless on (instance) (max by (instance) (opengslb_problems{code=~"service-affected|service-impaired",severity="critical"}) == 0)
         for: 1m
         labels:
           severity: critical

@@ -48,11 +48,17 @@ export const alerts: readonly Alert[] = [
   {
     name: 'NoHealthyServer',
     severity: 'critical',
-    expression: 'opengslb_service_candidates{tier="healthy"} == 0',
+    // The node knows whether its clients are affected. They are not if its peers reach the servers, or a canary has all clients.
+    expression:
+      'opengslb_service_candidates{tier="healthy"} == 0 unless on (instance) (max by (instance) (opengslb_problems{code=~"service-affected|service-impaired",severity="critical"}) == 0)',
     for: '1m',
     summary: '$service has no healthy server',
     fires: { [series('service_candidates', 'service="app",tier="healthy"')]: '2 0x20' },
-    quiet: { [series('service_candidates', 'service="app",tier="healthy"')]: '1x20' },
+    quiet: {
+      [series('service_candidates', 'service="app",tier="healthy"')]: '1x20',
+      'opengslb_service_candidates{instance="ow-2",service="app",tier="healthy"}': '0x20',
+      'opengslb_problems{instance="ow-2",code="service-affected",severity="critical"}': '0x20',
+    },
   },
   {
     name: 'AnswersFail',

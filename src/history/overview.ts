@@ -16,7 +16,14 @@ import { servicesOf } from '../projections/configuration/configuration.ts';
 import { suspendedChanges } from '../projections/configuration/runtime-changes.ts';
 import { isSelected } from '../projections/explain/candidates.ts';
 import { originOfOverride } from '../projections/overrides/override-origin.ts';
-import { allProblemsOf, createRankings, type Ranking, type Rankings, worstFirst } from '../projections/problems/rankings.ts';
+import {
+  allProblemsOf,
+  createRankings,
+  type Ranking,
+  type Rankings,
+  withPeerResults,
+  worstFirst,
+} from '../projections/problems/rankings.ts';
 import { causeDetails, serviceCodes } from '../projections/problems/service-rules.ts';
 import { severities } from '../projections/problems/severities.ts';
 import type { State } from '../projections/state.ts';
@@ -61,10 +68,11 @@ export function lazyOverviewOf(
   const { service, servicesMax = 1_000, causes: known, rankings = createRankings(state), ...filter } = options;
   const { configuration: active, position, at } = state;
   const names = service === undefined ? [...servicesOf(active)] : [active?.aliases.get(service) ?? service];
-  const found = names.flatMap((name) => rankings.of(name) ?? []);
+  const judged = known ?? runSteps(causesOf(state, {}));
+  const { causes: all, keysOfNames, reachedNames } = judged;
+  const found = names.flatMap((name) => rankings.of(name) ?? []).map((ranking) => withPeerResults(ranking, reachedNames));
   found.sort(worstFirst);
   const worst = (severity: (typeof severities)[number]) => found.filter(({ rank }) => rank === severities.indexOf(severity)).length;
-  const { causes: all, keysOfNames } = known ?? runSteps(causesOf(state, {}));
   const causes = service === undefined ? all : all.filter(({ key }) => keysOfNames.get(names[0] as string)?.has(key));
   const onlyDrained = found.filter(({ name, isOnlyDrained }) => isOnlyDrained && !keysOfNames.has(name)).length;
   const templates = found.filter(({ name }) => isOnlyTemplate(state, name)).length;
@@ -90,11 +98,11 @@ export function lazyOverviewOf(
       .map(causeDetails(state, found, keysOfNames))
       .map(encodeDetailedCause),
     cause_totals: { causes: causes.length, services: names.filter((name) => keysOfNames.has(name)).length },
-    ...encodeOtherProblems(state, found, { causes, keysOfNames }),
+    ...encodeOtherProblems(state, found, { ...judged, causes }),
     suspended_changes: encodeSuspended(state),
     ...encodeSuspendedRecords(state),
     ...((search ?? status ?? region) !== undefined && { matching: matching.length }),
-    services: encodeServices(state, matching.slice(offset, offset + servicesMax), keysOfNames),
+    services: encodeServices(state, matching.slice(offset, offset + servicesMax), judged),
     agents: Array.from(state.trust.values(), (pin) => {
       const heardAt = state.liveness.get(pin.agent)?.heardAt;
       return {
@@ -110,35 +118,28 @@ export function lazyOverviewOf(
   };
 }
 
-function encodeOtherProblems(
-  state: State,
-  rankings: readonly Ranking[],
-  causes: Pick<Causes, 'causes' | 'keysOfNames'>,
-): Pick<Overview, 'other_problems'> {
+function encodeOtherProblems(state: State, rankings: readonly Ranking[], causes: Causes): Pick<Overview, 'other_problems'> {
   const codeOf = serviceCodes(causes);
   const groups = severities.flatMap((severity, wanted) => {
     const group = rankings.filter((ranking) => ranking.rank === wanted && codeOf(ranking) === 'service-impaired');
     const names = group.slice(0, namesMax).map(({ name }) => name);
     if (names[0] === undefined) return [];
-    const texts = encodeService(state, answerOf(state, names[0]) as ServiceAnswer, undefined).problems.map(({ text }) => text);
+    const texts = allProblemsOf(state, answerOf(state, names[0]) as ServiceAnswer, causes.reachedNames).map(({ text }) => text);
     return [{ severity, services: group.length, names, text: texts.join('; ') }];
   });
   return groups.length === 0 ? {} : { other_problems: groups };
 }
 
-function* encodeServices(
-  state: State,
-  listed: readonly Ranking[],
-  causes: Causes['keysOfNames'],
-): Generator<Overview['services'][number], void> {
+function* encodeServices(state: State, listed: readonly Ranking[], causes: Causes): Generator<Overview['services'][number], void> {
   for (const { name } of listed) {
     const answer = answerOf(state, name);
-    if (answer !== undefined) yield encodeService(state, answer, causes.get(name));
+    if (answer !== undefined) yield encodeService(state, answer, causes);
   }
 }
 
-function encodeService(state: State, answer: ServiceAnswer, causes: ReadonlySet<string> | undefined): Overview['services'][number] {
+function encodeService(state: State, answer: ServiceAnswer, { keysOfNames, reachedNames }: Causes): Overview['services'][number] {
   const { service, behind, candidates } = answer;
+  const causes = keysOfNames.get(service);
   const received = dnsAnswerOf(state, answer);
   return {
     name: service,
@@ -146,7 +147,7 @@ function encodeService(state: State, answer: ServiceAnswer, causes: ReadonlySet<
     algorithm: received.algorithm,
     ttl: received.ttlSeconds,
     regions: [...(state.configuration?.domains.get(service)?.regions ?? [])],
-    problems: [...allProblemsOf(state, answer)],
+    problems: [...allProblemsOf(state, answer, reachedNames)],
     ...(causes !== undefined && { causes: [...causes] }),
     families: encodeFamilies(received),
     servers: candidates.flatMap((candidate) =>

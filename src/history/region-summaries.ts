@@ -5,6 +5,7 @@
  *     its servers                                 drain for all names   status
  *     none                                        any                   empty
  *     any                                         complete              drained
+ *     as below, but peers reach them              any                   unknown
  *     none healthy, more failed than unknown      any                   down
  *     any                                         gradual               draining, returning
  *     some failed                                 none                  degraded
@@ -87,9 +88,10 @@ export function* regionSummariesOf(state: State, { causes, keysOfRegions }: Caus
     const drain = drainOn(state, name, allServices);
     const kept = keptShare(drain, state.at);
     const own = causes.filter(({ key }) => keysOfRegions.get(name)?.has(key));
+    const status = tally.hosts.size === 0 ? 'empty' : statusOf(tally.servers, drain, kept);
     return {
       name,
-      status: tally.hosts.size === 0 ? 'empty' : statusOf(tally.servers, drain, kept),
+      status: status === 'down' && own.some(({ event }) => event === 'overwatch_blind') ? 'unknown' : status,
       causes: own.slice(0, causesMax).map(encodeCause),
       drain: drain && kept < 1 ? { percent: Math.round(100 * kept), reason: drain.reason, by: drain.actor?.name ?? null } : null,
       names: tally.names,

@@ -61,7 +61,14 @@ function encodeDelay({ cause, delayMs, subject }: Delay, options: LateChecksOpti
         ? [`${setting} allows only ${maxConcurrent} at a time`, 'remove or raise this setting, and restart the node']
         : [`the limit of open files allows only ${maxConcurrent} at a time`, `${fileLimitRemedy}, and restart the node`],
     endpoint: [`${subject} responds too slowly for its checks`, 'give its servers the same check settings, or a longer interval'],
-    busy: ['the process is too busy, or was stalled', 'give the host more CPU, or use longer intervals'],
+    busy: [
+      'the process is too busy, or was stalled',
+      'if it repeats, find what pauses the process or keeps it busy, or use longer intervals',
+    ],
+    thread: [
+      'a thread that runs them hung or crashed',
+      'the node replaces it; if it repeats, report "check thread failed" from its log as a bug',
+    ],
     resources: [
       'this machine lacks file descriptors, memory or local ports',
       `${fileLimitRemedy}, add memory, or widen net.ipv4.ip_local_port_range`,

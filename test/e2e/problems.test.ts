@@ -116,7 +116,7 @@ describe('problems', withBrowser, () => {
     before(async () => {
       api = await runApi(undefined, { configuration: oneDomain([a], {}, unchecked), problems: { list }, dashboard: builtDashboard });
       url = `http://127.0.0.1:${api.port}`;
-      problemMetrics(exposition, async () => (await list(0)).counts);
+      problemMetrics(exposition, () => list(0));
       ({ page } = await openPage(browser, url, { viewport }));
     });
     after(async () => {

@@ -527,11 +527,11 @@ test('while a rule throws, causes are sent and open problems stay open, also aft
   node.start();
   see(cause('eu'));
   await pass(10 * minute);
-  assert.deepEqual(story(), [`a: ${webhookKey('a', 'one')} warning`, 'a: eu warning']);
-  assert.deepEqual(node.warnings, ['problems cannot be judged, only causes are notified']);
+  const fault = 'problem:problems-incomplete@a';
+  assert.deepEqual(story(), [`a: ${webhookKey('a', 'one')} warning`, `a: eu warning, ${fault} warning`]);
   node.facts = {};
   await pass(2 * minute);
-  assert.deepEqual(story().slice(2), [`a: ${webhookKey('a', 'one')} resolved`]);
+  assert.deepEqual(story().slice(2), [`a: ${webhookKey('a', 'one')} resolved, ${fault} resolved`]);
 });
 
 test('goes on after the causes could not be computed', async () => {

@@ -30,7 +30,16 @@ const healthyWith = (file: ReturnType<typeof oneDomain>, ...events: readonly New
 export const healthyState = (...events: readonly NewEvent[]) => healthyWith(oneDomain(servers), ...events);
 
 export function peer(name: string, more: Partial<PeerFacts> = {}): PeerFacts {
-  return { name, connection: 'connected', error: null, hasRemovedThisNode: false, wrongClockMs: null, differing: [], ...more };
+  return {
+    name,
+    connection: 'connected',
+    error: null,
+    hasRemovedThisNode: false,
+    isLogWritable: true,
+    wrongClockMs: null,
+    differing: [],
+    ...more,
+  };
 }
 const lost = { connection: 'unreachable', error: 'timeout', differing: null } as const;
 
@@ -181,6 +190,16 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     facts: { peers: [peer('ams', lost)] },
     line: 'peer ams: unreachable: timeout',
     row: 'Overwatch ams is unreachable',
+  },
+  'peer-log-not-writable': {
+    facts: { peers: [peer('ams', { isLogWritable: false })] },
+    line: 'peer ams: its log is not writable',
+    row: 'Overwatch ams cannot write its log',
+  },
+  'problems-incomplete': {
+    facts: { faults: [{ part: 'webhooks', error: new Error('a fault') }] },
+    line: 'ENDPOINT: cannot judge webhooks',
+    row: 'The list of problems is incomplete',
   },
   'peer-outdated': {
     facts: { peers: [peer('ams', { connection: 'outdated', error: 'it runs 0.1.0', differing: null })] },

@@ -9,7 +9,7 @@
  */
 export const publisherStates = ['starting', 'active', 'standby', 'failing'] as const;
 
-export const delayCauses = ['slots', 'endpoint', 'busy', 'resources', 'log'] as const;
+export const delayCauses = ['slots', 'endpoint', 'busy', 'resources', 'log', 'thread'] as const;
 
 /** In order of preference: only the first tier that is not empty is answered (I5). */
 export const tiers = ['healthy', 'draining', 'unknown', 'unhealthy'] as const;

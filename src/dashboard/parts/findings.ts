@@ -55,6 +55,7 @@ const links: Readonly<Record<string, (subject: string) => Finding['link']>> = {
   'node-removed': () => overwatches,
   'node-cut-off': () => overwatches,
   'peer-unreachable': () => overwatches,
+  'peer-log-not-writable': () => overwatches,
   'peer-outdated': () => overwatches,
   'peer-differs': () => overwatches,
   'peer-clock-wrong': () => overwatches,
@@ -167,9 +168,14 @@ export function findingOfCause(cause: ShownCause, now: number, ofName?: string):
     effect: kind === 'shift' ? undefined : effectOf(cause),
     detail: problems ?? (kind === 'shift' ? error : failure),
     ...(kind !== 'name' && kind !== 'shift' && { services: { names, count: counts.names } }),
-    remedy: drained && remedy?.kind !== 'undo' ? undefined : remedy,
+    remedy: remedy?.kind === 'undo' || mayDrain(cause) ? remedy : undefined,
     link,
   };
+}
+
+/** The checks may be what is wrong, so no button takes out servers that clients still receive, or the last ones of all its names. */
+function mayDrain({ drained, counts, without_address: lost = 0 }: ShownCause): boolean {
+  return !drained && counts.no_healthy_server === lost && lost < counts.names;
 }
 
 export function titleOf({ kind, subject, text, since, counts }: ShownCause, now: number): string {
@@ -185,12 +191,15 @@ export function titleOf({ kind, subject, text, since, counts }: ShownCause, now:
 }
 
 /** A service without a healthy server may still answer, with a fallback. */
-function effectOf({ kind, counts, without_address: lost = 0 }: ShownCause): string {
+function effectOf({ kind, event, counts, without_address: lost = 0 }: ShownCause): string {
+  const services = countText(counts.names, 'service');
+  if (event === 'overwatch_blind') return `Clients of ${services} receive the last healthy addresses, which its peers reach`;
+  if (event === 'held_server_failed') return `Clients of ${services} still receive it: drain it if it is really down`;
   const fallback = counts.no_healthy_server - lost;
   if (kind === 'name')
     return lost > 0 ? 'Clients receive no address' : `Clients receive ${fallback > 0 ? 'a fallback' : 'its other servers'}`;
   return [
-    `${countText(counts.names, 'service')} affected`,
+    `${services} affected`,
     ...(lost > 0 ? [`${lost.toLocaleString('en')} without an address`] : []),
     ...(fallback > 0 ? [`${fallback.toLocaleString('en')} without a healthy server`] : []),
     ...(lost === 0 && fallback === 0 ? ['clients receive other servers'] : []),
@@ -216,6 +225,7 @@ function actionsOf({ key, kind, subject, agent, names }: ShownCause): Pick<Findi
     case 'port':
       return subject === `port ${id}` ? drain : { link: ofRegion(id.replace(/:\d+$/, '')) };
     case 'name':
+    case 'held':
     case 'shift':
       return { link: ofService(names[0]) };
   }

@@ -17,6 +17,10 @@ type Freeze = ResponseTo<'GET /freezes'>['freezes'][number];
 
 const rowsMax = 20;
 
+/** Its end would then take out servers that may work. The list of held-back servers may be cut. */
+const holdsFailures = ({ held_back: listed, held_back_count: count }: Freeze): boolean =>
+  count > listed.length || listed.some(({ status }) => status === 'healthy');
+
 /** `service`: only those that apply to it. */
 export function Freezes({ service }: { readonly service?: string }) {
   const { source, refresh } = useDashboard();
@@ -47,7 +51,8 @@ export function Freezes({ service }: { readonly service?: string }) {
               </td>
               <td>{originText(freeze, source.now())}</td>
               <td class="number">
-                {node !== undefined && (
+                {holdsFailures(freeze) && 'It holds back failed checks'}
+                {node !== undefined && !holdsFailures(freeze) && (
                   <button type="button" onClick={() => setEnding(freeze)}>
                     End freeze
                   </button>

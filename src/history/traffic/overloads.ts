@@ -5,7 +5,7 @@
 import type { Assessor } from '../../engine/readiness-assessor.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
-import type { Causes } from '../../projections/causes/causes.ts';
+import { noCauses } from '../../projections/causes/causes.ts';
 import type { Overload } from '../../projections/problems/facts.ts';
 import type { Readiness } from '../../projections/readiness/readiness.ts';
 import { regionSummariesOf } from '../region-summaries.ts';
@@ -16,7 +16,6 @@ const pauseMs = 10_000;
 /** The queries of this period are read, in steps of 10 s. */
 const recent = { ms: 300_000, steps: 30 } as const;
 const readinessAgeMsMax = 60_000;
-const noCauses: Causes = { causes: [], keysOfNames: new Map(), keysOfRegions: new Map(), lasting: new Map() };
 
 export function watchOverloads(
   node: Pick<Runtime, 'host' | 'engine' | 'world' | 'logger' | 'onStart'>,

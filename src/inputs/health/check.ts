@@ -85,6 +85,8 @@ export interface Measured extends CheckResult {
   readonly partErrors?: readonly (string | null)[];
   /** The check started so much later than it was requested, because its thread was busy or failed. Short waits are left out. */
   readonly waitedMs?: number;
+  /** Set with `waitedMs` if a thread hung or crashed meanwhile. */
+  readonly hasThreadFailed?: true;
   /** Only if the target has `offeredSession`. It contains keys, and must not be recorded. */
   readonly session?: TlsSession;
 }

@@ -90,7 +90,8 @@ export function createHealthChecker(options: HealthCheckerOptions): HealthChecke
     running.remove(abort);
     slots.free(ticket, slotOutcomeOf(measured, target));
     const { waitedMs = 0 } = measured;
-    if (waitedMs > 0) lateness.started(ticket, startedAt + waitedMs);
+    if (measured.hasThreadFailed) lateness.lost(check, 'thread', waitedMs);
+    else if (waitedMs > 0) lateness.started(ticket, startedAt + waitedMs);
     if (abort.signal.aborted) begin(check);
     else finish(check, startedAt + waitedMs, measured);
     queue.dispatch();

@@ -4,7 +4,7 @@
  */
 
 import { CodedError } from '../../base/program-error.ts';
-import { followCauses } from '../../cluster/peers/current-causes.ts';
+import { followCauses } from '../../cluster/causes/current-causes.ts';
 import { needsConfirmation } from '../../cluster/recovery/data-status.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';

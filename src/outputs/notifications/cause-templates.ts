@@ -92,6 +92,8 @@ const alertNames: Readonly<Record<string, string>> = {
   no_healthy_server: 'NoHealthyServer',
   failover: 'Failover',
   shift_rolled_back: 'ShiftRolledBack',
+  overwatch_blind: 'OverwatchBlind',
+  held_server_failed: 'HeldServerFailed',
   problem: 'NodeProblem',
   test: 'NotificationTest',
 };

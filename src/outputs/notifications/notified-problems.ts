@@ -18,6 +18,7 @@ const commonCodes: readonly ProblemCode[] = [
   'apply-conflict',
   'region-overloaded',
   'peer-unreachable',
+  'peer-log-not-writable',
   'peer-outdated',
   'primaries-differ',
   'dns-name-unresolved',
@@ -47,7 +48,8 @@ interface Sender {
 /** `list` is undefined if the node could not judge its problems. */
 export function notifiedProblems(list: Problems | undefined, sender: Sender): NotifiedProblems {
   const causes = list === undefined ? [] : notifiedCodes.flatMap((code) => causesOfCode(code, list, sender));
-  const cut = list?.counts.filter(({ severity, count }) => severity !== 'notice' && count > problemLimits.listedMax);
+  const counts = list?.counts.some(({ code }) => code === 'problems-incomplete') ? undefined : list?.counts;
+  const cut = counts?.filter(({ severity, count }) => severity !== 'notice' && count > problemLimits.listedMax);
   const incomplete = (cut?.map(({ code }) => code) ?? notifiedCodes).map((code) => `${keyOfCode(code, sender.node)}:`);
   const current = new Set(causes.map(({ key }) => key));
   const missing = [...sender.sent.values()].filter(({ key, level }) => level > 0 && !current.has(key));

@@ -50,6 +50,8 @@ export interface ServiceAnswer {
   readonly clientRegions?: ClientRegions;
   /** Set if the configuration permits a CNAME: whether every query gets one at present. Both families are defined then. */
   readonly cname?: 'always' | 'possible';
+  /** Set if a shift gives all clients to healthy servers of weight 0, whose tier is `draining`: their addresses. */
+  readonly canaries?: readonly string[];
 }
 
 const noAnswer: FamilyAnswer = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } };
@@ -84,6 +86,7 @@ export function answerOf(state: State, service: string): ServiceAnswer | undefin
     const { regionAnswerSets, views, answerSet } = all[family] ?? noAnswer;
     return regionAnswerSets !== undefined || views !== undefined || answerSet.selection === 'client';
   });
+  const canaries = soleCanariesOf(plans.flat(), all);
   return {
     service,
     ttlSeconds: ttlSecondsOf(active.configuration, domain),
@@ -92,8 +95,20 @@ export function answerOf(state: State, service: string): ServiceAnswer | undefin
     candidates: candidatesIn(groups),
     ...(domain.behind !== undefined && { behind: domain.behind }),
     ...(mayBeCname(context) && { cname: cnameUseOf(all) }),
+    ...(canaries !== undefined && { canaries }),
     ...(usesClient && { clientRegions: clientRegionsOf(state) }),
   };
+}
+
+function soleCanariesOf(plans: readonly ViewPlan[], byFamily: ServiceAnswer['families']): readonly string[] | undefined {
+  const targets = plans.flatMap(({ shift }) => (shift?.share ? shift.target : []));
+  const canaries = new Set(targets.flatMap(({ address, fullWeight }) => (fullWeight === 0 ? address : [])));
+  if (canaries.size === 0) return undefined;
+  const ofViews = Object.values(byFamily).flatMap((own) =>
+    own === undefined ? [] : [own, ...(own.views ?? []).map(({ answer }) => answer)],
+  );
+  const variants = ofViews.flatMap((own) => [own, ...(own.regionAnswerSets ?? [])]).flatMap(({ answerSet }) => answerSet.variants);
+  return variants.every(({ addresses }) => addresses.every((address) => canaries.has(address))) ? [...canaries] : undefined;
 }
 
 function contextOf(state: State, service: string): ServiceContext | undefined {
@@ -189,5 +204,5 @@ export function isFailing({ servers }: Candidate): boolean {
 
 /** Whether any address of the service is healthy. */
 export function hasHealthyServer(answer: ServiceAnswer): boolean {
-  return answer.candidates.some((candidate) => candidate.tier === 'healthy');
+  return answer.canaries !== undefined || answer.candidates.some((candidate) => candidate.tier === 'healthy');
 }

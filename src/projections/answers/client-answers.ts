@@ -116,6 +116,7 @@ export function unavailableRegionsOf(answer: ServiceAnswer): readonly string[] {
 
 /** The same, and those whose clients receive only draining or unhealthy servers. */
 export function regionsWithoutHealthyServer(answer: ServiceAnswer): readonly string[] {
+  if (answer.canaries !== undefined) return unavailableRegionsOf(answer);
   return restrictedRegionsWith(answer, (tier) => tier !== 'healthy' && tier !== 'unknown');
 }
 

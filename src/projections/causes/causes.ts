@@ -2,16 +2,19 @@
  * Groups failed servers by what they have in common (`factors.ts`), in time linear in their number. `status` and the notifications
  * show the result. A server whose failure is planned (`failed-servers.ts`) is no cause.
  *
- *     the cause                                event               level
- *     is a shift that was aborted              shift_rolled_back   1, until the shift is ended, replaced or expires
- *     is a region that is down                 region_down         2 if a name has no healthy server, else 1
- *     leaves a name without a healthy server   no_healthy_server   2
- *     makes a name fail over                   failover            1
- *     otherwise                                none                0
+ *     the cause                                            event                level
+ *     is a shift that was aborted                          shift_rolled_back    1, until the shift is ended, replaced or expires
+ *     is a region that is down                             region_down          2 if a name has no healthy server, else 1
+ *     leaves a name without a healthy server               no_healthy_server    2
+ *     does so only here, and clients are not affected      overwatch_blind      1
+ *     is a failed server that a freeze keeps in answers    held_server_failed   2 by the report of its agent, 1 by the checks of a peer
+ *     makes a name fail over                               failover             1
+ *     otherwise                                            none                 0
  */
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
+import { counted } from '../problems/words.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { percentAt, type TrafficShift } from '../traffic-moves/traffic-moves.ts';
@@ -38,7 +41,7 @@ export interface Cause extends Omit<Factor, 'predicate'> {
   readonly drained?: true;
 }
 
-export interface Causes {
+export interface Causes extends Pick<Failures, 'doubted' | 'reachedNames'> {
   /** The worst first, then those of the most names. */
   readonly causes: readonly Cause[];
   /** name -> the keys of its causes. */
@@ -52,8 +55,33 @@ export interface Causes {
   readonly lasting: ReadonlyMap<string, Level>;
 }
 
-const effectLevels: Readonly<Record<Effect, Level>> = { no_healthy_server: 2, failover: 1, none: 0 };
-const levelOf = ({ kind }: Factor, effect: Effect): Level => effectLevels[effect] || (kind === 'region' ? 1 : 0);
+export const noCauses: Causes = {
+  causes: [],
+  keysOfNames: new Map(),
+  keysOfRegions: new Map(),
+  lasting: new Map(),
+  doubted: [],
+  reachedNames: new Set(),
+};
+
+/** The worst first. `words` continue "the name" and "2 names". */
+const effects = {
+  no_healthy_server: { level: 2, event: 'no_healthy_server', words: ['has no healthy server', 'have no healthy server'] },
+  held_dead: { level: 2, event: 'held_server_failed', words: ['is still answered with it', 'are still answered with it'] },
+  held_failing: { level: 1, event: 'held_server_failed', words: ['is still answered with it', 'are still answered with it'] },
+  blind: {
+    level: 1,
+    event: 'overwatch_blind',
+    words: [
+      'is answered with its last healthy addresses, which peers reach',
+      'are answered with their last healthy addresses, which peers reach',
+    ],
+  },
+  failover: { level: 1, event: 'failover', words: ['failed over', 'failed over'] },
+  none: { level: 0, event: null, words: undefined },
+} as const satisfies Record<Effect, { level: Level; event: CauseEvent | null; words: readonly [string, string] | undefined }>;
+const worstFirst = Object.keys(effects) as readonly Effect[];
+const levelOf = ({ kind }: Factor, effect: Effect): Level => effects[effect].level || (kind === 'region' ? 1 : 0);
 
 interface Group {
   readonly factor: Factor;
@@ -61,7 +89,7 @@ interface Group {
 }
 
 export function* causesOf(state: State, view: OwnView): Steps<Causes> {
-  const failures = yield* failuresOf(state);
+  const failures = yield* failuresOf(state, view.peerResults);
   const factorsOf = commonFactors(state, failures, view);
   const groups = new Map<string, Group>();
   const keysOfNames = new Map<string, Set<string>>();
@@ -88,7 +116,7 @@ export function* causesOf(state: State, view: OwnView): Steps<Causes> {
   }
   const causes = [...Array.from(groups.values(), causeOf), ...rollbacks];
   causes.sort((a, b) => b.level - a.level || b.counts.names - a.counts.names || (a.key < b.key ? -1 : 1));
-  return { causes, keysOfNames, keysOfRegions, lasting };
+  return { causes, keysOfNames, keysOfRegions, lasting, doubted: failures.doubted, reachedNames: failures.reachedNames };
 }
 
 /** The servers of a stale agent are removed after some minutes, which is no recovery. */
@@ -114,46 +142,39 @@ function rollbackOf(shift: TrafficShift): readonly Cause[] {
 
 function causeOf({ factor, members }: Group): Cause {
   const { predicate, ...identity } = factor;
-  const levels = new Map<string, Level>();
-  for (const { server, effect } of members) {
-    if (effectLevels[effect] >= (levels.get(server.service) ?? 0)) levels.set(server.service, effectLevels[effect]);
-  }
-  const namesAt = (level: Level) => [...levels].flatMap(([name, own]) => (own === level ? [name] : []));
-  const [emptied, moved, others] = [namesAt(2), namesAt(1), namesAt(0)];
-  const effect = worstEffect(emptied, moved);
-  const names = [...firstNames(emptied), ...firstNames(moved), ...firstNames(others)].slice(0, namesMax);
+  const ranks = new Map<string, number>();
+  for (const { server, effect } of members)
+    ranks.set(server.service, Math.min(worstFirst.indexOf(effect), ranks.get(server.service) ?? Infinity));
+  const namesWith = (wanted: Effect) => [...ranks].flatMap(([name, rank]) => (worstFirst[rank] === wanted ? [name] : []));
+  const found = worstFirst.map((effect) => ({ effect, names: namesWith(effect) })).filter(({ names }) => names.length > 0);
+  const effect = found[0]?.effect ?? 'none';
+  const names = found.flatMap((each) => firstNames(each.names)).slice(0, namesMax);
   const first = members.reduce((a, b) => (b.status.since < a.status.since ? b : a));
-  const [one, many] = [members.length === 1, levels.size > 1];
-  const servers = `${members.length} ${one ? 'server' : 'servers'} of ${many ? `${levels.size} names` : names[0]} ${one ? 'fails' : 'fail'}`;
-  const subjectOf = ({ length }: readonly string[]) => (many ? `${length} ${length === 1 ? 'name' : 'names'}` : 'the name');
+  const [one, many] = [members.length === 1, ranks.size > 1];
+  const verb = factor.kind === 'view' ? `${one ? 'fails its checks' : 'fail their checks'} here` : `fail${one ? 's' : ''}`;
+  const servers = `${counted(members.length, 'server')} of ${many ? `${ranks.size} names` : names[0]} ${verb}`;
   const [error, count] = mostFrequentError(members);
   const share = count === members.length ? '' : `, ${count} of them`;
   const parts = [
     `${factor.kind === 'name' ? '' : `${factor.subject} ${predicate}: `}${servers}${share} with "${error}"`,
-    ...(emptied.length > 0 ? [`${subjectOf(emptied)} ${emptied.length === 1 ? 'has' : 'have'} no healthy server`] : []),
-    ...(moved.length > 0 ? [`${subjectOf(moved)} failed over`] : []),
+    ...(factor.kind === 'held' ? [`${effect === 'held_dead' ? 'its agent' : 'a peer'} confirms that`] : []),
+    ...found.flatMap(({ effect: each, names: { length } }) => {
+      const words = effects[each].words?.[length === 1 ? 0 : 1];
+      return words === undefined ? [] : `${many ? counted(length, 'name') : 'the name'} ${words}`;
+    }),
   ];
+  const counts = { failover: namesWith('failover').length, no_healthy_server: namesWith('no_healthy_server').length };
   return {
     ...identity,
-    event: eventOf(factor, effect),
+    event: factor.kind === 'region' ? 'region_down' : effects[effect].event,
     level: levelOf(factor, effect),
     text: parts.join(', '),
     error,
     since: first.status.since,
-    counts: { servers: members.length, names: levels.size, failover: moved.length, no_healthy_server: emptied.length },
+    counts: { servers: members.length, names: ranks.size, ...counts },
     names,
     ...(members.every(({ isDrained }) => isDrained) && { drained: true }),
   };
-}
-
-function worstEffect(emptied: readonly string[], moved: readonly string[]): Effect {
-  if (emptied.length > 0) return 'no_healthy_server';
-  return moved.length > 0 ? 'failover' : 'none';
-}
-
-function eventOf({ kind }: Factor, effect: Effect): CauseEvent | null {
-  if (kind === 'region') return 'region_down';
-  return effect === 'none' ? null : effect;
 }
 
 function mostFrequentError(members: readonly FailedServer[]): readonly [error: string, count: number] {

@@ -3,8 +3,10 @@
  * servers is healthy, and more have failed than are unknown.
  *
  *     condition                                                                 kind     key
+ *     a freeze keeps it in the answers                                          held     held:ADDRESS
  *     its address family is down, and a peer reaches it                         view     view:NODE:IPv6; for all: view:NODE
  *     the same if no peer responds, in several regions, and without a reply     view     the same
+ *     a peer reaches it, and its name has no healthy server here                view     view:NODE
  *     its checks fail since a change of the server, its name or its region      change   change:ID
  *     its region is down                                                        region   region:REGION
  *     its checks succeeded until the configuration file was reloaded            change   change:reload
@@ -26,6 +28,7 @@ import { endpointText } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { type FailedServer, type Failures, familyNames, groupsOf } from './failed-servers.ts';
 import type { CauseKind } from './kinds.ts';
+import type { PeerResults } from './outside-evidence.ts';
 
 export interface Factor {
   readonly kind: CauseKind;
@@ -42,6 +45,8 @@ export interface OwnView {
   readonly node?: string;
   /** The families of which a peer has a healthy server. Undefined: no peer responded. */
   readonly reachedByPeers?: readonly Family[] | undefined;
+  /** Of the servers that `Causes.doubted` lists. Omitted: no peer was asked. */
+  readonly peerResults?: PeerResults;
 }
 
 /** A failure that begins later is not attributed to a change. */
@@ -70,7 +75,9 @@ export function commonFactors(state: State, failures: Failures, view: OwnView): 
     const hosts = lostHosts.get(region)?.size ?? 0;
     const isStale = agent !== undefined && staleSinceOf(state.liveness, agent) !== null;
     const rows = [
+      failed.effect.startsWith('held') && factor('held', `held:${address}`, `host ${address}`, 'fails during a freeze'),
       views.get(familyOf(address)),
+      failed.evidence === 'reached' && viewFactor(view.node, '', 'misses servers that its peers reach'),
       changeBefore(state, failed),
       isDown(failures, groups.region) && factor('region', groups.region, `region ${region}`, 'is down'),
       followsReload(state, failed) && factor('change', 'change:reload', 'the reload of the configuration', 'was followed by failures'),
@@ -92,6 +99,10 @@ export function commonFactors(state: State, failures: Failures, view: OwnView): 
 
 const factor = (kind: CauseKind, key: string, subject: string, predicate: string): Factor => ({ kind, key, subject, predicate });
 
+function viewFactor(node: string | undefined, suffix: string, predicate: string): Factor {
+  return factor('view', `view:${node ?? ''}${suffix}`, node === undefined ? 'this overwatch' : `overwatch ${node}`, predicate);
+}
+
 function viewFactors(state: State, failures: Failures, { node, reachedByPeers }: OwnView): ReadonlyMap<Family, Factor> {
   const groupOf = (family: Family) => `family:${familyNames[family]}`;
   const used = families.filter((family) => failures.tallies.has(groupOf(family)));
@@ -108,15 +119,7 @@ function viewFactors(state: State, failures: Failures, { node, reachedByPeers }:
   return new Map(
     lost.map((family) => {
       const [suffix, servers] = lost.length === used.length ? ['', 'server'] : [`:${familyNames[family]}`, `${familyNames[family]} server`];
-      return [
-        family,
-        factor(
-          'view',
-          `view:${node ?? ''}${suffix}`,
-          node === undefined ? 'this overwatch' : `overwatch ${node}`,
-          `reaches no ${servers}${others}`,
-        ),
-      ];
+      return [family, viewFactor(node, suffix, `reaches no ${servers}${others}`)];
     }),
   );
 }

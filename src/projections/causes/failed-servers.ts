@@ -3,13 +3,15 @@
  *
  *     the name of a failed server                                            effect
  *     has no healthy server, and one awaits the result of its checks         none yet
+ *     has none for some clients, who receive only servers that peers reach   blind
  *     has no healthy server, or none that the clients of a region may use    no_healthy_server
  *     has no healthy server in this region, or below `min_healthy_share`     failover
  *     `failover_between: servers`: answers with a later server               failover
  *     the same without automatic failback, with one that had failed before   failover: this one may have replaced it
  *     otherwise                                                              none: the others share its load
  *
- * A server that a freeze keeps healthy counts as healthy, unless all healthy ones of its name are such servers.
+ * A freeze announces that checks may fail, so a server that stays healthy during one fails only by outside evidence (`outside-evidence.ts`).
+ * If clients receive it, its effect is `held_dead` by the report of its agent, and `held_failing` by the checks of a peer.
  * With the algorithm `failover`, a server behind the one that answers is a standby, and has no effect.
  *
  * A server that was taken out is planned, unless it had failed before, its effect is `no_healthy_server`, and no server of its name that
@@ -21,10 +23,11 @@ import type { Steps } from '../../base/steps.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { agentDrainOn } from '../agents/agent-drains.ts';
+import { backendKey } from '../agents/claims.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
-import { answerOf } from '../answers/answers.ts';
+import { answerOf, isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
-import { regionsWithoutHealthyServer } from '../answers/client-answers.ts';
+import { activeFallbackOf, regionsWithoutHealthyServer, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
@@ -35,8 +38,9 @@ import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { addressDrainsOn } from '../traffic-moves/address-drains.ts';
 import { drainedSince, drainOn } from '../traffic-moves/traffic-moves.ts';
+import { type OutsideEvidence, outsideEvidenceOf, type PeerResults } from './outside-evidence.ts';
 
-export type Effect = 'no_healthy_server' | 'failover' | 'none';
+export type Effect = 'no_healthy_server' | 'held_dead' | 'held_failing' | 'blind' | 'failover' | 'none';
 
 export interface FailedServer {
   readonly server: Server;
@@ -51,9 +55,10 @@ export interface FailedServer {
   /** Whether it was taken out, or a gradual drain does so. */
   readonly isDrained: boolean;
   readonly effect: Effect;
+  readonly evidence: OutsideEvidence | undefined;
 }
 
-/** Numbers of servers. One that was taken out counts only if it fails. */
+/** Numbers of servers. One that was taken out counts only if it fails. One that a peer reaches is healthy, except for its family. */
 export interface Tally {
   healthy: number;
   failed: number;
@@ -64,6 +69,10 @@ export interface Failures {
   readonly failed: readonly FailedServer[];
   /** By the names of `groupsOf`. */
   readonly tallies: ReadonlyMap<string, Readonly<Tally>>;
+  /** The servers about which the results of peers decide whether clients are affected. */
+  readonly doubted: readonly Server[];
+  /** The names that are critical by the checks of this overwatch, although their clients receive only servers that peers reach. */
+  readonly reachedNames: ReadonlySet<string>;
 }
 
 export const familyNames: Readonly<Record<Family, string>> = { A: 'IPv4', AAAA: 'IPv6' };
@@ -84,40 +93,67 @@ export function isManual({ decidedBy }: EffectiveStatus): boolean {
   return decidedBy.endsWith('override') || decidedBy.endsWith('drain') || decidedBy === 'cordon';
 }
 
+interface MutableFailures extends Failures {
+  readonly failed: FailedServer[];
+  readonly tallies: Map<string, Tally>;
+  readonly doubted: Server[];
+  readonly reachedNames: Set<string>;
+}
+
+interface FailingServer extends Pick<FailedServer, 'server' | 'status' | 'evidence'> {
+  readonly effective: EffectiveStatus;
+}
+
 /** Computes the answers only of names with a failed server. */
-export function* failuresOf(state: State): Steps<Failures> {
-  const failed: FailedServer[] = [];
-  const tallies = new Map<string, Tally>();
+export function* failuresOf(state: State, peers: PeerResults | undefined): Steps<Failures> {
+  const failures: MutableFailures = { failed: [], tallies: new Map(), doubted: [], reachedNames: new Set() };
   for (const domain of state.configuration?.domains.values() ?? []) {
-    const failing: (readonly [Server, effective: EffectiveStatus, observed: EffectiveStatus])[] = [];
-    let hasReserve = false;
-    for (const server of serversOf(state.registry, domain.name)) {
-      if (!domain.regions.includes(server.region)) continue;
-      const effective = effectiveStatusOf(state, server);
-      const isDecided = isManual(effective);
-      const status = isDecided || state.holds.has(domain.name) ? observedStatusOf(state, server) : effective;
-      const kind = status.status === 'healthy' || status.status === 'unknown' ? status.status : 'failed';
-      if ((isDecided || server.weight === 0) && kind === 'unknown') continue;
-      for (const group of Object.values(groupsOf(server))) getOrCreate(tallies, group, noServers)[kind] += 1;
-      if (kind === 'failed') failing.push([server, effective, status]);
-      hasReserve ||= kind === 'healthy' && isDecided && effective.status !== 'healthy';
-    }
-    let effectOf: ((server: Server) => Effect) | undefined;
-    for (const [server, effective, status] of failing) {
-      const isOut = isManual(effective) || server.weight === 0;
-      const failedInUse = !isOut || (effective.status !== 'healthy' && status.since < outSince(state, server, effective));
-      if (!isOut || (failedInUse && !hasReserve)) effectOf ??= effectsIn(state, domain);
-      const found = effectOf?.(server) ?? 'none';
-      const effect = found === 'failover' && effective.heldBack !== undefined ? 'none' : found;
-      const isPlanned = isOut && !(failedInUse && !hasReserve && effect === 'no_healthy_server');
-      const isDrained = isOut || effective.leaving === true;
-      const health = status.decidedBy === 'validation' ? healthOf(state.health, server.service, server.address, server.port) : undefined;
-      const error = health?.lastError ?? status.reason;
-      failed.push({ server, status, error, isPlanned, failedInUse, isDrained, effect: isPlanned ? 'none' : effect });
-    }
+    const { failing, hasReserve } = tallyServers(state, domain, peers, failures);
+    if (failing.length > 0) addFailed(state, domain, failing, hasReserve, failures);
     yield;
   }
-  return { failed, tallies };
+  return failures;
+}
+
+/** `hasReserve`: whether a server that was taken out works. */
+function tallyServers(state: State, domain: Domain, peers: PeerResults | undefined, { tallies, doubted }: MutableFailures) {
+  const failing: FailingServer[] = [];
+  const isFrozen = state.holds.has(domain.name);
+  let hasReserve = false;
+  for (const server of serversOf(state.registry, domain.name)) {
+    if (!domain.regions.includes(server.region)) continue;
+    const effective = effectiveStatusOf(state, server);
+    const isDecided = isManual(effective);
+    const status = isDecided || isFrozen ? observedStatusOf(state, server) : effective;
+    const own = status.status === 'healthy' || status.status === 'unknown' ? status.status : 'failed';
+    if ((isDecided || server.weight === 0) && own === 'unknown') continue;
+    const evidence = own === 'failed' ? outsideEvidenceOf(state, server, peers) : undefined;
+    const isHeld = own === 'failed' && isFrozen && effective.failing === true;
+    if (isHeld) doubted.push(server);
+    const kind = isHeld && evidence !== 'dead' && evidence !== 'fails-elsewhere' ? 'healthy' : own;
+    for (const [name, group] of Object.entries(groupsOf(server)))
+      getOrCreate(tallies, group, noServers)[evidence === 'reached' && name !== 'family' ? 'healthy' : kind] += 1;
+    if (kind === 'failed') failing.push({ server, effective, status, evidence });
+    hasReserve ||= kind === 'healthy' && isDecided && effective.status !== 'healthy';
+  }
+  return { failing, hasReserve };
+}
+
+function addFailed(state: State, domain: Domain, failing: readonly FailingServer[], hasReserve: boolean, failures: MutableFailures): void {
+  let effectOf: ((failing: FailingServer) => Effect) | undefined;
+  for (const each of failing) {
+    const { server, effective, status, evidence } = each;
+    const isKeptIn = effective.failing === true;
+    const isOut = (isManual(effective) || server.weight === 0) && !(isKeptIn && state.holds.has(domain.name));
+    const failedInUse = !isOut || (effective.status !== 'healthy' && status.since < outSince(state, server, effective));
+    if (!isOut || isKeptIn || (failedInUse && !hasReserve)) effectOf ??= effectsIn(state, domain, failing, failures);
+    const effect = effectOf?.(each) ?? 'none';
+    const isPlanned = isOut && !(failedInUse && !hasReserve && effect === 'no_healthy_server');
+    const isDrained = isOut || effective.leaving === true;
+    const health = status.decidedBy === 'validation' ? healthOf(state.health, server.service, server.address, server.port) : undefined;
+    const error = health?.lastError ?? status.reason;
+    failures.failed.push({ server, status, error, isPlanned, failedInUse, isDrained, effect: isPlanned ? 'none' : effect, evidence });
+  }
 }
 
 /** When the first of all that take the server out began. The effective status hides those of a lower precedence. */
@@ -141,13 +177,46 @@ function outSince(state: State, server: Server, effective: EffectiveStatus): num
 const noServers = (): Tally => ({ healthy: 0, failed: 0, unknown: 0 });
 
 /** Implements the table above. */
-function effectsIn(state: State, domain: Domain): (server: Server) => Effect {
+function effectsIn(
+  state: State,
+  domain: Domain,
+  failing: readonly FailingServer[],
+  failures: MutableFailures,
+): (failing: FailingServer) => Effect {
   const answer = answerOf(state, domain.name);
   if (answer === undefined) return () => 'none';
+  const ownEffectOf = ownEffectsIn(state, domain, answer);
+  const received = answer.candidates.filter((candidate) => isSelected(candidate, answer));
+  const isFrozen = state.holds.has(domain.name);
+  const isCritical = failing.some(({ server }) => ownEffectOf(server) === 'no_healthy_server');
+  const isDoubted = isCritical || (!isFrozen && received.length > 0 && received.every(isFailing));
+  if (isDoubted) for (const { server } of failing) failures.doubted.push(server);
+  const isReached = isDoubted && reachesAllClients(answer, received, failing);
+  if (isReached) failures.reachedNames.add(domain.name);
+  const addresses = new Set(received.map(({ address }) => address));
+  return ({ server, effective, evidence }) => {
+    if (isFrozen && effective.failing) {
+      if (!addresses.has(server.address)) return 'none';
+      return evidence === 'dead' ? 'held_dead' : 'held_failing';
+    }
+    if (isReached) return evidence === 'reached' ? 'blind' : 'none';
+    return ownEffectOf(server);
+  };
+}
+
+/** Whether every client receives an address, and a peer reaches each received server that does not pass here. */
+function reachesAllClients(answer: ServiceAnswer, received: readonly Candidate[], failing: readonly FailingServer[]): boolean {
+  if (received.length === 0 || activeFallbackOf(answer) !== undefined || unavailableRegionsOf(answer).length > 0) return false;
+  const reached = new Set(failing.flatMap(({ server, evidence }) => (evidence === 'reached' ? backendKey(server) : [])));
+  const works = ({ server, effectiveStatus: { status, failing: isKeptIn } }: Candidate['servers'][number]) =>
+    (status === 'healthy' && !isKeptIn) || (status !== 'draining' && reached.has(backendKey(server)));
+  return reached.size > 0 && received.every(({ servers }) => servers.every(works));
+}
+
+/** By the checks of this overwatch alone. */
+function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (server: Server) => Effect {
   const { candidates } = answer;
-  const isHeldBack = ({ servers }: Candidate) => servers.some(({ effectiveStatus }) => effectiveStatus.heldBack !== undefined);
-  const answered = candidates.filter(({ tier }) => tier === 'healthy');
-  const healthy = answered.every(isHeldBack) ? [] : answered;
+  const healthy = candidates.filter(({ address, tier }) => tier === 'healthy' || answer.canaries?.includes(address));
   const isAwaited = ({ servers }: Candidate) => servers.some(({ effectiveStatus }) => effectiveStatus.status === 'unknown');
   if (healthy.length === 0 && isValidationEnabled(state.configuration) && candidates.some(isAwaited)) return () => 'none';
   if (healthy.length === 0 || regionsWithoutHealthyServer(answer).length > 0) return () => 'no_healthy_server';

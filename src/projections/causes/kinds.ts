@@ -1,8 +1,15 @@
 /** The vocabulary of causes. Clients load this file without the projections. */
-export const causeKinds = ['view', 'change', 'region', 'hosts', 'agent', 'host', 'port', 'name', 'shift'] as const;
+export const causeKinds = ['view', 'change', 'region', 'hosts', 'agent', 'host', 'port', 'name', 'shift', 'held'] as const;
 export type CauseKind = (typeof causeKinds)[number];
 
-export const causeEvents = ['region_down', 'no_healthy_server', 'failover', 'shift_rolled_back'] as const;
+export const causeEvents = [
+  'region_down',
+  'no_healthy_server',
+  'failover',
+  'shift_rolled_back',
+  'overwatch_blind',
+  'held_server_failed',
+] as const;
 export type CauseEvent = (typeof causeEvents)[number];
 
 /** Names that a cause lists. */

@@ -5,10 +5,12 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
-import { answerOf, hasHealthyServer } from '../answers/answers.ts';
+import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answers.ts';
+import { isManual } from '../causes/failed-servers.ts';
 import { type Entry, isVoid } from '../intent/intent.ts';
 import { targetOfName } from '../intent/intent-subjects.ts';
 import { isSet } from '../overrides/override-origin.ts';
+import { observedStatusOf } from '../servers/effective-status.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { addressDrainSubjectIn, servicesOfAddressDrain } from '../traffic-moves/address-drains.ts';
@@ -38,10 +40,17 @@ export function* emptiedNames(state: State): Steps<EmptiedName[]> {
   for (const [service, byId] of byService) {
     const changes = [...byId.values()].sort((a, b) => (a.version < b.version ? 1 : -1));
     const answer = new Set(changes.map(({ node }) => node)).size > 1 ? answerOf(state, service) : undefined;
-    if (answer !== undefined && !hasHealthyServer(answer)) emptied.push({ service, changes });
+    if (answer !== undefined && !hasHealthyServer(answer) && couldUndoHelp(state, answer)) emptied.push({ service, changes });
     yield;
   }
   return emptied;
+}
+
+/** If the changes left a server in use and no server passes, as on a blind overwatch, an undo would only lose a change. */
+function couldUndoHelp(state: State, { candidates }: ServiceAnswer): boolean {
+  const servers = candidates.flatMap((candidate) => candidate.servers);
+  const isInUse = servers.some(({ server, effectiveStatus }) => server.weight > 0 && !isManual(effectiveStatus));
+  return !isInUse || servers.some(({ server }) => observedStatusOf(state, server).status === 'healthy');
 }
 
 function servicesReducedBy(entry: Entry, state: State): readonly string[] {

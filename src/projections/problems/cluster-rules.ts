@@ -51,7 +51,7 @@ function missingClusters({ intent, clusterStatuses, at }: State): readonly Occur
   return invitedClusters(intent).flatMap((cluster) => {
     const since = (wholeEntry(entriesOf(intent, { section: 'cluster', name: cluster }))?.change.at ?? at) + installationMs;
     if (clusterStatuses.has(cluster) || since > at) return [];
-    const remedy = `Install the chart, let its pods reach the gossip port of this overwatch, or run "opengslb agents forget ${cluster}".`;
+    const remedy = `Install the chart, and let its pods reach the gossip port of this overwatch. Only if no peer has its names, run "opengslb agents forget ${cluster}".`;
     return [
       {
         subject: cluster,

@@ -91,7 +91,7 @@ export const dependencyRules = {
   'agent-stale': {
     meaning: 'Enrolled agents send no heartbeats, and have not left in order',
     severities: ['warning'],
-    remedy: 'Start the agents, or forget those that are gone for good.',
+    remedy: 'Start the agents, or let their heartbeats through the firewall. Forget one only if its host is gone for good.',
     runbook: 'runbooks/agent-stale.md',
     find: staleAgents,
   },
@@ -143,7 +143,7 @@ export const dependencyRules = {
   'zone-without-key': {
     meaning: 'Signed zones have no key, and are not answered. A notice if each of them has the problem above',
     severities: ['warning', 'notice'],
-    remedy: 'Connect the peer that has the key, or set overwatch.dnssec.bootstrap on one overwatch.',
+    remedy: 'Connect the peer that has the key. Only if no overwatch has ever signed the zone, set overwatch.dnssec.bootstrap on one.',
     runbook: 'runbooks/zone-without-key.md',
     find({ zonesWithoutKey: zones = [] }) {
       if (zones.length === 0) return [];

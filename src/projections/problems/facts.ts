@@ -67,6 +67,13 @@ export interface Facts {
   /** To PostgreSQL. */
   readonly exports: readonly Attempt[];
   readonly leases: readonly LeaseFacts[];
+  readonly faults: readonly Fault[];
+}
+
+/** A source of facts or a rule that has thrown. */
+export interface Fault {
+  readonly part: string;
+  readonly error: unknown;
 }
 
 export interface DelegationFacts {

@@ -3,7 +3,7 @@ import { bytesOf } from '../../base/values/byte-size.ts';
 import { durationMs, durationText, floorTo, hourMs, minuteMs } from '../../base/values/duration.ts';
 import type { Facts } from './facts.ts';
 import type { Rule } from './rule.ts';
-import { thisNode } from './words.ts';
+import { firstOf, thisNode } from './words.ts';
 
 /** What is not ready or degraded, as one sentence; empty: nothing. */
 export function shortcomingsText({ unready = [], isLogWritable = true, databaseErrors = [] }: Partial<Facts>): string {
@@ -17,9 +17,10 @@ export const nodeRules = {
     severities: ['critical'],
     remedy: 'After a start, wait for the first checks; otherwise read the log of the node.',
     runbook: 'runbooks/node-down.md',
-    find({ unready = [] }) {
+    find({ unready = [], dataStatus }) {
       if (unready.length === 0) return [];
-      return [{ subject: thisNode, title: 'This node is not ready', text: `not ready: ${shortcomingsText({ unready })}` }];
+      const remedy = dataStatus === 'recovering' ? 'It becomes ready when its recovery ends.' : undefined;
+      return [{ subject: thisNode, title: 'This node is not ready', text: `not ready: ${shortcomingsText({ unready })}`, remedy }];
     },
   },
   'log-not-writable': {
@@ -64,23 +65,34 @@ export const nodeRules = {
   'node-recovering': {
     meaning: 'The overwatch has lost its log, and answers SERVFAIL until it has the data of a peer',
     severities: ['critical'],
-    remedy: 'Start a peer, or restore a backup. If neither is left, run "opengslb peers begin-alone".',
+    remedy:
+      'Start a peer or repair the network to it, or restore a backup. Only if all peers and backups are lost for good, run "opengslb peers begin-alone".',
     runbook: 'replace-an-overwatch.md#a-disk-is-lost',
-    find({ dataStatus }) {
-      if (dataStatus !== 'recovering') return [];
+    find(facts) {
+      if (facts.dataStatus !== 'recovering') return [];
       const text = 'recovering: its log was lost, so it answers SERVFAIL until it has the data of a peer';
-      return [{ subject: thisNode, title: 'This node has lost its data', text, command: 'opengslb peers list' }];
+      return [
+        { subject: thisNode, title: 'This node has lost its data', text, remedy: recoveryRemedy(facts), command: 'opengslb peers list' },
+      ];
     },
   },
   'restore-unconfirmed': {
     meaning: 'The overwatch has older data than it had, and answers SERVFAIL instead of a denial until a peer confirms them',
     severities: ['critical'],
-    remedy: 'Start a peer. If none is left, run "opengslb peers begin-alone".',
+    remedy: 'Start a peer, or repair the network to it. Only if all peers are lost for good, run "opengslb peers begin-alone".',
     runbook: 'replace-an-overwatch.md#all-hosts-are-lost',
-    find({ dataStatus }) {
-      if (dataStatus !== 'restored') return [];
+    find(facts) {
+      if (facts.dataStatus !== 'restored') return [];
       const text = 'restored: no peer has confirmed its data, so it answers SERVFAIL for names and types that it does not know';
-      return [{ subject: thisNode, title: 'No peer has confirmed the restored data', text, command: 'opengslb peers list' }];
+      return [
+        {
+          subject: thisNode,
+          title: 'No peer has confirmed the restored data',
+          text,
+          remedy: recoveryRemedy(facts),
+          command: 'opengslb peers list',
+        },
+      ];
     },
   },
   'geo-database-unusable': {
@@ -114,3 +126,25 @@ export const nodeRules = {
       delays.map(({ message, remedy }) => ({ subject: thisNode, title: 'Health checks are late', text: `${message}: ${remedy}`, remedy })),
   },
 } satisfies Record<string, Rule>;
+
+export const faultRules = {
+  'problems-incomplete': {
+    meaning: 'An internal error keeps the node from judging some of its problems, so the list may lack them',
+    severities: ['warning'],
+    remedy: 'Report "problems are incomplete" from the log of the node as a bug, and read the status of a peer meanwhile.',
+    runbook: 'problems.md',
+    find({ faults = [] }) {
+      if (faults.length === 0) return [];
+      // Without the errors, which may quote a secret.
+      const text = `cannot judge ${firstOf(faults.map(({ part }) => part))}; see "problems are incomplete" in the log of the node`;
+      return [{ subject: thisNode, title: 'The list of problems is incomplete', text }];
+    },
+  },
+} satisfies Record<string, Rule>;
+
+/** A peer that responds ends a recovery by itself, and one behind a partition has data that `begin-alone` would deny. */
+function recoveryRemedy({ peers = [] }: Partial<Facts>): string | undefined {
+  const connected = peers.filter(({ connection }) => connection === 'connected').map(({ name }) => name);
+  if (connected.length === 0) return undefined;
+  return `Wait up to two minutes while it compares its data with ${firstOf(connected)}. If it lasts, start a peer that has all data.`;
+}

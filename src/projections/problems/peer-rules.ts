@@ -16,7 +16,7 @@ export const peerRules = {
   'change-suspended': {
     meaning: 'A domain, region or record that was changed at run time does not fit the file. Critical if the domain is not served',
     severities: ['warning', 'critical'],
-    remedy: 'Correct the configuration file and reload it, or reset the change.',
+    remedy: 'Correct the configuration file and reload it. A reset discards the change, also on the peers where it applies.',
     runbook: 'domains-at-run-time.md#configuration-files-and-changes',
     find: ({ state }) => suspendedOccurrences(state),
   },
@@ -46,7 +46,8 @@ export const peerRules = {
   'node-joining': {
     meaning: 'A new overwatch does not answer like its peers yet, so it responds with SERVFAIL for these names. A warning after a minute',
     severities: ['notice', 'warning'],
-    remedy: 'Let the agents and the checks of this overwatch through the firewalls, or run "opengslb peers accept-differences" on it.',
+    remedy:
+      'Let the agents and the checks of this overwatch through the firewalls. Only if its own answers are right for its site, run "opengslb peers accept-differences" on it.',
     runbook: 'reference/peers.md#joining-overwatches',
     find({ joining, node }) {
       if (!joining) return [];
@@ -74,6 +75,20 @@ export const peerRules = {
     remedy: 'Start the peer or repair the network; remove a peer that is gone for good.',
     runbook: 'runbooks/peer-unreachable.md',
     find: (evidence) => unconnected(evidence, 'unreachable', 'is unreachable'),
+  },
+  'peer-log-not-writable': {
+    meaning: 'A peer cannot store events, so its restart loses the latest changes until it receives them again',
+    severities: ['warning'],
+    remedy: 'Free space on the disk of that peer, or repair the disk. The peer then catches up by itself.',
+    runbook: 'runbooks/log-not-writable.md',
+    find: (evidence) =>
+      peersOf(evidence)
+        .filter(({ connection, isLogWritable }) => connection === 'connected' && isLogWritable === false)
+        .map(({ name }) => ({
+          subject: `peer ${name}`,
+          title: `Overwatch ${name} cannot write its log`,
+          text: 'its log is not writable, so it stores no changes; free space on its disk, or repair the disk',
+        })),
   },
   'peer-outdated': {
     meaning: 'A peer runs a release that exchanges no changes',
@@ -205,20 +220,20 @@ function unconnected(evidence: Evidence, wanted: PeerFacts['connection'], predic
 
 function suspendedOccurrences({ configuration, runtimeChanges }: State): readonly (Occurrence & { readonly subject: string })[] {
   const { domains, regions, records = [], zones = [] } = suspendedChanges(runtimeChanges);
-  const words = (subject: string, reason: string | undefined, command: string) => ({
+  const words = (subject: string, reason: string | undefined, command = 'opengslb changes') => ({
     subject,
     title: `The change of ${subject} is suspended`,
     text: `its change at run time is suspended until the configuration file fits: ${reason ?? ''}`,
     command,
   });
   return [
-    ...regions.map(({ name, suspended }) => words(`region ${name}`, suspended, `opengslb regions reset ${name}`)),
+    ...regions.map(({ name, suspended }) => words(`region ${name}`, suspended)),
     ...domains.map(({ name, settings, suspended }) => {
-      const found = words(`domain ${name}`, suspended, `opengslb domains reset ${name}`);
+      const found = words(`domain ${name}`, suspended);
       if (settings === null || configuration?.domains.has(name)) return found;
       return { ...found, severity: 'critical', text: `clients receive no address, because ${found.text}` } as const;
     }),
     ...records.map(({ name, suspended }) => words(`record ${name}`, suspended, 'opengslb records list')),
-    ...zones.map(({ name, suspended }) => ({ ...words(`zone ${name}`, suspended, 'opengslb changes'), severity: 'critical' }) as const),
+    ...zones.map(({ name, suspended }) => ({ ...words(`zone ${name}`, suspended), severity: 'critical' }) as const),
   ];
 }

@@ -5,23 +5,33 @@
 
 import type { Steps } from '../../base/steps.ts';
 import { isOnlyTemplate } from '../agents/cluster-terms.ts';
-import { type Causes, causesOf } from '../causes/causes.ts';
+import { type Causes, causesOf, noCauses } from '../causes/causes.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import { emptiedNames } from '../drift/emptied-names.ts';
 import type { State } from '../state.ts';
 import { clusterRules } from './cluster-rules.ts';
 import { delegationRules } from './delegation-rules.ts';
 import { dependencyRules } from './dependency-rules.ts';
-import type { Facts } from './facts.ts';
-import { nodeRules } from './node-rules.ts';
+import type { Facts, Fault } from './facts.ts';
+import { faultRules, nodeRules } from './node-rules.ts';
 import { peerRules } from './peer-rules.ts';
 import { proxyRules } from './proxy-rules.ts';
-import { createRankings, type Ranking, type Rankings, worstFirst } from './rankings.ts';
+import { createRankings, type Ranking, type Rankings, withPeerResults, worstFirst } from './rankings.ts';
 import type { Description, Evidence, Rule } from './rule.ts';
 import { serviceRules } from './service-rules.ts';
 import { type Severity, severities } from './severities.ts';
 
-const table = { ...nodeRules, ...serviceRules, ...proxyRules, ...peerRules, ...dependencyRules, ...clusterRules, ...delegationRules };
+/** The faults come last, when the other rules have run. */
+const table = {
+  ...nodeRules,
+  ...serviceRules,
+  ...proxyRules,
+  ...peerRules,
+  ...dependencyRules,
+  ...clusterRules,
+  ...delegationRules,
+  ...faultRules,
+};
 export type ProblemCode = keyof typeof table;
 
 /** Problems of one severity are listed in this order. */
@@ -49,6 +59,8 @@ export interface Problems {
   readonly counts: readonly ProblemCount[];
   /** The number of all services. */
   readonly services: number;
+  /** Unless it is empty, problems may be missing. */
+  readonly faults: readonly Fault[];
 }
 
 /** What a running node keeps between requests. Omitted: it is computed, and causes without asking peers. */
@@ -57,38 +69,63 @@ export interface Kept {
   readonly rankings?: Rankings | undefined;
 }
 
-/** `limit`: the maximum number of listed problems for each code and severity. */
+/**
+ * `limit`: the maximum number of listed problems for each code and severity. A part that throws is left out and becomes a problem itself, so
+ * that a fault in one rule hides no outage.
+ */
 export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, kept: Kept = {}): Steps<Problems> {
   const { rankings = createRankings(state) } = kept;
-  const causes = kept.causes ?? (yield* causesOf(state, {}));
-  const emptied = yield* emptiedNames(state);
-  yield* rankings.complete();
+  const faults = [...(facts.faults ?? [])];
+  const causes = kept.causes ?? (yield* attemptSteps(faults, 'causes', causesOf(state, {}))) ?? noCauses;
+  const emptied = (yield* attemptSteps(faults, 'service-emptied', emptiedNames(state))) ?? [];
+  yield* attemptSteps([], 'services', rankings.complete());
   // No more steps: the state may change between two, and the rankings must be those of the answers that are described.
   const impaired: Ranking[] = [];
   let services = 0;
   for (const name of servicesOf(state.configuration)) {
-    const ranking = rankings.of(name);
+    const ranking = attempt(faults, 'services', () => rankings.of(name));
     if (ranking === undefined) continue;
     if (!isOnlyTemplate(state, name)) services += 1;
-    if (ranking.rank < severities.length) impaired.push(ranking);
+    if (ranking.rank < severities.length) impaired.push(withPeerResults(ranking, causes.reachedNames));
   }
   if (limit > 0) impaired.sort(worstFirst);
-  return { ...applyRules({ ...facts, state, causes, impaired, emptied }, limit), services };
+  return { ...applyRules({ ...facts, state, causes, impaired, emptied, faults }, faults, limit), services, faults };
 }
 
-function applyRules(evidence: Evidence, limit: number): Pick<Problems, 'problems' | 'counts'> {
-  const found = problemCodes.map((code) => ({ code, rule: problemRules[code], occurrences: problemRules[code].find(evidence) }));
-  const problems: Problem[] = [];
-  const counts: ProblemCount[] = [];
-  for (const severity of severities) {
-    for (const { code, rule, occurrences } of found) {
-      const own = occurrences.filter((occurrence) => (occurrence.severity ?? rule.severities[0]) === severity);
-      if (own.length > 0) counts.push({ code, severity, count: own.length });
-      for (const occurrence of own.slice(0, limit)) {
-        const description = 'describe' in occurrence ? occurrence.describe() : occurrence;
-        problems.push({ ...description, code, severity, remedy: description.remedy ?? rule.remedy, runbook: `docs/${rule.runbook}` });
-      }
-    }
+function applyRules(evidence: Evidence, faults: Fault[], limit: number): Pick<Problems, 'problems' | 'counts'> {
+  const found = problemCodes.flatMap((code) => attempt(faults, code, () => applyRule(code, evidence, limit)) ?? []);
+  const groups = severities.flatMap((severity) => found.filter((group) => group.count.severity === severity));
+  return { problems: groups.flatMap(({ problems }) => problems), counts: groups.map(({ count }) => count) };
+}
+
+/** One group for each severity that occurs. */
+function applyRule(code: ProblemCode, evidence: Evidence, limit: number): readonly { count: ProblemCount; problems: Problem[] }[] {
+  const rule = problemRules[code];
+  const occurrences = rule.find(evidence);
+  return severities.flatMap((severity) => {
+    const own = occurrences.filter((occurrence) => (occurrence.severity ?? rule.severities[0]) === severity);
+    const problems = own.slice(0, limit).map((occurrence): Problem => {
+      const description = 'describe' in occurrence ? occurrence.describe() : occurrence;
+      return { ...description, code, severity, remedy: description.remedy ?? rule.remedy, runbook: `docs/${rule.runbook}` };
+    });
+    return own.length === 0 ? [] : { count: { code, severity, count: own.length }, problems };
+  });
+}
+
+function attempt<T>(faults: Fault[], part: string, work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    if (!faults.some((fault) => fault.part === part)) faults.push({ part, error });
+    return undefined;
   }
-  return { problems, counts };
+}
+
+function* attemptSteps<T>(faults: Fault[], part: string, steps: Steps<T>): Steps<T | undefined> {
+  try {
+    return yield* steps;
+  } catch (error) {
+    faults.push({ part, error });
+    return undefined;
+  }
 }

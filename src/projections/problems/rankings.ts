@@ -9,6 +9,7 @@ import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import type { State } from '../state.ts';
+import { failingProblems } from './failing-answers.ts';
 import { answerProblems, moveProblems, type ServiceProblem } from './service-problems.ts';
 import { onlyRepeatDrains, severities } from './severities.ts';
 
@@ -30,10 +31,22 @@ export interface Rankings {
   forget(names: readonly string[]): void;
 }
 
-/** The worst first. */
-export function allProblemsOf(state: State, answer: ServiceAnswer): readonly ServiceProblem[] {
+const reachedProblem: ServiceProblem = {
+  severity: 'warning',
+  text: 'this overwatch does not reach the servers that its clients receive, but its peers do',
+};
+
+/** The worst first. `reachedNames`: those of the causes. */
+export function allProblemsOf(state: State, answer: ServiceAnswer, reachedNames?: ReadonlySet<string>): readonly ServiceProblem[] {
   if (isOnlyTemplate(state, answer.service)) return [];
-  return [...answerProblems(answer), ...moveProblems(state, answer.service)].sort((a, b) => rankOf(a) - rankOf(b));
+  const own = [...failingProblems(state, answer), ...answerProblems(answer), ...moveProblems(state, answer.service)];
+  const problems = reachedNames?.has(answer.service) ? [reachedProblem, ...own.filter(({ severity }) => severity !== 'critical')] : own;
+  return problems.sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** Rankings are kept by the state alone, so the results of peers apply afterwards. */
+export function withPeerResults(ranking: Ranking, reachedNames: ReadonlySet<string>): Ranking {
+  return reachedNames.has(ranking.name) ? { ...ranking, rank: rankOf(reachedProblem), isOnlyDrained: false } : ranking;
 }
 
 const rankOf = (problem: ServiceProblem | undefined) => (problem === undefined ? severities.length : severities.indexOf(problem.severity));

@@ -4,8 +4,8 @@
  *     severity   condition
  *     critical   clients, or those of a region, receive no address
  *     critical   no server is healthy, or none that the clients of a region may use, and they receive a fallback tier
- *     critical   health checks of all servers that clients receive fail, and only `up` overrides or a freeze keep them in the answers
- *     warning    the same for some of these servers
+ *     either     clients receive servers that fail their health checks (`failing-answers.ts`)
+ *     warning    instead of the rows above, if peers reach all servers that clients receive (`rankings.ts`)
  *     warning    clients of a region receive servers of other regions, because theirs has none and is not drained
  *     warning    a server is unhealthy, stale, or not checked yet
  *     warning    a shift was aborted
@@ -14,7 +14,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
-import { isFailing, type ServiceAnswer } from '../answers/answers.ts';
+import type { ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate, Tier } from '../answers/candidate-tiers.ts';
 import {
   activeFallbackOf,
@@ -24,7 +24,6 @@ import {
   unavailableRegionsOf,
 } from '../answers/client-answers.ts';
 import { isManual } from '../causes/failed-servers.ts';
-import { isSelected } from '../explain/candidates.ts';
 import { shiftTargetText } from '../explain/traffic-moves.ts';
 import type { EffectiveStatus } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -62,7 +61,7 @@ function isDrainedWithoutTier({ tier, servers }: Candidate): boolean {
 
 export function answerProblems(answer: ServiceAnswer): readonly ServiceProblem[] {
   const problems: ServiceProblem[] = [];
-  const tiers = shownFamilies(answer).map(([, { tier }]) => tier);
+  const tiers = shownFamilies(answer).map(([, { tier }]) => (tier === 'draining' && answer.canaries ? 'healthy' : tier));
   const withoutAddress = unavailableRegionsOf(answer);
   const cname = activeFallbackOf(answer);
   if (cname !== undefined) problems.push({ severity: 'critical', text: `no server is available, clients receive a CNAME to ${cname}` });
@@ -81,9 +80,6 @@ export function answerProblems(answer: ServiceAnswer): readonly ServiceProblem[]
   const idle = tiers.includes('healthy') ? undefined : answer.candidates.find(isDrainedWithoutTier);
   if (idle !== undefined)
     problems.push({ severity: 'warning', text: `${idle.address} is drained, and no fallback: if it still runs, end its drain to use it` });
-  const received = answer.candidates.filter((candidate) => isSelected(candidate, answer));
-  const failing = received.filter(isFailing);
-  if (failing.length > 0) problems.push(failingProblem(answer.service, failing, failing.length === received.length));
   const servers = answer.candidates.flatMap((candidate) => candidate.servers);
   const drained = servers.filter(({ effectiveStatus }) => effectiveStatus.decidedBy === 'region-drain');
   for (const region of inactiveRegionsOf(answer))
@@ -95,16 +91,6 @@ export function answerProblems(answer: ServiceAnswer): readonly ServiceProblem[]
   if (manual.length > 0) problems.push({ severity: 'notice', text: listed(manual) });
   if (drained.length > 0) problems.push({ severity: 'notice', text: listed(drained), of_drain: true });
   return problems;
-}
-
-function failingProblem(service: string, failing: readonly Candidate[], areAll: boolean): ServiceProblem {
-  const overridden = failing.find(({ servers }) => servers.every(({ effectiveStatus }) => effectiveStatus.heldBack === undefined));
-  const cause = overridden === undefined ? 'a freeze' : 'an "up" override';
-  return {
-    severity: areAll ? 'critical' : 'warning',
-    text: `clients receive ${areAll ? 'only ' : ''}servers that fail their health checks, because of ${cause}: ${namesText(failing.map(({ address }) => address))}`,
-    command: overridden === undefined ? 'opengslb freeze list' : `opengslb overrides clear ${service} ${overridden.address}`,
-  };
 }
 
 /** Those that the answer does not show. */
@@ -137,7 +123,7 @@ function statusText({ status, decidedBy, reason, origin, failure }: EffectiveSta
 }
 
 /** `a`, `a and b`, `a, b, c and 2 more`. */
-function namesText(names: readonly string[]): string {
+export function firstThree(names: readonly string[]): string {
   const shown = names.length > namedMax ? [...names.slice(0, namedMax), `${names.length - namedMax} more`] : names;
   return shown.length === 1 ? `${shown[0]}` : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
 }
@@ -148,7 +134,7 @@ function listed(servers: Candidate['servers'][number][]): string {
   for (const { server, effectiveStatus } of servers)
     getOrCreate(groups, statusText(effectiveStatus), () => []).push(endpointText(server.address, server.port));
   const shown = [...groups].slice(0, namedMax);
-  const texts = shown.map(([status, names]) => `${namesText(names)} ${names.length === 1 ? 'is' : 'are'} ${status}`);
+  const texts = shown.map(([status, names]) => `${firstThree(names)} ${names.length === 1 ? 'is' : 'are'} ${status}`);
   const others = shown.reduce((rest, [, names]) => rest - names.length, servers.length);
   return `${texts.join('; ')}${others > 0 ? `; and ${others} more` : ''}`;
 }

@@ -8,7 +8,7 @@
  */
 
 import { formatTime } from '../../base/format-time.ts';
-import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
+import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answers.ts';
 import type { Cause, Causes } from '../causes/causes.ts';
 import { groupsOf } from '../causes/failed-servers.ts';
 import { type Freeze, scopeText } from '../freezes/freezes.ts';
@@ -24,9 +24,9 @@ type ServiceCode = 'service-affected' | 'service-drained' | 'service-impaired';
 
 export const serviceRules = {
   'servers-failed': {
-    meaning: 'Servers fail, grouped by their [cause](reference/notifications.md#causes). Critical if a name has no healthy server',
+    meaning: 'Servers fail, grouped by their [cause](reference/notifications.md#causes). Critical if clients are affected',
     severities: ['warning', 'critical'],
-    remedy: 'Repair the servers, or drain them.',
+    remedy: 'Repair the servers, or the network between them and this overwatch.',
     runbook: 'runbooks/server-unhealthy.md',
     find: (evidence) => causeOccurrences(evidence, ({ kind }) => kind !== 'shift'),
   },
@@ -55,7 +55,8 @@ export const serviceRules = {
   'service-impaired': {
     meaning: 'A service with another problem: overrides, drained servers, a shift, or servers that were not checked yet',
     severities: ['warning', 'critical', 'notice'],
-    remedy: 'Look at the status of its servers, and clear overrides that are no longer needed.',
+    remedy:
+      'Look at the status of its servers, and clear overrides that are no longer needed. Keep one that holds its last working server.',
     runbook: 'troubleshooting.md#wrong-or-missing-answers',
     find: (evidence) => serviceOccurrences(evidence, 'service-impaired'),
   },
@@ -69,7 +70,7 @@ export const serviceRules = {
   'health-frozen': {
     meaning: 'A freeze stops health checks from changing answers, so a server that fails keeps its clients',
     severities: ['warning'],
-    remedy: 'End the freeze when the checks can be trusted again.',
+    remedy: 'End the freeze when the work is over, and "opengslb freeze list" shows no held-back failure on any overwatch.',
     runbook: 'freezing-health.md',
     find: ({ state }) => Array.from(state.freezes.values(), (freeze) => ({ describe: () => describeFreeze(state, freeze) })),
   },
@@ -128,6 +129,11 @@ export function causeDetails(
   };
 }
 
+const causeRemedies: Partial<Record<Cause['kind'], string>> = {
+  view: 'Repair the network or the firewall between this overwatch and the servers. Drain nothing: the servers may work.',
+  held: 'Drain the server if it is really down: the freeze keeps it in the answers.',
+};
+
 function causeOccurrences({ state, causes, impaired }: Evidence, isWanted: (cause: Cause) => boolean): readonly Occurrence[] {
   let detailsOf: ReturnType<typeof causeDetails> | undefined;
   return causes.causes.filter(isWanted).map((cause) => ({
@@ -136,7 +142,15 @@ function causeOccurrences({ state, causes, impaired }: Evidence, isWanted: (caus
       detailsOf ??= causeDetails(state, impaired, causes.keysOfNames);
       const { subject, text, since, names } = cause;
       const [title = text] = text.split(': ');
-      return { subject, title, text, since, command: `opengslb explain ${names[0]}`, cause: detailsOf(cause) };
+      return {
+        subject,
+        title,
+        text,
+        since,
+        remedy: causeRemedies[cause.kind],
+        command: `opengslb explain ${names[0]}`,
+        cause: detailsOf(cause),
+      };
     },
   }));
 }
@@ -154,20 +168,22 @@ function describeFreeze(state: State, { service, reason, actor, at, until }: Fre
   return {
     subject: `freeze of ${scopeText(service)}`,
     title: `Health checks change no answer of ${scopeText(service)}`,
-    text: `frozen until ${formatTime(until)}${actor === undefined ? '' : ` by ${actor.name}`}: ${reason}; ${held}`,
+    text: `frozen until ${formatTime(until)}${actor === undefined ? '' : ` by ${actor.name}`}: ${reason}; ${held}; end it when the work is over, and no overwatch holds back failures`,
     since: at,
-    command: `opengslb freeze --end${service === undefined ? '' : ` --service ${service}`}`,
+    // Not `--end`: the work may not have begun, or a peer may hold back failures that this node does not see.
+    command: 'opengslb freeze list',
   };
 }
 
 const serviceTitles = { critical: 'has no healthy server', warning: 'has a warning', notice: 'has an override, a drain or a shift' };
 
 function describeService({ state, causes }: Evidence, { name, rank, isOnlyDrained }: Ranking): Description {
-  const problems = allProblemsOf(state, answerOf(state, name) as ServiceAnswer);
+  const answer = answerOf(state, name) as ServiceAnswer;
+  const problems = allProblemsOf(state, answer, causes.reachedNames);
   const solution = problems[0]?.command;
   return {
     subject: name,
-    title: `${name} ${serviceTitles[severities[rank] as Severity]}`,
+    title: `${name} ${rank === 0 && hasHealthyServer(answer) ? 'fails for some clients' : serviceTitles[severities[rank] as Severity]}`,
     text: problems.map(({ text }) => text).join('; '),
     command: solution ?? `opengslb explain ${name}`,
     service: { causes: [...(causes.keysOfNames.get(name) ?? [])], isOnlyDrained, hasSolution: solution !== undefined },

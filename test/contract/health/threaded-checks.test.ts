@@ -25,7 +25,7 @@ const inThread = (each: CheckTarget, signal = new AbortController().signal) => t
 type Talk = string | ((socket: Socket) => void);
 
 /** Durations are compared by which phases were reached. */
-function comparable({ isStalled: _, waitedMs: _waited, connectUs, firstByteUs, totalUs, ...result }: FullResult) {
+function comparable({ isStalled: _, waitedMs: _waited, hasThreadFailed: _failed, connectUs, firstByteUs, totalUs, ...result }: FullResult) {
   assert.equal(totalUs, (connectUs ?? 0) + (firstByteUs ?? 0));
   return { ...result, connectUs: connectUs !== null, firstByteUs: firstByteUs !== null };
 }

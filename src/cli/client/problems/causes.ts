@@ -38,13 +38,16 @@ export function withoutDrained(problems: readonly SeenProblem[], nodes: readonly
  *     several names    has a worse problem, or one with its own remedy  both
  *     several names    otherwise                                        the cause
  *     drained servers  any: its problems name only the drain            as for several names
+ *     a view, a hold   any: its problems do not tell the evidence       as for several names
  *     one name         is listed                                        the service, which has more details
  *     one name         is not                                           the cause
  */
 export function linesOf(problems: readonly SeenProblem[], nodes: readonly NodeProblems[]): Lines {
   const services = nodes.flatMap((node) => node.problems.flatMap(({ subject, service }) => (service ? { name: subject, ...service } : [])));
   const listedKeys = new Set(services.flatMap(({ causes }) => causes));
-  const shown = causesOfNodes(nodes).filter(({ key, counts, drained }) => counts.names > 1 || drained || !listedKeys.has(key));
+  const shown = causesOfNodes(nodes).filter(
+    (cause) => cause.counts.names > 1 || cause.drained || hasEvidence(cause) || !listedKeys.has(cause.key),
+  );
   const ranks = new Map(shown.map((cause) => [cause.key, rankOf(cause)]));
   const isReplaced = (problem: SeenProblem) =>
     services.some(
@@ -81,7 +84,19 @@ export function warningCount(lines: readonly SeenProblem[], nodes: readonly Node
   );
 }
 
-function lineOf({ key, severity, text, counts, names, nodes }: SeenCause): Line {
+/** The same for critical lines. A cause is one, however many services it stands for. */
+export function criticalCount(lines: readonly SeenProblem[], nodes: readonly NodeProblems[]): number {
+  return (
+    lines.filter(({ severity }) => severity === 'critical').length + Math.max(0, ...nodes.map(({ unlistedCritical }) => unlistedCritical))
+  );
+}
+
+/** Whether it rests on what peers or agents report. Its remedy is then not the obvious one. */
+const hasEvidence = ({ kind }: ShownCause): boolean => kind === 'view' || kind === 'held';
+
+function lineOf(cause: SeenCause): Line {
+  const { key, severity, text, counts, names, nodes, remedy } = cause;
+  const advice = hasEvidence(cause) && remedy !== undefined ? `. ${remedy}` : '';
   const examples = counts.names > 1 ? `: ${names.slice(0, 3).join(', ')}${counts.names > 3 ? ', ...' : ''}` : '';
-  return { severity, subject: '', text: `${text}${examples}`, command: `opengslb explain ${names[0]}`, nodes, causeKey: key };
+  return { severity, subject: '', text: `${text}${examples}${advice}`, command: `opengslb explain ${names[0]}`, nodes, causeKey: key };
 }

@@ -25,6 +25,7 @@ export interface SeenProblem extends Problem {
 /** Older nodes lack the code, the remedy and the runbook. */
 export interface ShownCause extends Partial<Pick<ListedProblem, 'code' | 'remedy' | 'runbook'>> {
   readonly key: string;
+  readonly kind?: string;
   readonly severity: Severity;
   readonly text: string;
   readonly counts: { readonly names: number };
@@ -44,9 +45,10 @@ export interface NodeProblems {
   readonly serviceCounts: Counts;
   /** Problems that are not listed, and neither services nor causes. */
   readonly unlistedCounts: Counts;
-  /** Whatever is not listed and would have a line of its own, and the warnings among that. */
+  /** Whatever is not listed and would have a line of its own, and the warnings and critical problems among that. */
   readonly unlistedLines: number;
   readonly unlistedWarnings: number;
+  readonly unlistedCritical: number;
 }
 
 /** Of services, and of causes. The worst come first, so these are enough for a screen. */
@@ -74,6 +76,7 @@ export function noProblems(endpoint: string): NodeProblems {
     unlistedCounts: none,
     unlistedLines: 0,
     unlistedWarnings: 0,
+    unlistedCritical: 0,
   };
 }
 
@@ -128,6 +131,7 @@ export function readProblemList(endpoint: string, list: ProblemList): NodeProble
     unlistedCounts: sums(unlisted.filter(({ code }) => !serviceCodes.includes(code) && !causeCodes.includes(code))),
     unlistedLines: lines.reduce((sum, { count }) => sum + count, 0),
     unlistedWarnings: sums(lines).warning,
+    unlistedCritical: sums(lines).critical,
   };
 }
 

@@ -110,32 +110,49 @@ function failOnFindings(
   const peerCounts = answered.flatMap(({ drift }) => drift?.peers.length ?? []);
   const arePeers = peerCounts.length > 0 && !peerCounts.includes(0);
   if (differences.length > 0)
-    throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOfDifferences(differences, { hasSuspended, arePeers }));
+    throw new CommandFailure(
+      'the nodes differ',
+      exitCodes.difference,
+      laggingRemedy(answered) ?? remedyOfDifferences(differences, { hasSuspended, arePeers }),
+    );
   const [worst] = emptied;
   if (worst?.isDifference) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.difference, worst.remedy);
   if (failed.length === outcomes.length) throw noneReachable(failed);
   const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
   const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(io, exitCodes.unreachable);
   const statuses = answered.map(({ status }) => status);
-  const remedy = unavailableRemedy(statuses, failed.length, ofPeer?.remedy);
+  const remedy = unavailableRemedy(answered, failed.length, ofPeer?.remedy);
   failIfUnavailable(failed.length + statuses.filter(({ ready }) => !ready).length, outcomes.length, exitCode, remedy);
   if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, findingExitCode(io, exitCodes.failed), worst.remedy);
 }
 
+const laggingCodes = ['log-not-writable', 'node-recovering', 'restore-unconfirmed'];
+
+/** Such a node differs until it is repaired, and `sync` fails or changes nothing before. Undefined: there is none. */
+function laggingRemedy(nodes: readonly ReadNode[]): string | undefined {
+  const remedies = nodes.flatMap(({ endpoint, problems }) =>
+    problems.flatMap(({ code = '', remedy }) => (laggingCodes.includes(code) ? `${endpoint} may lack changes. ${remedy}` : [])),
+  );
+  return remedies.length === 0 ? undefined : [...remedies, 'then compare again'].join('\n    ');
+}
+
 const startRemedy = 'start them, wait until they are ready, or remove them from the context';
 
-/** A node with late checks runs already, and waiting may never make it ready. */
-export function unavailableRemedy(
-  nodes: readonly Pick<NodeStatus, 'endpoint' | 'ready' | 'delays'>[],
-  unreachable: number,
-  ofOthers: string = startRemedy,
-): string {
-  const unready = nodes.filter(({ ready }) => !ready);
-  const late = unready.flatMap(({ endpoint, delays }) =>
-    delays.length === 0 ? [] : `${endpoint} runs, but its checks are late: ${delays.map(({ remedy }) => remedy).join('; ')}`,
-  );
-  if (late.length === 0) return ofOthers;
-  return [...late, ...(unreachable + unready.length > late.length ? [`other nodes: ${ofOthers}`] : [])].join('\n    ');
+interface RunningNode {
+  readonly status: Pick<NodeStatus, 'endpoint' | 'ready' | 'delays'>;
+  readonly problems: NodeProblems['problems'];
+}
+
+/** A node that recovers or has late checks runs already, and waiting may never make it ready. */
+export function unavailableRemedy(nodes: readonly RunningNode[], unreachable: number, ofOthers: string = startRemedy): string {
+  const unready = nodes.filter(({ status }) => !status.ready);
+  const known = unready.flatMap(({ status: { endpoint, delays }, problems }) => {
+    const recovery = problems.find(({ code }) => code === 'node-recovering');
+    if (recovery !== undefined) return `${endpoint} is recovering. ${recovery.remedy}`;
+    return delays.length === 0 ? [] : `${endpoint} runs, but its checks are late: ${delays.map(({ remedy }) => remedy).join('; ')}`;
+  });
+  if (known.length === 0) return ofOthers;
+  return [...known, ...(unreachable + unready.length > known.length ? [`other nodes: ${ofOthers}`] : [])].join('\n    ');
 }
 
 /** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */

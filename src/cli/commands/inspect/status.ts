@@ -11,7 +11,7 @@ import { activeMonitors } from '../../client/monitors.ts';
 import { fetchMoves, type Moves } from '../../client/moves.ts';
 import { fetchReadyState, fetchVersion } from '../../client/node-api.ts';
 import { fetchStatus, type NodeStatus } from '../../client/node-status.ts';
-import { causesOfNodes, linesOf, warningCount, withoutDrained } from '../../client/problems/causes.ts';
+import { causesOfNodes, criticalCount, linesOf, warningCount, withoutDrained } from '../../client/problems/causes.ts';
 import { fetchMonitorProblems, problemsOfMonitors } from '../../client/problems/monitor-problems.ts';
 import { problemsOfOlderOverwatch } from '../../client/problems/older-node-problems.ts';
 import {
@@ -99,14 +99,13 @@ async function statusOfNodes(io: Io, clients: readonly NodeClient[], { json }: S
     ))
       io.stderr.write(`${line}\n`);
   }
-  const statuses = nodes.map(({ status }) => status);
   failIfUnavailable(
     unavailable.length,
     clients.length,
     findingExitCode(io, exitCodes.unreachable),
-    unavailableRemedy(statuses, errors.length),
+    unavailableRemedy(nodes, errors.length),
   );
-  const { critical } = countProblems(problems, nodes);
+  const critical = criticalCount(linesOf(problems, nodes).lines, nodes);
   if (critical === 0) return;
   throw new CommandFailure(
     counted(critical, 'critical problem'),
@@ -160,8 +159,7 @@ function statusText(
   const { services, agents, leases } = status;
   const overrides = nodes.flatMap((node, index) => node.status.overrides.filter(({ only_this_node: isLocal }) => index === 0 || isLocal));
   const { lines, unlisted } = linesOf(problems, nodes);
-  const critical = problems.filter(({ severity }) => severity === 'critical').length;
-  const counts = { failed: failedServices(problems, nodes), critical, warnings: warningCount(lines, nodes) };
+  const counts = { failed: failedServices(problems, nodes), critical: criticalCount(lines, nodes), warnings: warningCount(lines, nodes) };
   const parts = [summary(counts, serviceCount, available, all)];
   parts.push(...drainLines(drains), ...addressDrainLines(ofAddresses), ...shiftLines(shifts), ...freezeLines(freezes), '');
   for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(problem, nodes.length));

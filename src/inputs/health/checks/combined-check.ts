@@ -40,6 +40,7 @@ export function runCheck(checks: Checks, target: CheckTarget, signal: AbortSigna
     ...combinedResult(target.address, parts, results),
     partErrors: results.map(({ error }) => error),
     ...(results.some(({ waitedMs }) => waitedMs !== undefined) && { waitedMs: Math.max(...results.map(({ waitedMs = 0 }) => waitedMs)) }),
+    ...(results.some(({ hasThreadFailed }) => hasThreadFailed) && { hasThreadFailed: true as const }),
   }));
 }
 

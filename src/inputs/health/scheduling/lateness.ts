@@ -6,6 +6,7 @@
  *     the same, for the window of its endpoint                           endpoint
  *     the same, for no limit, behind the first checks after the start    none: the node is not ready before those have ended
  *     the same, for no limit; or its result is discarded after a stall   busy
+ *     is repeated, because its thread hung or crashed                    thread
  *     fails because this machine lacks a resource                        resources
  *     has a result that the engine drops (see `nodes/late-checks.ts`)    log
  */
@@ -13,7 +14,7 @@ import type { Clock } from '../../../platform/clock.ts';
 import type { Slots, Ticket } from './concurrency.ts';
 
 export interface Delay {
-  readonly cause: 'slots' | 'endpoint' | 'busy' | 'resources' | 'log';
+  readonly cause: 'slots' | 'endpoint' | 'busy' | 'resources' | 'log' | 'thread';
   readonly delayMs: number;
   /** The endpoint or monitor of the check. */
   readonly subject: string;

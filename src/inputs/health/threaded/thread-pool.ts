@@ -15,6 +15,8 @@ type Member = Pick<CheckThread<never, never>, 'pending' | 'utilization' | 'close
 export interface ThreadPool<Thread> {
   /** The first thread, unless a later one has far fewer checks. Undefined: there is none now. */
   pick(): Thread | undefined;
+  /** The number of threads that have crashed, hung or failed to start. */
+  failures(): number;
   close(): Promise<unknown>;
 }
 
@@ -41,6 +43,7 @@ export function createThreadPool<Thread extends Member>({ start, threadsMax, log
   let alive = 0;
   /** Those whose delay has not passed. */
   let failures = 0;
+  let allFailures = 0;
   let quietSamples = 0;
   let sampling: NodeJS.Timeout | undefined;
   let isClosed = false;
@@ -52,6 +55,7 @@ export function createThreadPool<Thread extends Member>({ start, threadsMax, log
     if (hasWorked) logger.warn({ err: error, retryMs }, 'check thread failed, restarting');
     else logger.warn({ reason, effect, retryMs }, 'check thread unavailable');
     failures += 1;
+    allFailures += 1;
     setTimeout(() => (failures -= 1), retryMs).unref();
   }
 
@@ -94,6 +98,7 @@ export function createThreadPool<Thread extends Member>({ start, threadsMax, log
       for (const thread of active) if (chosen === undefined || thread.pending() + leadMax < chosen.pending()) chosen = thread;
       return chosen;
     },
+    failures: () => allFailures,
     close() {
       isClosed = true;
       clearInterval(sampling);

@@ -56,6 +56,7 @@ export function createThreadedChecks({ tlsContexts, logger }: ThreadedChecksOpti
   const plans = new WeakMap<CheckTarget, Plan | null>();
   let plainChecksRun: 'inMainThread' | 'onLoop' | 'inClient' = 'inMainThread';
   let lastId = 0;
+  const threadFailures = (): number => loops.failures() + clients.failures();
 
   function planFor(target: CheckTarget): Plan | null {
     let plan = plans.get(target);
@@ -88,11 +89,12 @@ export function createThreadedChecks({ tlsContexts, logger }: ThreadedChecksOpti
     async check(target, signal) {
       const plan = planFor(target);
       if (plan !== null && plainChecksRun === 'inMainThread') return inMainThread(target, signal);
-      const requestedAt = performance.now();
+      const [requestedAt, failuresBefore] = [performance.now(), threadFailures()];
       const isForLoop = plan !== null && plainChecksRun === 'onLoop' && !signal.aborted;
       const result = await (isForLoop ? onLoop(target, signal, plan) : inClient(target, signal));
       const waitedMs = Math.floor(performance.now() - requestedAt - result.totalUs / 1_000);
-      return waitedMs > lateMsMin ? { ...result, waitedMs } : result;
+      if (waitedMs <= lateMsMin) return result;
+      return { ...result, waitedMs, ...(threadFailures() > failuresBefore && { hasThreadFailed: true as const }) };
     },
     movePlainChecks() {
       // The DNS server has logged that koffi is missing.

@@ -14,7 +14,7 @@ import { problemMetrics } from './metrics.ts';
 type OwnFact = 'node' | 'isLogWritable' | 'logReach' | 'isReloadRejected' | 'clockOffsetSeconds';
 
 /** An overwatch has every fact, so one without a source does not compile. */
-export type OverwatchFacts = FactSources<Exclude<keyof Facts, OwnFact>>;
+export type OverwatchFacts = FactSources<Exclude<keyof Facts, OwnFact | 'faults'>>;
 export type MonitorFacts = FactSources<'unready' | 'delays' | 'webhooks' | 'leases'>;
 
 export interface NodeProblems {
@@ -50,22 +50,24 @@ export function setupProblems(
     isReloadRejected: () => isReloadRejected,
     clockOffsetSeconds: () => clockOffsetSeconds(world.clock),
   };
+  let loggedParts = new Set<string>();
   async function list(limit: number): Promise<Problems> {
     const known = await readFacts({ ...own, ...facts });
+    const faults = [...known.faults];
+    // `problemsOf` reports a ranking that throws.
+    await runInSlices(node.host.time, rankings.complete()).catch(() => undefined);
     // Causes last: if they are older than the rankings, they leave services unexplained.
-    await runInSlices(node.host.time, rankings.complete());
-    const kept = { rankings, causes: await causes?.() };
-    return runInSlices(node.host.time, problemsOf(engine.state, known, limit, kept));
+    const current = await causes?.().catch((error: unknown) => void faults.push({ part: 'results of peers', error }));
+    const problems = await runInSlices(
+      node.host.time,
+      problemsOf(engine.state, { ...known, faults }, limit, { rankings, causes: current }),
+    );
+    for (const { part, error } of problems.faults)
+      if (!loggedParts.has(part)) node.logger.error({ err: error, part }, 'problems are incomplete');
+    loggedParts = new Set(problems.faults.map(({ part }) => part));
+    return problems;
   }
-  async function counts(): Promise<Problems['counts'] | undefined> {
-    try {
-      return (await list(0)).counts;
-    } catch (error) {
-      node.logger.error({ err: error }, 'problems cannot be judged, their metric is left out');
-      return undefined;
-    }
-  }
-  node.metrics((exposition) => problemMetrics(exposition, counts));
+  node.metrics((exposition) => problemMetrics(exposition, () => list(0)));
   const found = new WeakMap<Causes, Promise<readonly NameWithoutAddress[]>>();
   function withoutAddress(current: Causes): Promise<readonly NameWithoutAddress[]> {
     const names = found.get(current) ?? runInSlices(node.host.time, namesWithoutAddress(engine.state, rankings, current));

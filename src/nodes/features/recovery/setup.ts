@@ -49,7 +49,7 @@ const pollMs = 100;
 /** A backup may be older than all peers. They connect every three seconds, and are then rejected as unknown. */
 const unknownPeersMs = 10_000;
 
-const remedy = 'start a peer; if none is left, run "opengslb peers begin-alone"';
+const remedy = 'start a peer, or repair the network to it; only if all are lost for good, run "opengslb peers begin-alone"';
 
 /** Call before the node is configured. Throws if a lost log cannot be marked: the next start would take it for a complete one. */
 export function setupRecovery(node: Node): Recovery {

@@ -53,6 +53,14 @@ test('a region that is down is one finding, which offers its drain', () => {
   );
 });
 
+test('offers no drain of a region while no other has a healthy server', () => {
+  const regions = few.findings(few.fail(a, b, c)).filter(({ key }) => key.startsWith('region:'));
+  assert.deepEqual(
+    regions.map(({ remedy }) => remedy),
+    [undefined, undefined],
+  );
+});
+
 test('failed servers that were drained stay the finding of names without another, and no drain is offered again', () => {
   const data = { region: 'sin', reason: 'down', from: 1, overMs: 0, startedAt: 4 * 3_600_000, until: null };
   const [region, ...others] = many.findings(many.fail(b, c), {}, [{ type: 'region.drained', data }]);

@@ -18,6 +18,7 @@ interface Behaviour {
   readonly error?: string;
   /** The part of `takesMs` in which it waits in a thread. */
   readonly waitedMs?: number;
+  readonly hasThreadFailed?: true;
 }
 const live: Behaviour = { takesMs: 5, ok: true };
 const dead: Behaviour = { takesMs: 1_000, ok: false };
@@ -45,7 +46,7 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
     started.push({ port, at: clock.now() });
     running.add(name);
     most.running = Math.max(most.running, running.size);
-    const { takesMs, ok, isStalled = false, error = 'no', waitedMs = 0 } = behaviour(port, clock.now());
+    const { takesMs, ok, isStalled = false, error = 'no', waitedMs = 0, hasThreadFailed } = behaviour(port, clock.now());
     return new Promise((resolve) => {
       const end = (isOk: boolean) => {
         running.delete(name);
@@ -60,6 +61,7 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
           firstByteUs: null,
           totalUs: (takesMs - waitedMs) * 1_000,
           waitedMs,
+          hasThreadFailed,
           isStalled,
         });
       };
@@ -565,6 +567,18 @@ test('reports checks that wait in their thread, but not the first ones', async (
   assert.deepEqual(causesOf(validator), []);
   await clock.moveTo(13_000);
   assert.deepEqual(causesOf(validator), ['busy']);
+});
+
+test('names a thread that failed as the cause of the checks that it delayed', async () => {
+  const { clock, validator } = world(Number.POSITIVE_INFINITY, () => ({
+    takesMs: 2_005,
+    waitedMs: 2_000,
+    hasThreadFailed: true,
+    ok: true,
+  }));
+  validator.setChecks(targets(1, 10_000));
+  await clock.moveTo(13_000);
+  assert.deepEqual(causesOf(validator), ['thread']);
 });
 
 test('no check is late with the max_concurrent that a configuration is advised to use', async () => {

@@ -74,6 +74,7 @@ check_delay_seconds{cause="endpoint"} 0
 check_delay_seconds{cause="log"} 0
 check_delay_seconds{cause="resources"} 0
 check_delay_seconds{cause="slots"} 0
+check_delay_seconds{cause="thread"} 0
 config_load_timestamp_seconds 1
 config_reload_timestamp_seconds 0
 config_reloads_total{result="failure"} 0

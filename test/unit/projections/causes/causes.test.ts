@@ -5,7 +5,7 @@ import { runSteps } from '../../../../src/base/steps.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import type { Candidate } from '../../../../src/projections/answers/candidate-tiers.ts';
-import { causesOf } from '../../../../src/projections/causes/causes.ts';
+import { causesOf, noCauses } from '../../../../src/projections/causes/causes.ts';
 import type { OwnView } from '../../../../src/projections/causes/factors.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import { answerProblems } from '../../../../src/projections/problems/service-problems.ts';
@@ -146,7 +146,7 @@ test('unknown servers are no cause, and make no outage', () => {
 test('a drained region is no cause, and its drain is no recovery', () => {
   const data = { region: 'eu', reason: 'power work', from: 1, overMs: 0, startedAt: 9_000, until: null };
   const drain: NewEvent = { type: 'region.drained', data };
-  assert.deepEqual(found(sites.after(on(), drain)), { causes: [], keysOfNames: new Map(), keysOfRegions: new Map(), lasting: new Map() });
+  assert.deepEqual(found(sites.after(on(), drain)), noCauses);
   const { causes, lasting } = found(sites.after(on(a, b), drain));
   assert.deepEqual([causes, lasting.get('region:eu')], [[], 1]);
 });

@@ -156,12 +156,12 @@ describe('real health', () => {
     const answer = answerOf(state, app);
     assert.match(explainCandidate(answer.candidates[0], answer), /^active: healthy .*held by a freeze, otherwise unhealthy: status 500$/);
   });
-  test('makes the failure of all answered servers critical', () => {
+  test('makes the failed checks of all answered servers no more than a warning', () => {
     const { problems } = runSteps(problemsOf(stateOf(...start, at(2, ...failing(a), ...failing(b))), { node: 'test' }, 20));
     assert.deepEqual(problems.map(({ code, severity }) => `${severity} ${code}`).toSorted(), [
-      'critical servers-failed',
-      'critical service-affected',
       'warning health-frozen',
+      'warning servers-failed',
+      'warning service-affected',
     ]);
   });
 });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSteps } from '../../../../../src/base/steps.ts';
-import { causesOfNodes, linesOf, linesOfEach, warningCount } from '../../../../../src/cli/client/problems/causes.ts';
+import { causesOfNodes, criticalCount, linesOf, linesOfEach, warningCount } from '../../../../../src/cli/client/problems/causes.ts';
 import { judgeOlderNode } from '../../../../../src/cli/client/problems/older-node-problems.ts';
 import { countProblems, problemsOfNodes, readProblemList } from '../../../../../src/cli/client/problems/problems.ts';
 import { overviewOf } from '../../../../../src/history/overview.ts';
@@ -153,4 +153,12 @@ test('the lines of all nodes have the first ones of each, and name the nodes tha
     [...lines.map(({ subject, nodes }) => `${subject}|${nodes}`), unlisted],
     ['|one,two', `${lone}|one,two`, 'webhook a|one', 'webhook b|one,two', 2],
   );
+});
+
+test('counts a critical cause once, as it is listed, and not each of its services', () => {
+  const servers = names.map((service) => ({ service, address: a }));
+  const file = configurationOf({ regions: [{ name: 'eu', servers }], domains: names.map((name) => ({ name, regions: ['eu'] })) });
+  const view = listOf('one', stateOf(at(1_000, ...configured(file)), at(2_000, ...names.flatMap((service) => failing(a, { service })))));
+  const { lines } = linesOf(problemsOfNodes([{ endpoint: 'one', ok: true, value: view }]), [view]);
+  assert.deepEqual([view.serviceCounts.critical, lines.length, criticalCount(lines, [view])], [50, 1, 1]);
 });

@@ -24,12 +24,16 @@ function nodeWith(facts: object) {
   return { ...setupProblems(node, facts), exposition, errors, reloaders };
 }
 
-test('a source of facts that throws removes only the series of problems from the metrics', async () => {
+test('a source of facts that throws is a problem, is logged once, and removes only the series that are 0', async () => {
   let isBroken = true;
   const { exposition, errors } = nodeWith({ unready: () => (isBroken ? assert.fail('a fault') : []) });
   exposition.gauge({ name: 'other', help: 'Another metric.' }, () => [[7]]);
-  assert.deepEqual((await exposition.render()).match(/^opengslb_.*/gm), ['opengslb_other 7']);
-  assert.deepEqual(errors, ['problems cannot be judged, their metric is left out']);
+  assert.deepEqual((await exposition.render()).match(/^opengslb_.*/gm), [
+    'opengslb_problems{code="problems-incomplete",severity="warning"} 1',
+    'opengslb_other 7',
+  ]);
+  await exposition.render();
+  assert.deepEqual(errors, ['problems are incomplete']);
   isBroken = false;
   assert.match(await exposition.render(), /^opengslb_problems\{code="node-not-ready",severity="critical"\} 0$/m);
 });

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type Family, families, familyOf } from '../../projections/answers/address-family.ts';
 import type { State } from '../../projections/state.ts';
-import { type Peers, requestAll } from './operation.ts';
+import { type Peers, requestAll } from '../peers/operation.ts';
 
 const response = z.object({ families: z.array(z.enum(families)) });
 const reach = { path: '/v1/reach', request: z.object({}), response, requestBytesMax: 256, responseBytesMax: 1_024 };
