@@ -12,6 +12,9 @@
  *     signed          some count, and none of these is of a key  ds-mismatch
  *     signed          none of the wanted key                     ds-missing; ds-awaited if a rotation waits for it beside the active key
  *     signed          also some of no key                        ds-extra
+ *
+ * Resolvers may also be sent to other nameservers, without a key of this node. Then no finding lists a DS record to remove, because these
+ * may need it, nor a first one to add, because they would become bogus.
  */
 import { signingPlanOf, type ZoneKey } from '../../projections/keys/key-rotation.ts';
 import { firstOf } from '../../projections/problems/words.ts';
@@ -24,7 +27,32 @@ import { inParent, parentUnknown } from './record-texts.ts';
 const sha1 = 1;
 const consequence = 'so validating resolvers answer SERVFAIL for all its names';
 
-export function compareDs(zone: OwnZone, ds: DsAnswer, parent: string): readonly Finding[] {
+/** The zone validates where it is. Any change of its NS records would break it, and so would the exchange of its DS records. */
+export function signedElsewhere(zone: OwnZone, ds: DsAnswer, parent: string, nameservers: readonly string[]): Finding | undefined {
+  const records = 'failure' in ds ? [] : countedRecords(ds.records);
+  if (records.length === 0 || (zone.isSigned && zone.keys.some((key) => records.some((record) => isOfKey(record, key))))) return undefined;
+  const message = `${parent} delegates to ${firstOf(nameservers)}, and has a DS record that matches no key here, so it cannot delegate here yet`;
+  const first = `to move the zone here, first delete its DS records in ${parent}, which leaves it unsigned, and wait for their TTL`;
+  return {
+    kind: 'signed-elsewhere',
+    message,
+    remedy: `${first}. Only then change the NS records, and after their TTL add the new DS record`,
+  };
+}
+
+/** `others`: the nameservers in the delegation that have no key of this node. */
+export function compareDs(zone: OwnZone, ds: DsAnswer, parent: string, others: readonly string[] = []): readonly Finding[] {
+  const findings = compareRecords(zone, ds, parent);
+  if (others.length === 0 || !zone.isSigned || 'failure' in ds) return findings;
+  const until = `until ${firstOf(others)} serves the key of this node, or has been out of the delegation for the TTL of the NS records`;
+  const isValidated = countedRecords(ds.records).length > 0;
+  return findings.map(({ add, remove, ...finding }) => {
+    if (add !== undefined && isValidated) return { ...finding, add };
+    return add === undefined && remove === undefined ? finding : { ...finding, remedy: `leave the DS records as they are ${until}` };
+  });
+}
+
+function compareRecords(zone: OwnZone, ds: DsAnswer, parent: string): readonly Finding[] {
   if ('failure' in ds) return [parentUnknown(`the query for DS records failed: ${ds.failure}`)];
   const records = ds.records.toSorted((a, b) => (dsData(a) < dsData(b) ? -1 : 1));
   const remedy = inParent(parent);

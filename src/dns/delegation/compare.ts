@@ -6,6 +6,7 @@
  *     is not found, or has no address that responds                     parent-unknown
  *     has no NS records for the zone                                    not-delegated, and no other
  *     answers for the zone itself, and is no zone of this node          parent-serves-zone, and no other
+ *     delegates only to others, and has DS records, none of a key here  signed-elsewhere, and no other
  *     lacks a nameserver                                                ns-missing
  *     has one that the zone does not have                               ns-extra
  *     has an address of a nameserver in the zone that this has not      glue-wrong
@@ -15,7 +16,7 @@
 import { getOrCreate } from '../../base/maps.ts';
 import { isInZone } from '../../projections/configuration/configuration.ts';
 import { firstOf } from '../../projections/problems/words.ts';
-import { compareDs } from './compare-ds.ts';
+import { compareDs, signedElsewhere } from './compare-ds.ts';
 import { compareNameservers } from './compare-nameservers.ts';
 import { type Finding, findingKinds } from './findings.ts';
 import { foundAddresses, type Observation, type ObservedDelegation, type ParentView } from './observe.ts';
@@ -68,13 +69,24 @@ function compareView(zone: OwnZone, view: ParentView, observation: Observation):
     const remedy = `delete the zone ${zone.name} on these nameservers, and ${inParent(parent)}`;
     return [{ kind: 'parent-serves-zone', message, remedy, add: delegationRecords(zone, zone.nameservers) }];
   }
+  const isHere = pointsHere(zone, { ...observation, parent: { ...observation.parent, views: [view] } });
+  const others = view.nameservers.filter((nameserver) => !isHere || lacksAllKeys(zone, nameserver, observation)).map(({ name }) => name);
+  const elsewhere = isHere ? undefined : signedElsewhere(zone, view.ds, parent, others);
+  if (elsewhere !== undefined) return [elsewhere];
   return [
     ...zone.nameservers.flatMap((nameserver) => compareNameserver(zone, nameserver, view, parent)),
     ...view.nameservers
       .filter(({ name }) => !zone.nameservers.some((own) => own.name === name))
       .map((nameserver) => extraNameserver(zone, nameserver, observation, parent)),
-    ...compareDs(zone, view.ds, parent),
+    ...compareDs(zone, view.ds, parent, others),
   ];
+}
+
+function lacksAllKeys(zone: OwnZone, { name, addresses }: Nameserver, { lookups, served }: Observation): boolean {
+  return [...addresses, ...foundAddresses(lookups, name)].some((address) => {
+    const response = served.get(address)?.udp;
+    return response !== undefined && 'keys' in response && !zone.keys.some(({ publicKey }) => response.keys.includes(publicKey));
+  });
 }
 
 function compareNameserver(zone: OwnZone, own: Nameserver, view: ParentView, parent: string): readonly Finding[] {

@@ -9,6 +9,7 @@ export const findingSeverities = {
   'parent-serves-zone': 'critical',
   'ds-mismatch': 'critical',
   'ds-without-signatures': 'critical',
+  'signed-elsewhere': 'warning',
   'nameserver-lame': 'warning',
   'nameserver-other-key': 'warning',
   'nameserver-other-records': 'warning',

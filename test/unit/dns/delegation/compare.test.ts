@@ -52,6 +52,27 @@ describe('a delegation', () => {
     ]);
   });
 
+  const old = { name: 'old.example.com', addresses: ns2.addresses };
+  const [ours, theirs] = [dsRecordOf(active, 2), dsRecordOf(keyOf(9, 'active'), 2)];
+  const udp = { nameservers: [old], keys: [keyOf(9, 'active').publicKey] };
+  for (const [what, nameservers, records, expected] of [
+    ['is signed by its former provider', [old], [theirs], ['signed-elsewhere']],
+    ['is unsigned at its former provider', [old], [], ['ns-missing +', 'ns-extra -', 'ds-missing']],
+    ['has the DS records of both providers', [old], [ours, theirs], ['ns-missing +', 'ns-extra -', 'ds-extra']],
+    ['has both providers, and the DS record of the former', [ns1, old], [theirs], ['ds-mismatch +', 'ns-extra -']],
+    ['has both providers, and no DS record', [ns1, old], [], ['ns-extra -', 'ds-missing']],
+    ['has moved, and kept the DS record', [ns1], [theirs], ['ds-mismatch +-']],
+  ] as const) {
+    it(`${what}: no record that it lists breaks the zone`, () => {
+      const observation = observed({ views: [view({ nameservers, ds: dsOf(...records) })], udp });
+      const findings = compareDelegation({ ...zone, nameservers: [ns1] }, observation).filter(({ kind }) => !kind.startsWith('nameserver'));
+      assert.deepEqual(
+        findings.map(({ kind, add, remove }) => `${kind} ${add ? '+' : ''}${remove ? '-' : ''}`.trim()),
+        expected,
+      );
+    });
+  }
+
   const outside = { ...provider, addresses: ns1.addresses };
   const resolving = (found) => ({ ...delegating(provider), lookups: { [provider.name]: found } });
   for (const [what, nameservers, changes, expected] of [
