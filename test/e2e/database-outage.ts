@@ -83,8 +83,10 @@ async function missedBy(node: Node): Promise<readonly (readonly [number, number]
 export const checksSince = (node: Node, since: number) => until('a check', async () => (await checksOf(node)).find((at) => at >= since));
 
 export async function receives({ name, receiver }: Datacenter, ...story: readonly string[]): Promise<void> {
-  await until(`${name} receives ${story}`, () => receiver.received.length >= story.length, { instead: receiver.story });
-  assert.deepEqual(receiver.story(), story, name);
+  // Whether the database itself is reported depends on the length of its outage.
+  const ofMonitors = () => receiver.story().flatMap((message) => message.split(', ').filter((change) => !change.startsWith('opengslb:')));
+  await until(`${name} receives ${story}`, () => ofMonitors().length >= story.length, { instead: receiver.story });
+  assert.deepEqual(ofMonitors(), story, name);
 }
 
 /**

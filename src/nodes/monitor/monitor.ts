@@ -29,7 +29,7 @@ export function startMonitor(options: NodeOptions, host: NodeHost): Promise<Moni
     const startedAt = Math.floor(node.world.clock.now());
     await configure();
 
-    const monitoring = await setupMonitors(node, settings, startedAt);
+    const monitoring = await setupMonitors(node, settings, startedAt, exports.statistics);
     const { lease } = monitoring;
     firstUnsummarized = monitoring.firstNeeded;
     const exportFacts = setupExports(node, exports);

@@ -23,6 +23,8 @@ const charactersMax = 4 * 1024 * 1024;
 /** Delay after a delivery of the newest events, so that the next one has several. */
 const paceMs = 200;
 const backoff = { firstMs: 250, maxMs: 15_000 };
+/** A request that takes longer counts as failing. Its timeout, and that of its rollback, would show a hung target only after a minute. */
+const hungMs = 15_000;
 /** Maximum time for the newest events at a stop. */
 const stopMsMax = 3_000;
 
@@ -30,7 +32,7 @@ export interface ExportStatistics extends DeliveryCounts {
   readonly exporter: string;
   /** Events that wait for their delivery, and the age of the oldest; undefined: not known before the first contact. */
   readonly waiting: { readonly events: number; readonly ageMs: number } | undefined;
-  /** Undefined: the last attempt succeeded. */
+  /** Undefined: the last attempt succeeded, and the present one is not overdue. */
   readonly error: string | undefined;
 }
 
@@ -62,10 +64,21 @@ export function startLogExport({ log, target, clock, random, logger, onGap }: Lo
   let lengthMax = eventsMax;
   let error: string | undefined;
   let isStopping = false;
+  /** Undefined: no request waits for the target. */
+  let requestedAt: number | undefined;
+
+  async function request(send: () => Promise<unknown>): Promise<void> {
+    requestedAt = clock.now();
+    try {
+      await send();
+    } finally {
+      requestedAt = undefined;
+    }
+  }
 
   /** Returns when stopped. Rejects with the error of the target, or if events were deleted before they were read. */
   async function deliverAll(): Promise<void> {
-    await cursor.readCheckpoint();
+    await request(cursor.readCheckpoint);
     let items: ExportedEvent[] = [];
     let characters = 0;
     let gap = cursor.gapBefore(log.oldest);
@@ -76,7 +89,7 @@ export function startLogExport({ log, target, clock, random, logger, onGap }: Lo
       characters += text?.length ?? 0;
       const isNewest = event.position >= log.synced.position;
       if (!isNewest && items.length < lengthMax && characters < charactersMax) continue;
-      await cursor.deliver({ after: cursor.checkpoint(), upTo: { position: event.position, at: event.at }, items, gap });
+      await request(() => cursor.deliver({ after: cursor.checkpoint(), upTo: { position: event.position, at: event.at }, items, gap }));
       [items, characters, gap, waitingSince] = [[], 0, undefined, undefined];
       if (!isNewest) continue;
       await pauses.wait(paceMs);
@@ -116,7 +129,9 @@ export function startLogExport({ log, target, clock, random, logger, onGap }: Lo
     statistics() {
       const events = Math.max(0, log.synced.position - cursor.lastPosition());
       const ageMs = events === 0 || waitingSince === undefined ? 0 : Math.max(0, clock.now() - waitingSince);
-      return { exporter: target.name, ...cursor.counts, error, waiting: cursor.isKnown() ? { events, ageMs } : undefined };
+      const hangs = requestedAt !== undefined && clock.now() - requestedAt >= hungMs;
+      const failure = error ?? (hangs ? `no response for ${hungMs / 1_000} s` : undefined);
+      return { exporter: target.name, ...cursor.counts, error: failure, waiting: cursor.isKnown() ? { events, ageMs } : undefined };
     },
     firstNeeded: () => (cursor.isKnown() ? cursor.lastPosition() + 1 : 0),
     async stop() {

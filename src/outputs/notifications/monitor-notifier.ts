@@ -9,6 +9,7 @@
 import type { Host } from '../../platform/host/host.ts';
 import type { MonitorState, Monitors } from '../../projections/monitors/monitors.ts';
 import { selectionOf } from '../../projections/monitors/webhook-routing.ts';
+import { databaseId, followDatabase, receivesDatabase } from './database-status.ts';
 import type { SentStatuses } from './lease-note.ts';
 import { type CurrentStatus, digestOfParts, nothingSent, reportedStatus } from './monitor-changes.ts';
 import { createRecipient, type Recipient } from './monitor-recipient.ts';
@@ -23,6 +24,8 @@ export interface NotifierOptions extends Omit<WebhookWorld, 'signal'>, Omit<Sess
   readonly datacenter: string;
   readonly monitors: Monitors;
   readonly isInMaintenance: (monitor: MonitorState) => boolean;
+  /** Why the store of the lease or an export fails, as a sentence. Default: neither is reported. */
+  readonly databaseFailure?: () => string | undefined;
   /** The current ones, with their secrets. */
   readonly webhooks: () => readonly WebhookSettings[];
 }
@@ -45,6 +48,7 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
   const aborting = new AbortController();
   const recipients = new Map<string, Recipient>();
   const currentSession = openSessions(host, options);
+  const databaseStatus = followDatabase();
   /** Since when this node runs the checks; undefined: it does not. */
   let activeSince: number | undefined;
 
@@ -55,10 +59,11 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
         datacenter,
         monitors,
         clock,
+        receivesDatabase: (own) => receivesDatabase(own, options.webhooks()),
       });
     });
 
-  function reportedStatuses(token: number, since: number): ReadonlyMap<string, CurrentStatus> {
+  function reportedStatuses(token: number, since: number): Map<string, CurrentStatus> {
     const statuses = new Map<string, CurrentStatus>();
     for (const [id, monitor] of monitors) {
       const status = reportedStatus(monitor, token, isInMaintenance(monitor), clock.now(), since);
@@ -90,10 +95,12 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
     updateRecipients();
     checkRouting();
     activeSince = 'term' in options.lease.status() ? (activeSince ?? clock.now()) : undefined;
+    const database = databaseStatus(options.databaseFailure?.(), clock.now());
     const session = recipients.size === 0 ? undefined : await currentSession();
     if (session === undefined) return;
     for (const name of session.sent.keys()) if (!recipients.has(name)) session.sent.delete(name);
     const statuses = reportedStatuses(session.token, activeSince ?? clock.now());
+    if (database !== undefined) statuses.set(databaseId, database);
     for (const [name, recipient] of recipients) {
       const sent: SentStatuses = session.sent.get(name) ?? new Map();
       session.sent.set(name, sent);

@@ -2,6 +2,7 @@
 import type { Clock } from '../../platform/clock.ts';
 import type { Monitors } from '../../projections/monitors/monitors.ts';
 import { selectionOf } from '../../projections/monitors/webhook-routing.ts';
+import { databaseId } from './database-status.ts';
 import type { SentStatuses } from './lease-note.ts';
 import {
   type Change,
@@ -14,7 +15,7 @@ import {
 } from './monitor-changes.ts';
 import { alertTiming, byImportance, type DescribedChange, type Message } from './monitor-templates.ts';
 import type { Session } from './session.ts';
-import type { Webhook } from './webhook.ts';
+import type { Webhook, WebhookSettings } from './webhook.ts';
 
 /** Maximum time that a change waits for others. */
 const gatherMsMax = 30_000;
@@ -34,9 +35,10 @@ export interface RecipientOptions {
   readonly datacenter: string;
   readonly monitors: Monitors;
   readonly clock: Pick<Clock, 'now'>;
+  readonly receivesDatabase: (webhook: WebhookSettings) => boolean;
 }
 
-export function createRecipient({ webhook, datacenter, monitors, clock }: RecipientOptions): Recipient {
+export function createRecipient({ webhook, datacenter, monitors, clock, receivesDatabase }: RecipientOptions): Recipient {
   let [waiting, waitingSince] = [0, 0];
   /** When all alerts were sent last, and under which term. */
   let repeated = { token: 0, at: 0 };
@@ -93,23 +95,26 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
   function selectedChanges(sent: SentStatuses, statuses: ReadonlyMap<string, CurrentStatus>): readonly Change[] {
     const receives = selectionOf(webhook.settings());
     const has = (id: string) => {
+      if (id === databaseId) return receivesDatabase(webhook.settings());
       const monitor = monitors.get(id);
       return monitor !== undefined && receives(monitor.settings);
     };
     return monitorChangesOf(datacenter, sent, new Map([...statuses].filter(([id]) => has(id))), { has }, clock.now()).map((change) =>
-      change.status === 'removed' && monitors.has(change.monitor) ? { ...change, reason: 'this webhook no longer selects it' } : change,
+      change.status === 'removed' && (monitors.has(change.monitor) || change.monitor === databaseId)
+        ? { ...change, reason: 'this webhook no longer selects it' }
+        : change,
     );
   }
 
   /** Alertmanager resolves alerts that are not sent again. */
-  async function repeatAlerts({ token, isValid }: Session, sent: SentStatuses): Promise<void> {
+  async function repeatAlerts({ token, isValid }: Session, sent: SentStatuses, database: CurrentStatus | undefined): Promise<void> {
     repeated = { token, at: clock.now() };
     const alerts = [...sent].filter(([, { status }]) => !isOver(status));
     const changesMax = webhook.changesMax();
     for (let index = 0; index < alerts.length; index += changesMax) {
       const changes = alerts.slice(index, index + changesMax).map(([monitor, { status, since }]) => {
         const state = monitors.get(monitor);
-        const now = state && reportedStatus(state, token, false, clock.now());
+        const now = monitor === databaseId ? database : state && reportedStatus(state, token, false, clock.now());
         const reason = now?.status === status ? now.reason : 'reported before; its current checks are not complete';
         return { id: '', monitor, status, since, reason, before: { status, since } };
       });
@@ -137,7 +142,7 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
       const reminders = changes.length > 0 ? [] : remindersOf(datacenter, sent, statuses, clock.now() - webhook.repeatMs());
       if (isDue) sending = sendChanges(session, sent, first(changes));
       else if (reminders.length > 0) sending = remind(session, sent, first(reminders));
-      else if (mustRepeat(session)) sending = repeatAlerts(session, sent);
+      else if (mustRepeat(session)) sending = repeatAlerts(session, sent, statuses.get(databaseId));
       void sending?.finally(() => {
         sending = undefined;
       });

@@ -1,13 +1,14 @@
 /** Notifications about monitors: the bodies for programs, and the summary for all other templates. */
 import { formatTime } from '../../base/format-time.ts';
 import type { MonitorState } from '../../projections/monitors/monitors.ts';
+import { databaseId } from './database-status.ts';
 import { type Change, digestOfParts, type NotifiedStatus } from './monitor-changes.ts';
 import { countedWords, endedSeverities, type Notice, outageText, type Summary, symbols } from './summary.ts';
 
 /** A change with what the message tells about the monitor. `test`: a test message, about no monitor. */
 export interface DescribedChange extends Omit<Change, 'status'> {
   readonly status: NotifiedStatus | 'test';
-  /** Undefined: the monitor was removed. */
+  /** Undefined: the monitor was removed, or the change is that of the database. */
   readonly state: MonitorState | undefined;
 }
 
@@ -26,7 +27,8 @@ export const templates = { json, alertmanager, summary } as const;
 /** How long an alert of Alertmanager is valid, and how often it is sent again. */
 export const alertTiming = { repeatMs: 60_000, validMs: 900_000 } as const;
 
-const linkOf = ({ link }: Message, { monitor }: DescribedChange) => link?.replaceAll('{monitor}', encodeURIComponent(monitor));
+const linkOf = ({ link }: Message, { monitor }: DescribedChange) =>
+  monitor === databaseId ? undefined : link?.replaceAll('{monitor}', encodeURIComponent(monitor));
 const nameOf = ({ monitor, state }: DescribedChange) => state?.settings.name ?? monitor;
 /** Without the digests that replace secrets. */
 const urlOf = ({ state }: DescribedChange) => state?.settings.url.replace(/hmac-sha256:[0-9a-f]{64}/g, '***') ?? null;

@@ -6,6 +6,7 @@ import { leaseStoreOf } from '../../../cluster/leases/open-lease-store.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { DatacenterLease } from '../../../inputs/monitors/datacenter-lease.ts';
 import type { SharedValues } from '../../../inputs/monitors/shared-values.ts';
+import type { ExportStatistics } from '../../../outputs/exporters/log-follower.ts';
 import { digestOfParts } from '../../../outputs/notifications/monitor-changes.ts';
 import { type Notifier, type NotifierOptions, startNotifier } from '../../../outputs/notifications/monitor-notifier.ts';
 import type { Node } from '../../node.ts';
@@ -14,10 +15,11 @@ import { webhooksOf } from '../../webhooks.ts';
 export interface NotificationOptions extends Pick<NotifierOptions, 'isInMaintenance'> {
   readonly lease: DatacenterLease;
   readonly shared: SharedValues;
+  readonly exports: () => readonly ExportStatistics[];
   readonly settings: NonNullable<Configuration['monitor']>;
 }
 
-export function sendNotifications(node: Node, { lease, shared, settings, isInMaintenance }: NotificationOptions): Notifier {
+export function sendNotifications(node: Node, { lease, shared, exports, settings, isInMaintenance }: NotificationOptions): Notifier {
   const { engine, world, folder, logger, version } = node;
   const handed = shared.table('notified', z.string());
   const notifier = startNotifier(node.host, {
@@ -30,6 +32,7 @@ export function sendNotifications(node: Node, { lease, shared, settings, isInMai
     monitors: engine.state.monitors,
     webhooks: webhooksOf(node),
     lease,
+    databaseFailure: () => databaseFailureOf(lease.failure(), exports()),
     handovers: {
       list: handed.list,
       add: (text) => handed.update(digestOfParts([text]), () => text),
@@ -39,4 +42,10 @@ export function sendNotifications(node: Node, { lease, shared, settings, isInMai
   });
   node.onStop(() => notifier.stop());
   return notifier;
+}
+
+function databaseFailureOf(ofLease: string | undefined, exports: readonly ExportStatistics[]): string | undefined {
+  if (ofLease !== undefined) return `checks go on, but the store of the lease fails: ${ofLease}`;
+  const failing = exports.find(({ error }) => error !== undefined);
+  return failing && `checks go on, but the export of ${failing.exporter} fails: ${failing.error}`;
 }

@@ -23,7 +23,7 @@ import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import type { MonitorFacts } from '../problems/setup.ts';
 import { monitorMetrics, startDelayMetric } from './metrics.ts';
-import { sendNotifications } from './notification-setup.ts';
+import { type NotificationOptions, sendNotifications } from './notification-setup.ts';
 import type { MonitorAccess } from './routes.ts';
 import { isReady, monitorRoutes, unreachableStore } from './routes.ts';
 import { setupStatusPage } from './status-page-setup.ts';
@@ -37,6 +37,7 @@ export async function setupMonitors(
   node: Node,
   settings: MonitorSection,
   startedAt: number,
+  exports: NotificationOptions['exports'],
 ): Promise<Pick<MonitorAccess, 'lease'> & Pick<UptimeHistory, 'firstNeeded'> & { readonly facts: MonitorFacts }> {
   const { engine, world, logger } = node;
   let keeper: DatacenterLease | undefined;
@@ -108,7 +109,7 @@ export async function setupMonitors(
     node.onStop(() => runner.stop());
     history.poll();
     await polled;
-    notifier = sendNotifications(node, { lease: keeper, shared, settings, isInMaintenance });
+    notifier = sendNotifications(node, { lease: keeper, shared, exports, settings, isInMaintenance });
   });
   const unready = () => (isReady(lease()) ? [] : [unreachableStore]);
   // Without a known holder the node is not ready, which is the same problem.
