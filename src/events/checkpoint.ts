@@ -405,6 +405,7 @@ const regainedAt = perFamily(timestamp.nullable()).optional();
 
 const version11 = {
   ...version10,
+  emptiedAt: version1.changedAt.optional(),
   failoverStates: z.array(
     version10.failoverStates.element.extend({
       regainedAt,

@@ -106,6 +106,10 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restate: (changedAt) => Array.from(changedAt, ([service, at]) => ({ service, at })),
     restore: (times) => new Map(times.map(({ service, at }) => [service, at])),
   },
+  emptiedAt: {
+    restate: (emptiedAt) => Array.from(emptiedAt, ([service, at]) => ({ service, at })),
+    restore: (times) => new Map(times?.map(({ service, at }) => [service, at])),
+  },
   livedAt: { restate: (livedAt) => livedAt, restore: (livedAt) => livedAt ?? 0 },
   trust: {
     restate: (trust) => Array.from(trust.values(), (pin) => ({ ...pin, services: [...pin.services], past: [...pin.past] })),

@@ -27,6 +27,8 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     deadlines: _derived,
     removedNetworks: _counted,
     checkpoint: _place,
+    // It affects no answer, and earlier checkpoints lack it.
+    emptiedAt: _history,
     configuration,
     monitors,
     leases,

@@ -358,7 +358,7 @@ function touch(state: MutableState, service: string, only?: Endpoint): void {
   updateLatencySelection(state, service);
   if (only === undefined) updateStoppedTargets(state, service);
   if (state.configuration?.domains.has(service)) state.changedAt.set(service, state.at);
-  else state.changedAt.delete(service);
+  else for (const times of [state.changedAt, state.emptiedAt]) times.delete(service);
 }
 
 /** Lets time pass to `to` and fires all due deadlines in order. */

@@ -179,6 +179,7 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     executedCommands: new Map(),
     failoverStates: only(state.failoverStates, (failoverState) => failoverState),
     changedAt: new Map(),
+    emptiedAt: new Map(),
     deadlines: noDeadlines(),
   };
 }

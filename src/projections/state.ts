@@ -160,6 +160,8 @@ export interface State {
   readonly failoverStates: FailoverStates;
   /** When the answer of each service may last have changed. */
   readonly changedAt: ReadonlyMap<string, number>;
+  /** When each service without servers lost its last one. One that is missing here has never had any. */
+  readonly emptiedAt: ReadonlyMap<string, number>;
   /** Derived from the projections above. */
   readonly deadlines: Deadlines;
 }
@@ -236,6 +238,7 @@ export function initialState(): MutableState {
     executedCommands: new Map(),
     failoverStates: new Map(),
     changedAt: new Map(),
+    emptiedAt: new Map(),
     deadlines: noDeadlines(),
   };
 }

@@ -267,6 +267,7 @@ const checkpoint = record({
     }),
   ),
   changedAt: few(record({ service: domainName, at: moment })),
+  emptiedAt: few(record({ service: domainName, at: moment })),
   livedAt: moment,
   trust: few(
     record({

@@ -13,10 +13,12 @@
  *     some                some                                              degraded
  *
  * A server that was taken out does not count. One that only an `up` override keeps in the answers counts as failed.
+ * After a start of the node, a container awaits its first checks until its agent has sent a heartbeat.
  */
 
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
+import { awaitsFirstHeartbeat } from '../../projections/agents/container-servers.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
 import { regionsWithoutHealthyServer } from '../../projections/answers/client-answers.ts';
@@ -160,6 +162,7 @@ function gradeOf(state: State, service: string, before: Grade): Grade {
     const effective = effectiveStatusOf(state, server);
     const { status, failing } = effective;
     if (server.weight === 0 || (isManual(effective) && status !== 'healthy')) counts.out += 1;
+    else if (status === 'stale' && awaitsFirstHeartbeat(state, server)) counts.unknown += 1;
     else counts[!failing && (status === 'healthy' || status === 'unknown') ? status : 'failed'] += 1;
   }
   const { healthy, failed, unknown, out } = counts;

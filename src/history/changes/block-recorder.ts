@@ -126,7 +126,9 @@ function followAnswers(state: State, from: Place, known: AnswerViews | undefined
   // Known views are in the order of their first change, which a rebuild does not have.
   for (const service of servicesOf(state.configuration)) {
     const view = views.get(service) ?? null;
-    if (view !== null && view.health !== 'healthy') unhealthy.push({ service, health: view.health, hasServers: view.hasServers });
+    if (view === null || view.health === 'healthy') continue;
+    const { health, hasServers, awaits } = view;
+    unhealthy.push({ service, health, hasServers, ...(awaits !== undefined && { awaits }) });
   }
   const changes: FollowedAnswers['changes'] = [];
   return {

@@ -43,7 +43,7 @@ export interface NodeChange extends Place {
 
 export interface TimelineSection {
   /** The services without a healthy server at the beginning. */
-  readonly unhealthy: readonly (Pick<AnswerView, 'health' | 'hasServers'> & { readonly service: string })[];
+  readonly unhealthy: readonly (Pick<AnswerView, 'health' | 'hasServers' | 'awaits'> & { readonly service: string })[];
   /** In the order of the log. */
   readonly changes: readonly (AnswerChange | NodeChange)[];
 }

@@ -54,6 +54,12 @@ export function isUnconfirmed(state: State, server: Server): boolean {
   return counted > liveness.position || health.last.ok || liveness.staleSince !== null;
 }
 
+/** Whether the container is unconfirmed only because this node has just started. */
+export function awaitsFirstHeartbeat(state: State, server: Server): boolean {
+  const liveness = isContainer(state, server) ? state.liveness.get(server.agent as string) : undefined;
+  return liveness?.graced === true && liveness.staleSince === null;
+}
+
 /** Whether its agent reports that the container is starting or unhealthy. */
 export function isUnreadyContainer(state: State, server: Server): boolean {
   const claim = isContainer(state, server) ? claimOn(state.claims, server) : undefined;

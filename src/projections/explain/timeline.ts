@@ -5,10 +5,11 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { Event } from '../../events/event.ts';
+import { awaitsFirstHeartbeat } from '../agents/container-servers.ts';
 import type { Family } from '../answers/address-family.ts';
 import { answerText } from '../answers/answer-text.ts';
 import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answers.ts';
-import type { Candidate, Tier } from '../answers/candidate-tiers.ts';
+import type { Tier } from '../answers/candidate-tiers.ts';
 import { regionAnswersOf, shownFamilies } from '../answers/client-answers.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import type { Deadline } from '../deadlines.ts';
@@ -81,6 +82,8 @@ export interface AnswerView {
   /** `unchecked`: none of its servers is healthy, and it has none yet or one that has no result. */
   readonly health: 'healthy' | 'unchecked' | 'failed';
   readonly hasServers: boolean;
+  /** Why it is `unchecked`, if that is no loss. `new`: it has never had a server. `start`: this node awaits the agents of its containers. */
+  readonly awaits?: 'new' | 'start';
 }
 
 interface ServiceTimeline {
@@ -105,6 +108,8 @@ interface ServiceTimeline {
   outages: number;
   /** Whether the current time without a healthy server is an outage: the service had one before. */
   isOutage: boolean;
+  /** Whether it becomes one if the wait after a start ends without a healthy server. */
+  isOutageDue: boolean;
   hadHealthy: boolean;
   /** The wildcard that DNS answers with instead. */
   behind: string | undefined;
@@ -145,7 +150,7 @@ export function beginService(timeline: Timeline, service: string, view: AnswerVi
   if (view === null) return;
   const record = getOrCreate(timeline.services, service, newServiceTimeline);
   // Without servers, it may have lost them before the timeline begins.
-  if (view.hasServers) recordUnchecked(record, view, at);
+  if (view.hasServers || view.awaits !== undefined) recordUnchecked(record, view, at);
   recordHealth(record, view, at);
   record.text = view.text;
   record.shown = view.shown;
@@ -158,15 +163,19 @@ export function answerViewOf(state: State, service: string): AnswerView | null {
   const answer = answerOf(state, service);
   if (answer === undefined) return null;
   const { ttlSeconds, behind, candidates } = answer;
-  const [health, hasServers] = [answerHealthOf(state, answer), candidates.length > 0];
-  return { text: answerText(answer), shown: shown(answer), ttlSeconds, ...(behind !== undefined && { behind }), health, hasServers };
+  const health = { ...answerHealthOf(state, service, answer), hasServers: candidates.length > 0 };
+  return { text: answerText(answer), shown: shown(answer), ttlSeconds, ...(behind !== undefined && { behind }), ...health };
 }
 
-function answerHealthOf({ configuration }: State, answer: ServiceAnswer): AnswerView['health'] {
-  if (hasHealthyServer(answer)) return 'healthy';
-  const isUnknown = ({ servers }: Candidate) => servers.some(({ effectiveStatus }) => effectiveStatus.status === 'unknown');
-  const isUnchecked = answer.candidates.length === 0 || (isValidationEnabled(configuration) && answer.candidates.some(isUnknown));
-  return isUnchecked ? 'unchecked' : 'failed';
+function answerHealthOf(state: State, service: string, answer: ServiceAnswer): Pick<AnswerView, 'health' | 'awaits'> {
+  if (hasHealthyServer(answer)) return { health: 'healthy' };
+  if (!state.registry.has(service) && !state.emptiedAt.has(service)) return { health: 'unchecked', awaits: 'new' };
+  const servers = answer.candidates.flatMap((candidate) => candidate.servers);
+  if (servers.some(({ server, effectiveStatus }) => effectiveStatus.status === 'stale' && awaitsFirstHeartbeat(state, server)))
+    return { health: 'unchecked', awaits: 'start' };
+  const hasUnknown =
+    isValidationEnabled(state.configuration) && servers.some(({ effectiveStatus }) => effectiveStatus.status === 'unknown');
+  return { health: servers.length === 0 || hasUnknown ? 'unchecked' : 'failed' };
 }
 
 /** Records a change. Most changes leave the answers as they are, or affect only tiers, which clients cannot see. */
@@ -259,15 +268,16 @@ function newServiceTimeline(): ServiceTimeline {
     uncheckedMs: 0,
     outages: 0,
     isOutage: false,
+    isOutageDue: false,
     hadHealthy: false,
     behind: undefined,
   };
 }
 
-/** Only a new service awaits its first checks. */
+/** Only a new service awaits its first checks, and one that was healthy before the node started. */
 function recordUnchecked(record: ServiceTimeline, view: AnswerView | null, at: number): void {
   const { uncheckedSince, shown: before } = record;
-  if (uncheckedSince === null && before !== null) return;
+  if (uncheckedSince === null && before !== null && !(view?.awaits === 'start' && record.hadHealthy)) return;
   record.uncheckedMs += at - (uncheckedSince ?? at);
   record.uncheckedSince = view?.health === 'unchecked' ? at : null;
 }
@@ -276,8 +286,12 @@ function recordHealth(record: ServiceTimeline, view: AnswerView | null, at: numb
   const hasNoHealthyServer = view !== null && view.health !== 'healthy';
   if (hasNoHealthyServer && record.withoutHealthySince === null) {
     record.withoutHealthySince = at;
-    record.isOutage = record.hadHealthy;
+    record.isOutage = record.hadHealthy && record.uncheckedSince === null;
+    record.isOutageDue = record.hadHealthy && !record.isOutage;
     if (record.isOutage) record.outages += 1;
+  } else if (hasNoHealthyServer && record.isOutageDue && record.uncheckedSince === null) {
+    [record.isOutage, record.isOutageDue] = [true, false];
+    record.outages += 1;
   } else if (!hasNoHealthyServer && record.withoutHealthySince !== null) {
     // Another server took over at the same time, so there was no outage.
     if (record.isOutage && at === record.withoutHealthySince) record.outages -= 1;

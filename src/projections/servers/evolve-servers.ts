@@ -24,6 +24,7 @@ export function evolveServer(state: MutableState, event: EventOf<'server.registe
   const hadFamily = hasFamily(state.registry, service, family);
   // Shares one string for a name that is the key of many maps.
   if (!evolveRegistry(state.registry, event, state.configuration?.domains.get(service)?.name)) return none;
+  state.emptiedAt.delete(service);
   if (before === undefined) returnReplaced(state, event.data);
   else noteChangedServer(state, before, serverOf(state.registry, service, address, port) as Server);
   endReplacements(state, service);
@@ -41,6 +42,7 @@ export function evolveDeregistered(state: MutableState, event: EventOf<'server.d
   const family = familyOf(address);
   if (!hasFamily(state.registry, service, family)) evolveFamilyServices(state, family, -1);
   updateUse(state.discovered, state.registry, service, event.at);
+  if (!state.registry.has(service)) state.emptiedAt.set(service, event.at);
   dropOldCheck(state.pendingChecks, removed);
   forgetAgentDrain(state.agentDrains, service, address, port);
   keepOrForget(state, removed);

@@ -5,14 +5,33 @@ import { changedAnswerText } from '../../../src/cli/terminal/answer-text.ts';
 import { markOfEffect } from '../../../src/dashboard/parts/causes.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent, Vote } from '../../../src/events/event.ts';
+import { recordBetween } from '../../../src/history/availability/availability-record.ts';
 import { timelineBetween } from '../../../src/history/past-timeline.ts';
 import { timelineSchema } from '../../../src/history/shapes/timeline.ts';
-import { a, app, at, b, checked, configurationOf, configured, failing, type Moment, oneDomain } from '../../support/given.ts';
+import {
+  a,
+  app,
+  at,
+  b,
+  checked,
+  claimed,
+  configurationOf,
+  configured,
+  deregistered,
+  failing,
+  heartbeat,
+  joinedWithContainer,
+  type Moment,
+  oneDomain,
+  received,
+  registered,
+  started,
+} from '../../support/given.ts';
 
-async function timelineOf(moments: readonly Moment[], entriesMax = 100) {
+async function timelineOf(moments: readonly Moment[], entriesMax = 100, from = 0) {
   const log = openMemoryLog({ node: 'test' });
   for (const { at, facts } of moments) await log.append(facts, at, { sync: true });
-  const timeline = timelineSchema.parse(await timelineBetween(log, { at: 0 }, { at: 100_000 }, { entriesMax }));
+  const timeline = timelineSchema.parse(await timelineBetween(log, { at: from }, { at: 100_000 }, { entriesMax }));
   return { ...timeline, entries: timeline.entries.filter((entry) => entry.kind === 'answer') };
 }
 
@@ -49,6 +68,33 @@ test('the time before the first check is no outage, but that after failed first 
   assert.deepEqual(
     failed.entries.map((entry) => markOfEffect(entry)[0]),
     ['notice', 'critical'],
+  );
+});
+
+test('a period that begins before the first server of a name has no outage, unlike one that begins after it lost the last', async () => {
+  const withoutHealthyMs = async (...moments: Parameters<typeof timelineOf>[0]) =>
+    (await timelineOf(moments, 100, 3_000)).services[0]?.without_healthy_ms;
+  const [start, first] = [at(1_000, ...configured(oneDomain([]))), at(9_000, registered(a), checked(a, 'ok'))];
+  assert.equal(await withoutHealthyMs(start, first), 0);
+  assert.equal(await withoutHealthyMs(start, at(2_000, registered(b), checked(b, 'ok'), deregistered(b)), first), 6_000);
+});
+
+test('the wait for the agents of containers after a start is no outage, unless it ends without a healthy server', async () => {
+  const running = [at(1_000, ...configured(oneDomain([])), ...joinedWithContainer(claimed(a)), checked(a, 'ok')), at(2_000, started())];
+  const heard = [...running, at(5_000, received(heartbeat(2)))];
+  const summaryOf = async (moments: readonly Moment[]) =>
+    (await timelineOf(moments)).services.map((each) => [each.outages, each.without_healthy_ms]);
+  assert.deepEqual(await summaryOf(heard), [[0, 0]]);
+  assert.deepEqual(await summaryOf([...running, at(5_000, ...failing(a)), at(7_000, ...failing(a))]), [[1, 2_000]]);
+  const log = openMemoryLog({ node: 'test' });
+  for (const { at, facts } of heard) await log.append(facts, at, { sync: true });
+  const { grades } = await recordBetween(log, 0, 6_000, {});
+  assert.equal(
+    grades
+      .get(app)
+      ?.map(({ grade }) => grade)
+      .join(''),
+    'u-u',
   );
 });
 
