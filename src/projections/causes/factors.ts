@@ -21,6 +21,7 @@
 import { getOrCreate } from '../../base/maps.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { type Family, families, familyOf } from '../answers/address-family.ts';
+import { checkIntervalMsOf, thresholdsOf } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { entriesOf } from '../intent/intent.ts';
 import { serverName } from '../intent/intent-subjects.ts';
@@ -53,6 +54,8 @@ export interface OwnView {
 const afterChangeMsMax = 300_000;
 /** A check that was running, or a peer that receives the change a little later, still uses the earlier settings. */
 const applyingMsMax = 5_000;
+/** The start of a node, or the delivery of a change. A node that was away for longer has missed checks. */
+const absenceMsMax = 30_000;
 const hostsMin = 3;
 
 function isDown({ tallies }: Failures, group: string): boolean {
@@ -125,9 +128,13 @@ function viewFactors(state: State, failures: Failures, { node, reachedByPeers }:
 }
 
 /** Whether the checks of the server began to fail soon after this time, and none has succeeded since. */
-function failsSince({ health }: State, { server, status }: FailedServer, at: number, applyingMs = 0): boolean {
+function failsSince(state: State, { server, status }: FailedServer, at: number, applyingMs = 0): boolean {
   if (status.decidedBy !== 'validation' || status.since < at || status.since - at > afterChangeMsMax) return false;
-  return (healthOf(health, server.service, server.address, server.port)?.lastOkAt ?? 0) <= at + applyingMs;
+  const lastOkAt = healthOf(state.health, server.service, server.address, server.port)?.lastOkAt ?? null;
+  if (lastOkAt === null) return server.registeredAt - at <= absenceMsMax;
+  // A node that was stopped or restored cannot tell whether the server worked meanwhile.
+  const detectionMs = (thresholdsOf(state.configuration, server).failure + 1) * checkIntervalMsOf(state, server);
+  return lastOkAt <= at + applyingMs && status.since - at <= detectionMs + absenceMsMax;
 }
 
 function followsReload(state: State, failed: FailedServer): boolean {

@@ -93,6 +93,23 @@ test('groups by agent, which lasts after its servers were removed', () => {
   assert.deepEqual([causes, lasting.get('agent:web-1')], [[], 2]);
 });
 
+test('blames no change that happened while this node was away', () => {
+  const change = { id: 'abcdef012345', version: '000000000005000-abcdef012345', node: 'two', at: 5_000 };
+  const kindAfter = (...moments: Parameters<typeof stateOf>) => {
+    const state = stateOf(...moments, at(285_000, ...sites.failures(on(a, b))));
+    state.intent.set('region', new Map([['eu', [{ section: 'region', name: 'eu', value: {}, change }]]]));
+    return story(state);
+  };
+  assert.deepEqual(kindAfter(...sites.healthy), ['region:eu region_down 1']);
+  assert.deepEqual(
+    kindAfter(at(280_000, ...sites.healthy[0].facts, checked(c, 'ok')))
+      .join()
+      .includes('change:'),
+    false,
+    'it lost its log',
+  );
+});
+
 test('groups by a change that the failures follow, but not by an earlier one', () => {
   const change = { id: 'abcdef012345', version: '000000000005000-abcdef012345', node: 'two' };
   const changedAt = (time: number) => {
