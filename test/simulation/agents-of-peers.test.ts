@@ -141,7 +141,10 @@ test('forgets an agent on both overwatches once it is gone', async () => {
   for (const host of overwatches) await hasStatus(host, 'web1', 'healthy');
   await kill('web1');
   await hasStatus('ns1', 'web1', 'stale');
+  await run('ns1', `overrides set ${service} ${addresses.web2} up --reason older`);
   await run('ns1', 'agents forget web1 --reason retired');
+  const { stderr } = await attempt('ns1', 'undo');
+  assert.match(stderr, /the newer change \w+ \(.*web1.*\) cannot be undone, so the older change \w+ is selected/);
   for (const host of overwatches) {
     assert.equal((await agentAt(host, 'web1')).status, 404);
     await answers(host, 'web2', foreign);

@@ -171,11 +171,17 @@ const isSelectable = ({ section, previous }: ShownChange['entries'][number]): bo
   previous !== undefined || section.endsWith('api-token');
 
 async function newestToUndo(io: Io, clients: readonly NodeClient[]): Promise<string> {
-  const found = (await listChanges(io, clients, listedMax)).find(
-    ({ change }) => change.status !== 'replaced' && !hasExpired(io.time, change) && change.entries.every(isSelectable),
-  );
-  if (found !== undefined) return found.change.id;
-  throw new CommandFailure('there is no change to undo', exitCodes.failed, 'list changes with "opengslb changes"');
+  const listed = (await listChanges(io, clients, listedMax)).map(({ change }) => change);
+  const applying = listed.filter((change) => change.status !== 'replaced' && !hasExpired(io.time, change));
+  const index = applying.findIndex(({ entries }) => entries.every(isSelectable));
+  const found = applying[index];
+  if (found === undefined) throw new CommandFailure('there is no change to undo', exitCodes.failed, 'list changes with "opengslb changes"');
+  const skipped = applying.slice(0, index).find(({ actor }) => actor?.kind !== 'system');
+  if (skipped !== undefined) {
+    const what = skipped.entries.slice(0, 1).map(entryText).join();
+    warn(io, `the newer change ${skipped.id} (${what}) cannot be undone, so the older change ${found.id} is selected`);
+  }
+  return found.id;
 }
 
 function headline({ id, at, node, actor, reason, undoes, only_this_node: isLocal }: ShownChange): string {
