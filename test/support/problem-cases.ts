@@ -27,6 +27,16 @@ export interface ProblemCase {
 const servers = [a, b, { address: c, region: 'us' }];
 const healthyWith = (file: ReturnType<typeof oneDomain>, ...events: readonly NewEvent[]) =>
   stateOf(at(1_000, ...configured(file)), at(2_000, ...[a, b, c].map((address) => checked(address, 'ok'))), at(600_000, ...events));
+/** For each name, the days for which the token was created, and those that are left. */
+export function stateWithTokens(tokens: Readonly<Record<string, readonly [lifetime: number, left: number]>>): State {
+  const state = healthyState();
+  const entries = Object.entries(tokens).map(([name, [lifetime, left]], index) => {
+    const [hash, until] = [String(index).repeat(64), state.at + left * 86_400_000];
+    const change = { id: 'abcdef012345', version: '000000000005000-abcdef012345', node: 'two', at: until - lifetime * 86_400_000 };
+    return [hash, [{ section: 'api-token', name: hash, value: { name, role: 'viewer', kind: 'tool' }, until, change }]] as const;
+  });
+  return { ...state, intent: new Map([...state.intent, ['api-token', new Map(entries)]]) } as State;
+}
 export const healthyState = (...events: readonly NewEvent[]) => healthyWith(oneDomain(servers), ...events);
 
 export function peer(name: string, more: Partial<PeerFacts> = {}): PeerFacts {
@@ -311,6 +321,11 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     facts: { leases: [{ lease: 'leader', state: 'standby', problem: 'on_gained failed' }] },
     line: 'leader: ENDPOINT cannot be the holder: on_gained failed',
     row: 'This node cannot hold the lease leader',
+  },
+  'token-expiring': {
+    state: () => stateWithTokens({ ci: [90, 6] }),
+    line: 'token ci: expires at ',
+    row: 'The API token ci expires soon',
   },
   'agent-stale': {
     state: () => healthyState(given.pinned()),
