@@ -237,6 +237,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
         {
           service: app,
           since: 0,
+          toleratedMs: 10_000,
           nodes: [
             { node: 'fra', runningMs: 9_000, primaries: [{ A: a, AAAA: null }] },
             { node: 'ams', runningMs: 1_000, primaries: [{ A: b, AAAA: null }] },

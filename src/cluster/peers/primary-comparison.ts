@@ -10,12 +10,21 @@ import { z } from 'zod';
 import { groupBy } from '../../base/maps.ts';
 import { primariesRecorded } from '../../events/node/node.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { arePrimariesApart, primariesOf, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
+import { candidatesWithin } from '../../projections/answers/answers.ts';
+import {
+  arePrimariesApart,
+  leadingAddress,
+  primariesOf,
+  primariesOfService,
+  type RecordedPrimary,
+} from '../../projections/answers/primaries.ts';
 import { awaitsCheck } from '../../projections/answers/primary.ts';
+import { isUsable } from '../../projections/answers/primary-choice.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { checkSettingsOf } from '../../projections/health/check-settings.ts';
-import type { NodePrimaries, PrimaryDifference } from '../../projections/problems/facts.ts';
+import { chosenPrimaryEntry } from '../../projections/intent/primary-entries.ts';
+import type { NodePrimaries, PrimaryDifference, PrimarySight } from '../../projections/problems/facts.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from './exchange.ts';
@@ -28,6 +37,8 @@ const limits = {
   /** The checks of two nodes are up to an interval apart, and a takeover needs one more. */
   toleratedIntervals: 3,
   toleratedMsMin: 10_000,
+  /** Differences for which the peers are asked what they have seen. */
+  examinedMax: 1_000,
 } as const;
 
 /** The response has no `primaries` if its digest is the same. */
@@ -37,6 +48,18 @@ const compare = {
   response: z.object({ runningMs: z.number(), primaries: primariesRecorded.data.shape.primaries.optional() }),
   requestBytesMax: 256,
   responseBytesMax: 32 * 1024 * 1024,
+};
+
+const dispute = z.object({ service: z.string(), addresses: z.array(z.string()) });
+type Dispute = z.output<typeof dispute>;
+
+/** The response has one sight for each dispute. Release 0.3.0 lacks the operation. */
+const examine = {
+  path: '/v1/primaries/sight',
+  request: z.object({ disputes: z.array(dispute).max(limits.examinedMax) }),
+  response: z.object({ sights: z.array(z.object({ healthyMs: z.record(z.string(), z.number()), choice: z.string() })) }),
+  requestBytesMax: 1024 * 1024,
+  responseBytesMax: 1024 * 1024,
 };
 
 export interface ComparisonParts {
@@ -62,7 +85,7 @@ interface PeerPrimaries {
 }
 
 export function createPrimaryComparison({ state, clock, channel, exchange, node, isJoining }: ComparisonParts): PrimaryComparison {
-  const startedAt = clock.now();
+  let startedAt = clock.now();
   let found: readonly PrimaryDifference[] = [];
   let reported: readonly PrimaryDifference[] = [];
   let cancel: (() => void) | undefined;
@@ -73,7 +96,10 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
     return { runningMs: clock.now() - startedAt, ...(digest !== digestOf(primaries) && { primaries }) };
   });
 
-  function record(peers: readonly PeerPrimaries[]): void {
+  channel.serve(examine, ({ disputes }) => ({ sights: disputes.map((each) => sightOf(state, each, clock.now())) }));
+
+  /** Returns the differences that have lasted. */
+  function record(peers: readonly PeerPrimaries[]): readonly PrimaryDifference[] {
     const now = clock.now();
     const earlier = new Map(found.map(({ service, since }) => [service, since]));
     found = [...state.failoverStates.keys()].flatMap((service): PrimaryDifference[] => {
@@ -83,18 +109,35 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
       });
       if (!others.some(({ primaries }) => differs(state, service, primaries))) return [];
       const own = { node, runningMs: now - startedAt, primaries: primariesOfService(state, service) };
-      return [{ service, since: earlier.get(service) ?? now, nodes: [own, ...others] }];
+      return [{ service, since: earlier.get(service) ?? now, toleratedMs: toleratedMsOf(state, service), nodes: [own, ...others] }];
     });
-    reported = found.filter(({ service, since }) => now - since >= toleratedMsOf(state, service));
+    return found.filter(({ since, toleratedMs }) => now - since >= toleratedMs);
+  }
+
+  async function withSights(differences: readonly PrimaryDifference[], peers: readonly PeerView[]): Promise<readonly PrimaryDifference[]> {
+    if (differences.length === 0) return differences;
+    const disputes = differences.slice(0, limits.examinedMax).map(disputeOf);
+    const sights = new Map<string, readonly PrimarySight[]>([[node, disputes.map((each) => sightOf(state, each, clock.now()))]]);
+    const asked = peers.filter(({ name }) => differences.some(({ nodes }) => nodes.some((each) => each.node === name)));
+    await Promise.all(asked.map(async (peer) => sights.set(peer.name, await sightsOfPeer(peer, disputes))));
+    return differences.map((difference, at) => ({
+      ...difference,
+      nodes: difference.nodes.map((each) => ({ ...each, sight: sights.get(each.node)?.[at] })),
+    }));
   }
 
   async function round(): Promise<void> {
     const connected = exchange.views().filter(({ connection }) => connection === 'connected');
     const own = connected.length === 0 || isJoining() ? [] : settledPrimaries(state);
     const peers = own.length === 0 ? [] : await primariesOfPeers(connected, own);
+    reported = await withSights(record(peers), connected);
     if (isStopped) return;
-    record(peers);
-    cancel = clock.schedule(clock.now() + limits.compareEveryMs, () => void round());
+    const dueAt = clock.now() + limits.compareEveryMs;
+    cancel = clock.schedule(dueAt, () => {
+      // A process that was stopped has missed as much as one that was away.
+      if (clock.now() - dueAt > limits.toleratedMsMin) startedAt = clock.now();
+      void round();
+    });
   }
 
   return {
@@ -120,6 +163,28 @@ export async function primariesOfPeers(peers: readonly PeerView[], expected: Rec
     }
   }
   return (await Promise.all(peers.map(ask))).flat();
+}
+
+async function sightsOfPeer({ peer }: PeerView, disputes: Dispute[]): Promise<readonly PrimarySight[]> {
+  try {
+    return (await peer.request(examine, { disputes }, limits.requestMsMax)).sights;
+  } catch (error) {
+    if (error instanceof PeerError) return [];
+    throw error;
+  }
+}
+
+function disputeOf({ service, nodes }: PrimaryDifference): Dispute {
+  const addresses = nodes.flatMap(({ primaries }) => leadingAddress(primaries.find(({ allowed }) => allowed === undefined)) ?? []);
+  return { service, addresses: [...new Set(addresses)] };
+}
+
+function sightOf(state: State, { service, addresses }: Dispute, now: number): PrimarySight {
+  const healthy = candidatesWithin(state, service, undefined).filter((each) => isUsable(each) && addresses.includes(each.address));
+  return {
+    healthyMs: Object.fromEntries(healthy.map(({ address, since }) => [address, now - since])),
+    choice: chosenPrimaryEntry(state.intent, service)?.change.version ?? '',
+  };
 }
 
 function isSettled(state: State, service: string): boolean {

@@ -125,15 +125,27 @@ export interface PeerFacts {
 export interface PrimaryDifference {
   readonly service: string;
   readonly since: number;
+  /** How far apart the checks of two nodes may notice the same change. */
+  readonly toleratedMs: number;
   /** This node first. */
   readonly nodes: readonly NodePrimaries[];
 }
 
 export interface NodePrimaries {
   readonly node: string;
-  /** Since its start. */
+  /** Since its start, or since its process last stalled. */
   readonly runningMs: number;
   readonly primaries: readonly ViewPrimaries[];
+  /** Undefined: its release does not report that. */
+  readonly sight?: PrimarySight | undefined;
+}
+
+/** What a node knows about the disputed primaries of a service. */
+export interface PrimarySight {
+  /** By address: for how long it has been healthy there. The others are not healthy. */
+  readonly healthyMs: Readonly<Record<string, number>>;
+  /** The version of the last choice that the node has recorded; empty: none. */
+  readonly choice: string;
 }
 
 interface RejectedAgentFacts {
