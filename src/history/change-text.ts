@@ -96,9 +96,9 @@ const wordings: Readonly<Record<string, Wording>> = {
   },
   primary: {
     subject: (name) => `primary of ${name}`,
-    value: ({ primaries }) => {
+    value: ({ primaries, region = 'none' }) => {
       const { A, AAAA } = Object(Object(primaries)[0]);
-      return [A, AAAA].filter(Boolean).join(' and ') || 'none';
+      return [A, AAAA].filter(Boolean).join(' and ') || String(region);
     },
   },
   revocation: { subject: (name) => `agent ${name.split(' ')[0]}`, value: ({ reason }) => withReason('revoked', reason) },

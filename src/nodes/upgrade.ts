@@ -11,7 +11,7 @@ import type { NewEvent } from '../events/event.ts';
 import { firstCheckpoint, firstConfigurationApplied } from '../events/first-release.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Family } from '../projections/answers/address-family.ts';
-import { answerOf } from '../projections/answers/answers.ts';
+import { candidatesWithin } from '../projections/answers/answers.ts';
 import { evolvePrimaries, primariesOf, type RecordedPrimary } from '../projections/answers/primaries.ts';
 import { delaysFailback, failBack } from '../projections/answers/primary.ts';
 import { hasAnswers, mayBeFirstRelease } from '../projections/node/recorded-answers.ts';
@@ -69,7 +69,7 @@ async function answeredPrimaries(log: EventLog, { checkpoint }: State): Promise<
   function follow(service: string): void {
     const domain = state.configuration?.domains.get(service);
     if (domain === undefined || !delaysFailback(domain)) return void answered.delete(service);
-    const candidates = answerOf(state, service)?.candidates ?? [];
+    const candidates = candidatesWithin(state, service, undefined);
     const addressOf = (family: Family) => {
       const answering = candidates.filter((candidate) => candidate.family === family && candidate.answers);
       const before = answering.find(({ address }) => address === answered.get(service)?.[family]);

@@ -47,6 +47,7 @@ import { evolveLeases } from './node/leases.ts';
 import { evolveOverrides, expireOverride } from './overrides/overrides.ts';
 import { evolveDnsNames } from './servers/dns-names.ts';
 import type { Endpoint } from './servers/endpoint.ts';
+import { endReplacedPrimaries } from './servers/evolve-replacements.ts';
 import { evolveDeregistered, evolveServer } from './servers/evolve-servers.ts';
 import { serverOf, serversOf } from './servers/registry.ts';
 import type { MutableState, State } from './state.ts';
@@ -355,6 +356,7 @@ function fire(state: MutableState, { kind, key }: Deadline): Services {
 function touch(state: MutableState, service: string, only?: Endpoint): void {
   updateHolds(state, service, only);
   if (only === undefined || !deferFailoverState(state, service)) updateFailoverState(state, service);
+  endReplacedPrimaries(state, service);
   updateLatencySelection(state, service);
   if (only === undefined) updateStoppedTargets(state, service);
   if (state.configuration?.domains.has(service)) state.changedAt.set(service, state.at);

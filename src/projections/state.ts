@@ -53,7 +53,7 @@ export interface FailoverMemory {
   readonly answered?: string[] | undefined;
   /** The primary: the address that a failover service answers with first while it is healthy; null: none yet. */
   readonly primary: Readonly<Record<Family, string | null>>;
-  /** Time since which another address is answered instead of the primary without replacing it; null: none. */
+  /** Time since which a healthy server waits to take over from the primary; null: none does. */
   readonly takeoverSince: Readonly<Record<Family, number | null>>;
 }
 

@@ -41,7 +41,7 @@ export function statusesOf(state: State, changes: readonly IntentChange[]): Chan
     }
     const key = counting.map(subjectKey).find((each) => suspended.has(each));
     if (key !== undefined) return { status: 'suspended', reason: `${key}: ${suspended.get(key)}` };
-    const primary = counting.find(({ section }) => section === 'primary');
+    const primary = counting.find(({ section, name }) => section === 'primary' && !isTemplate(state, name));
     if (primary !== undefined) return statusOfChoice(state, primary);
     const pending = failing.find(({ change }) => change?.id === id);
     return {
@@ -50,6 +50,9 @@ export function statusesOf(state: State, changes: readonly IntentChange[]): Chan
     };
   });
 }
+
+/** The entry of a wildcard without servers only names the region for later names. */
+const isTemplate = ({ registry }: State, name: string): boolean => name.startsWith('*.') && !registry.has(name);
 
 /** A choice applies once, so it is judged by the present primary. */
 function statusOfChoice(state: State, { name: service, change }: Entry): ChangeStatus {

@@ -13,7 +13,7 @@
  * its primaries.
  *
  * A wildcard stands for itself and the names of clusters that are derived from it. Those that the table rejects stay as they are, and the
- * command is rejected only if all are.
+ * command is rejected only if all are. The entry of the wildcard itself names the region, which later names inherit.
  */
 
 import { groupBy } from '../../base/maps.ts';
@@ -28,14 +28,14 @@ import type { Family } from '../../projections/answers/address-family.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
 import { areFamiliesIndependent } from '../../projections/answers/family-groups.ts';
-import { arePrimariesApart, primariesOfService } from '../../projections/answers/primaries.ts';
+import { arePrimariesApart, leadingAddress, primariesOfService, regionOf } from '../../projections/answers/primaries.ts';
 import { delaysFailback } from '../../projections/answers/primary.ts';
 import { isLeaving, isUsable } from '../../projections/answers/primary-choice.ts';
 import { namesDerivedFrom } from '../../projections/configuration/discovered-domains.ts';
 import { statusText } from '../../projections/explain/statuses.ts';
 import { type Entry, entriesOf, type Subject, wholeEntry } from '../../projections/intent/intent.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
-import { latestPrimaryEntry, serviceOfPrimary, valueOfPrimary } from '../../projections/intent/primary-entries.ts';
+import { chosenPrimaryEntry, latestPrimaryEntry, serviceOfPrimary, valueOfPrimary } from '../../projections/intent/primary-entries.ts';
 import { stateAfter } from '../../projections/preview.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
@@ -60,7 +60,7 @@ export function* primaryEntries({ service, to, reason }: ChoosePrimary, state: C
     'rejected' in choice ? choice : (whyUndone(choice, to, domain, state, after) ?? entryOf(choice, state)),
   );
   const entries = results.filter((result) => 'section' in result);
-  if (entries.length > 0) return entries;
+  if (entries.length > 0) return service.startsWith('*.') ? withRegionOfWildcard(entries, domain, { to, reason }, state) : entries;
   const rejections = results.filter((result) => 'rejected' in result);
   const rejection = rejections.find(({ rejected }) => rejected !== 'unknown-server') ?? (rejections[0] as Rejection);
   return rejections.length === 1 ? rejection : { ...rejection, error: `no name of ${service} can switch. For example, ${rejection.error}` };
@@ -88,6 +88,21 @@ function choiceOf(domain: Domain, to: string, reason: string, state: Configured)
 function entryOf({ data: { service, primaries, reason } }: Choice, state: Configured): IntentEntry {
   const previous = { value: toJson({ primaries: primariesOfService(state, service), reason: 'the primary before a failover' }) };
   return { section: 'primary', name: service, value: toJson({ primaries, reason }), previous };
+}
+
+function withRegionOfWildcard(
+  entries: readonly IntentEntry[],
+  { name, regions }: Domain,
+  { to, reason }: Pick<ChoosePrimary, 'to' | 'reason'>,
+  state: Configured,
+): readonly IntentEntry[] {
+  const [first] = entries as [IntentEntry];
+  const region = regions.includes(to) ? to : regionOf(state, first.name, canonicalAddress(to) ?? to);
+  const earlier = valueOfPrimary(chosenPrimaryEntry(state.intent, name))?.region;
+  const primaries = [{ A: null, AAAA: null }];
+  const own = first.name === name ? first : entryOf({ type: 'primary.chosen', data: { service: name, primaries, reason } }, state);
+  const previous = { value: toJson({ ...valueOfPrimary(own.previous), region: earlier }) };
+  return [...entries.filter((entry) => entry !== own), { ...own, value: toJson({ ...valueOfPrimary(own), region }), previous }];
 }
 
 /** The names of a wildcard, by whether a usable server of the target is their primary now. Undefined: no name is derived from it. */
@@ -177,6 +192,7 @@ export function primaryEffects(subject: Subject, state: Configured, isNew: boole
   const [entry, domain] = [latestPrimaryEntry(state.intent, service), state.configuration.domains.get(service)];
   const value = entry?.section === subject.section ? valueOfPrimary(entry) : undefined;
   if (value === undefined || domain === undefined || !delaysFailback(domain)) return [];
+  if (value.primaries.every((view) => leadingAddress(view) === null)) return [];
   return [{ type: 'primary.chosen', data: { service, primaries: value.primaries, reason: value.reason } }];
 }
 

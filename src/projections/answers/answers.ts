@@ -19,6 +19,7 @@ import type { State } from '../state.ts';
 import { type Family, families } from './address-family.ts';
 import { type Candidate, candidatesByFamily, failoverMemoryOf, type ServiceContext, type Tier } from './candidate-tiers.ts';
 import { type FamilyGroup, familyGroupsOf, type GroupedView, movesOf, plansOf } from './family-groups.ts';
+import { withOnlyPrimary } from './only-primary.ts';
 import { cnameUseOf, mayBeCname, withFallback } from './service-cnames.ts';
 
 /** The answer of a service for one address family. */
@@ -63,7 +64,7 @@ export function answerOf(state: State, service: string): ServiceAnswer | undefin
   const context = contextOf(state, service);
   if (context === undefined) return undefined;
   const { active, domain } = context;
-  const groups = groupsFor(context);
+  const groups = answeringGroups(context);
   const grouped = viewsFor(context, groups);
   const plans = plansOf(grouped, movesOf(state, service));
   const views = grouped.map((view, at) => ({
@@ -119,7 +120,7 @@ function contextOf(state: State, service: string): ServiceContext | undefined {
   return { state, active, domain, added: addedServersOf(state, service, inRegions) };
 }
 
-/** The candidates for the clients of a view; none if the service does not exist. */
+/** The candidates for the clients of a view, by their tiers alone; none if the service does not exist. */
 export function candidatesWithin(state: State, service: string, allowed: ClientView['allowed']): readonly Candidate[] {
   return candidatesIn(groupsWithin(state, service, allowed));
 }
@@ -130,17 +131,21 @@ export function groupsWithin(state: State, service: string, allowed: ClientView[
   return context === undefined ? [] : groupsFor(context, allowed);
 }
 
-/** The same for all views, the default one first. */
+/** Those that routing receives for all views, the default one first. */
 export function groupedViewsOf(state: State, service: string): readonly GroupedView<Candidate>[] {
   const context = contextOf(state, service);
-  return context === undefined ? [] : viewsFor(context, groupsFor(context));
+  return context === undefined ? [] : viewsFor(context, answeringGroups(context));
 }
 
 function viewsFor(context: ServiceContext, unrestricted: readonly FamilyGroup<Candidate>[]): readonly GroupedView<Candidate>[] {
   return clientViewsOf(context.active, context.domain).map((view) => ({
     ...view,
-    groups: view.allowed === undefined ? unrestricted : groupsFor(context, view.allowed),
+    groups: view.allowed === undefined ? unrestricted : answeringGroups(context, view.allowed),
   }));
+}
+
+function answeringGroups(context: ServiceContext, allowed?: readonly string[]): readonly FamilyGroup<Candidate>[] {
+  return withOnlyPrimary(context, groupsFor(context, allowed), failoverMemoryOf(context.state, context.domain.name, allowed));
 }
 
 function candidatesIn(groups: readonly FamilyGroup<Candidate>[]): readonly Candidate[] {

@@ -73,6 +73,8 @@ export interface Candidate extends GroupedCandidate {
    * address.
    */
   readonly servers: readonly [EvaluatedServer, ...EvaluatedServer[]];
+  /** Set if `answers` does not follow from its tier: `only-primary.ts`. */
+  readonly isDecidedByPrimary?: true;
 }
 
 /** Everything that the candidates of a service depend on. */

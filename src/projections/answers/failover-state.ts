@@ -21,7 +21,7 @@ import {
   stoppedAddresses,
 } from './fallback.ts';
 import { areFamiliesIndependent } from './family-groups.ts';
-import { delaysFailback, determinePrimaries } from './primary.ts';
+import { awaitsCheck, delaysFailback, determinePrimaries } from './primary.ts';
 import { applyChoice } from './primary-choice.ts';
 
 /**
@@ -73,6 +73,16 @@ function updateAnswered(state: MutableState, service: string): void {
   state.failoverStates.set(service, { ...known, ...answeredIn(), ...(views !== undefined && { views }) });
 }
 
+/** For a look ahead: the failover state as it will be when the takeovers have waited. */
+export function updateWithoutWait(state: MutableState, service: string): void {
+  updateFailoverState(state, service);
+  const known = state.failoverStates.get(service);
+  if (known === undefined || !awaitsCheck(state, service)) return;
+  const takeoverSince = { A: Number.NEGATIVE_INFINITY, AAAA: Number.NEGATIVE_INFINITY };
+  state.failoverStates.set(service, { ...known, takeoverSince, views: known.views?.map((view) => ({ ...view, takeoverSince })) });
+  updateFailoverState(state, service);
+}
+
 /** Above so many servers, the last healthy addresses follow events about single servers after a delay. */
 const deferredFrom = { servers: 16, delayMs: 100 } as const;
 
@@ -97,7 +107,7 @@ function rememberedFrom(
   domain: Domain,
   answer: Candidates,
   before: FailoverMemory | undefined,
-  allowed: readonly string[] = domain.regions,
+  allowed: readonly string[] | undefined,
 ): FailoverMemory & Pick<FailoverState, 'dueAt'> {
   const results = determinePrimaries(state, answer.candidates, domain, before, allowed);
   return {

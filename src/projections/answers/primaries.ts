@@ -52,7 +52,7 @@ export function leadingAddress(primaries: ViewPrimaries | undefined): string | n
   return primaries?.A ?? primaries?.AAAA ?? null;
 }
 
-function regionOf({ registry }: State, service: string, address: string | null): string | undefined {
+export function regionOf({ registry }: State, service: string, address: string | null): string | undefined {
   for (const server of serversOf(registry, service)) if (server.address === address) return server.region;
   return undefined;
 }

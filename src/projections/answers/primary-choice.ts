@@ -5,7 +5,8 @@
  *     the chosen server is                   primary      the choice
  *     healthy                                that server  ends
  *     taken out by an operator               that server  ends: the next server takes over, as on peers that had the choice earlier
- *     answered, because none is healthy      that server  waits
+ *     answered, or no server is healthy      that server  waits
+ *     absent, and all others have failed     that server  waits
  *     anything else                          unchanged    waits
  */
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
@@ -22,6 +23,14 @@ interface AppliedChoice {
 /** Whether it can be the primary. */
 export function isUsable({ tier, leftAtShare }: Candidate): boolean {
   return tier === 'healthy' && leftAtShare === undefined;
+}
+
+export function isUnchecked({ servers: [{ effectiveStatus }] }: Candidate): boolean {
+  return effectiveStatus.status === 'unknown';
+}
+
+export function mayBeUsable(candidate: Candidate): boolean {
+  return isUsable(candidate) || isUnchecked(candidate);
 }
 
 /** Whether a gradual drain moves clients out of its region. */
@@ -49,9 +58,11 @@ export function applyChoice(
   for (const group of groups) {
     const [leading] = group.flatMap((family) => chosen[family] ?? []);
     const server = candidates.find(({ address }) => address === leading);
-    if (server === undefined) continue;
-    const ends = isUsable(server) || isTakenOut(server);
-    if (!ends && (!server.answers || server.leftAtShare !== undefined)) continue;
+    if (leading === undefined) continue;
+    const ends = server !== undefined && (isUsable(server) || isTakenOut(server));
+    const rivals = candidates.filter(({ family }) => group.includes(family));
+    const isFallback = server === undefined ? !rivals.some(mayBeUsable) : server.answers || !rivals.some(isUsable);
+    if (!ends && (!isFallback || server?.leftAtShare !== undefined)) continue;
     for (const family of group) {
       primary[family] = chosen[family];
       takeoverSince[family] = null;

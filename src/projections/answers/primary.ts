@@ -1,4 +1,7 @@
-/** Determines the primary of a failover service with `failback: manual` or `delay`. `failover-state.ts` remembers it. */
+/**
+ * Determines the primary of a failover service with `failback: manual` or `delay`. `failover-state.ts` remembers it, and with `manual`,
+ * `only-primary.ts` keeps the other servers out of the answers.
+ */
 
 import { durationMs } from '../../base/values/duration.ts';
 import type { DataOf } from '../../events/event.ts';
@@ -6,15 +9,16 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { type ActiveConfiguration, fileOrderIn } from '../configuration/configuration.ts';
 import { earliest } from '../deadlines.ts';
 import { pausedAt } from '../freezes/freezes.ts';
-import { checkIntervalMsOf, thresholdsOf } from '../health/check-settings.ts';
-import { type BackendHealth, healthOf } from '../health/health.ts';
 import { regionsWithIpv4 } from '../routing/available-regions.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
-import type { FailoverMemory, MutableState, State } from '../state.ts';
+import type { MutableState, State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
+import { type PrimaryGroup, type PrimaryMemory, waitForAbsent, withInheritedPrimary } from './absent-primary.ts';
 import { type Family, families, otherFamily } from './address-family.ts';
 import type { Candidate } from './candidate-tiers.ts';
 import { areFamiliesIndependent } from './family-groups.ts';
-import { isUsable } from './primary-choice.ts';
+import { isUnchecked, isUsable } from './primary-choice.ts';
+import { takeoverMsMin, takeoverMsOf, takesOverAtOnce } from './takeover.ts';
 
 /** Whether a recovered server may have to wait before it answers again. */
 export function delaysFailback({ routing_algorithm: algorithm, failback }: Domain): boolean {
@@ -30,32 +34,47 @@ export function evolveChosenPrimary(state: MutableState, { service, primaries }:
   return [service];
 }
 
+type Decisions = Readonly<Record<Family, PrimaryDecision>>;
+
+const noMemory: PrimaryMemory = { primary: { A: null, AAAA: null }, takeoverSince: { A: null, AAAA: null } };
+
+/** `allowed`: the regions of the view; undefined: all. */
+export function determinePrimaries(
+  state: State,
+  all: readonly Candidate[],
+  domain: Domain,
+  before: PrimaryMemory | undefined,
+  allowed: readonly string[] | undefined,
+): Decisions {
+  if (!delaysFailback(domain)) return { A: noPrimary, AAAA: noPrimary };
+  const ofFamilies = (...own: readonly Family[]): Decisions => {
+    const group = { domain, families: own, candidates: all.filter(({ family }) => own.includes(family)), allowed };
+    if (!hasOnePrimary(domain)) return determineGroup(state, group, before ?? noMemory);
+    const memory = withInheritedPrimary(state, group, before ?? noMemory);
+    const wait = waitForAbsent(state, group, memory);
+    if (wait === undefined) return determineGroup(state, group, memory);
+    return { A: { primary: memory.primary.A, ...wait }, AAAA: { primary: memory.primary.AAAA, ...wait } };
+  };
+  const areIndependent = areFamiliesIndependent((state.configuration as ActiveConfiguration).configuration, domain);
+  return areIndependent ? { A: ofFamilies('A').A, AAAA: ofFamilies('AAAA').AAAA } : ofFamilies(...families);
+}
+
 /**
  * The primaries of both families are in one region. The leading addresses of the regions compete for it (`routing/available-regions.ts`),
  * and the other family gets its primary in the region of the winner.
  */
-export function determinePrimaries(
-  state: State,
-  candidates: readonly Candidate[],
-  domain: Domain,
-  before: FailoverMemory | undefined,
-  allowed: readonly string[],
-): Readonly<Record<Family, PrimaryDecision>> {
-  if (!delaysFailback(domain)) return { A: noPrimary, AAAA: noPrimary };
+function determineGroup(state: State, { domain, candidates, allowed = domain.regions }: PrimaryGroup, before: PrimaryMemory): Decisions {
   const ofFamily = (family: Family) => candidates.filter((candidate) => candidate.family === family);
   const within = (among: readonly Candidate[], family: Family) =>
-    determinePrimary(state, among, domain, { primary: before?.primary[family], takeoverSince: before?.takeoverSince[family] }, allowed);
-  if (areFamiliesIndependent((state.configuration as ActiveConfiguration).configuration, domain)) {
-    return { A: within(ofFamily('A'), 'A'), AAAA: within(ofFamily('AAAA'), 'AAAA') };
-  }
+    determinePrimary(state, among, domain, { primary: before.primary[family], takeoverSince: before.takeoverSince[family] }, allowed);
   const withIpv4 = regionsWithIpv4(candidates);
   const orderOf = ({ regions: [region = ''] }: Candidate) => domain.regions.indexOf(region);
   const leading = candidates.filter(({ family, regions }) => family === 'A' || !regions.some((region) => withIpv4.has(region)));
   const isIpv4Out = !leading.some(isUsable) && candidates.some(isUsable);
   const competing = isIpv4Out ? ofFamily('AAAA') : leading.sort((one, other) => orderOf(one) - orderOf(other));
-  const remembered = families.flatMap((family) => candidates.find(({ address }) => address === before?.primary[family]) ?? []);
+  const remembered = families.flatMap((family) => candidates.find(({ address }) => address === before.primary[family]) ?? []);
   const primary = remembered.find((each) => competing.includes(each)) ?? competing.find((each) => sharesRegion(each, remembered[0]));
-  const takeoverSince = before?.takeoverSince[(primary ?? competing[0])?.family ?? 'A'];
+  const takeoverSince = before.takeoverSince[(primary ?? competing[0])?.family ?? 'A'];
   const decision = determinePrimary(state, competing, domain, { primary: primary?.address, takeoverSince }, allowed);
   const winner = competing.find(({ address }) => address === decision.primary);
   const family = (winner ?? competing[0])?.family ?? 'A';
@@ -80,26 +99,16 @@ interface PrimaryDecision {
 const noPrimary: PrimaryDecision = { primary: null, takeoverSince: null, dueAt: null };
 
 /**
- * An unconfirmed takeover becomes final after this time, or after as many checks as a recovery needs if that is
- * longer.
- */
-const takeoverMsMin = 60_000;
-
-/**
- * Determines the primary of a failover service: the server that is answered first while it is healthy. Otherwise the first healthy
- * server in order is answered, and may become the primary by this table. The table depends on observations and not on which check
- * ended first, so overwatches with the same observations agree.
+ * Determines the primary of a failover service. The table depends on observations and not on which check ended first, so overwatches with
+ * the same observations agree.
  *
- *     primary                                        first healthy server                              new primary
- *     healthy                                        any                                               by `failback`, see below
- *     any, with `failover_between: regions`          its region has one                                that one, then by `failback`
- *     any                                            none                                              unchanged
- *     none yet, an earlier DNS name has no address   any                                               none yet
- *     none yet, and no earlier server is unknown     any                                               the first healthy server
- *     overridden, draining, or unhealthy by its agent  any                                             the first healthy server
- *     healthy, its region below `min_healthy_share`  any                                               the first healthy server
- *     unhealthy by health checks                     a check succeeded since, and none failed meanwhile  the first healthy server
- *     unhealthy, stale or unknown                    otherwise: both may have been unreachable         unchanged; after a minute the first healthy server
+ *     primary                                        first healthy server   new primary
+ *     healthy                                        any                    by `failback`, see below
+ *     any, with `failover_between: regions`          its region has one     that one, then by `failback`
+ *     any                                            none                   unchanged
+ *     none yet, an earlier DNS name has no address   any                    none yet; with `manual`, after the wait the first healthy server
+ *     none yet, and no earlier server is unknown     any                    the first healthy server
+ *     not healthy, or that earlier server            any                    the first healthy server, at once or after a wait: `takeover.ts`
  */
 function determinePrimary(
   state: State,
@@ -114,24 +123,20 @@ function determinePrimary(
   if (kept !== undefined) return { ...failBack(state, kept, healthy, domain), takeoverSince: null };
   const unchanged = { ...noPrimary, primary: primary?.address ?? null };
   const [first] = healthy;
-  if (first === undefined || (primary === undefined && followsUnresolvedName(state, domain, first, allowed))) return unchanged;
-  const expected =
-    primary ??
-    candidates.slice(0, candidates.indexOf(first)).find(({ servers: [{ effectiveStatus }] }) => effectiveStatus.status === 'unknown');
+  if (first === undefined) return unchanged;
+  const awaitsName = primary === undefined && followsUnresolvedName(state, domain, first, allowed);
+  if (awaitsName && !hasOnePrimary(domain)) return unchanged;
+  const expected = primary ?? candidates.slice(0, candidates.indexOf(first)).find(isUnchecked);
   const takeoverSince = before.takeoverSince ?? state.at;
-  const dueAt = expected === undefined ? state.at : takeoverSince + takeoverMsOf(state, expected.servers[0].server);
-  if (expected === undefined || dueAt <= state.at || isReplaced(state, expected, first)) return { ...noPrimary, primary: first.address };
+  const dueAt = takeoverSince + takeoverMsOf(state, (expected ?? first).servers[0].server);
+  const isAtOnce = expected === undefined ? !awaitsName : takesOverAtOnce(state, first, expected);
+  if (isAtOnce || dueAt <= state.at) return { ...noPrimary, primary: first.address };
   return { ...unchanged, takeoverSince, dueAt };
 }
 
 /** Between regions, the primary only stands for its region. So another server there replaces it at once, and no client moves. */
 function successorInRegion(primary: Candidate, healthy: readonly Candidate[], domain: Domain): Candidate | undefined {
   return domain.failover_between === 'regions' ? healthy.find((candidate) => sharesRegion(candidate, primary)) : undefined;
-}
-
-function takeoverMsOf(state: State, server: Server): number {
-  const { configuration } = state;
-  return Math.max(takeoverMsMin, (thresholdsOf(configuration, server).success + 2) * checkIntervalMsOf(state, server));
 }
 
 /** Whether the configuration lists a server before this one whose DNS name was never resolved. */
@@ -156,22 +161,7 @@ function followsUnresolvedName(
   });
 }
 
-/** The rows of the table above for a primary that is not healthy. */
-function isReplaced({ health }: State, { servers: [{ server, effectiveStatus }] }: Candidate, by: Candidate): boolean {
-  const { status, decidedBy } = effectiveStatus;
-  if (status === 'stale' || status === 'unknown') return false;
-  if (status !== 'unhealthy' || decidedBy !== 'validation') return true;
-  const failed = healthOf(health, server.service, server.address, server.port) as BackendHealth;
-  if (failed.last.ok) return false;
-  return by.servers.every(({ server: { service, address, port }, effectiveStatus: { decidedBy: decides } }) => {
-    if (decides !== 'validation') return true;
-    const { last, lastPosition, lastFailedAt } = healthOf(health, service, address, port) as BackendHealth;
-    const succeededSince = last.ok && lastPosition > (failed.decidedBy[0] as number);
-    return succeededSince && (lastFailedAt === null || (failed.lastOkAt !== null && lastFailedAt < failed.lastOkAt));
-  });
-}
-
-/** Whether a successful check may make a takeover final although no status changes. */
+/** Whether a takeover waits, which a check may end although no status changes. */
 export function awaitsCheck({ failoverStates }: State, service: string): boolean {
   const failoverState = failoverStates.get(service);
   if (failoverState === undefined) return false;

@@ -223,7 +223,8 @@ function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (ser
   const regions = new Set(healthy.flatMap((candidate) => (candidate.leftAtShare === undefined ? candidate.regions : [])));
   if (domain.routing_algorithm !== 'failover') return ({ region }) => (regions.has(region) ? 'none' : 'failover');
   const places = new Map(candidates.map(({ address }, place) => [address, place]));
-  const selected = healthy.filter((candidate) => isSelected(candidate, answer));
+  // A standby that waits for its takeover counts, because clients fail meanwhile.
+  const selected = healthy.filter((candidate) => isSelected(candidate, answer) || candidate.isDecidedByPrimary);
   const firstOf = (family: Family) => selected.find((candidate) => candidate.family === family) ?? selected[0];
   const first = { A: firstOf('A'), AAAA: firstOf('AAAA') };
   return ({ address, region }) => {

@@ -40,6 +40,7 @@ export function isStandby(candidate: Candidate, answer: ServiceAnswer): boolean 
  *     tier    answers  selected  explanation
  *     none    no       no        excluded
  *     a tier  no       no        excluded: a better rank answers, or an agent or a peer reported its failure
+ *     a tier  no       no        standby: only the primary is answered
  *     a tier  no       yes       active: a shift gives clients to a server with weight 0
  *     a tier  yes      no        standby: the routing algorithm selects others, or its region is below `min_healthy_share`
  *     a tier  yes      yes       active
@@ -62,6 +63,7 @@ export function explainCandidate(candidate: Candidate, answer: ServiceAnswer): s
   // Without a tier of its own, a family follows the other one.
   const deciding = family?.tier === undefined ? families[other] : family;
   if (!candidate.answers && isSelected(candidate, answer)) return `active: ${status}; the target of a shift`;
+  if (candidate.isDecidedByPrimary && !candidate.answers) return `standby: ${status}; only the primary is answered (failback: manual)`;
   if (!candidate.answers) return `excluded: ${status}; ${precedenceText(candidate, deciding)}${withheld}`;
   if (isStandby(candidate, answer) && candidate.leftAtShare !== undefined) {
     const region = candidate.servers[0].server.region;
@@ -71,6 +73,7 @@ export function explainCandidate(candidate: Candidate, answer: ServiceAnswer): s
   }
   if (isStandby(candidate, answer)) return `standby: ${status}; ${algorithm} selected ${selectedText(deciding)}${withheld}`;
   if (candidate.tier === 'healthy') return `active: ${status}`;
+  if (candidate.isDecidedByPrimary) return `active: ${status}; the primary until a healthy standby takes over (failback: manual)`;
   if (candidate.tier === 'unknown' && candidate.servers[0].effectiveStatus.status === 'unhealthy') {
     return `active: ${status}; ${candidate.family === 'A' ? 'IPv4' : 'IPv6'} may be unreachable from this overwatch`;
   }

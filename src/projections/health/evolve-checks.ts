@@ -1,14 +1,17 @@
 /** Applies check results and votes to all affected projections. Each function returns the services whose answers may have changed. */
 
-import type { EventOf } from '../../events/event.ts';
+import { isSame } from '../../base/plain-data.ts';
+import type { DataOf, EventOf } from '../../events/event.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { updateFailoverState } from '../answers/failover-state.ts';
 import { updateLatencySelection } from '../answers/latency-selection.ts';
+import { primariesOfService } from '../answers/primaries.ts';
 import { awaitsCheck } from '../answers/primary.ts';
 import { isUpWithoutAgent } from '../servers/effective-status.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import { evolveFirstCheck } from '../servers/inherited-state.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
+import { replacedPrimariesOf } from '../servers/replaced-servers.ts';
 import type { MutableState, State } from '../state.ts';
 import { thresholdsOf } from './check-settings.ts';
 import { evolveFamilyChecks } from './family-failures.ts';
@@ -20,8 +23,8 @@ import { evolveVotes, hasVantagePoints } from './votes.ts';
 const none: readonly string[] = [];
 
 export function evolveCheckResult(state: MutableState, event: EventOf<'validation.recorded'>): readonly string[] {
-  const { service, address, port } = event.data;
-  const server = serverOf(state.registry, service, address, port);
+  const { service } = event.data;
+  const server = checkedServerOf(state, event.data);
   if (server === undefined) {
     evolveFirstCheck(state, event);
     return none;
@@ -36,13 +39,26 @@ export function evolveCheckResult(state: MutableState, event: EventOf<'validatio
     !state.holds.has(service) && evolveServerLatencies(state.serverLatencies, event, latencySettingsOf(state.configuration, service));
   if (flips) endReplacements(state, service);
   if (flips || confirms || refutes || standingWithoutAgent(state, server) !== before) return [service];
-  if (event.data.ok && awaitsCheck(state, service)) updateFailoverState(state, service);
+  if (awaitsCheck(state, service) && endsWait(state, event.data)) return [service];
   return selectsAgain && updateLatencySelection(state, service) ? [service] : none;
 }
 
+/** Whether the result completes a takeover. A further failure of an unhealthy server cannot, and may be skipped (`routine-results.ts`). */
+function endsWait(state: MutableState, { service, address, port, ok }: DataOf<'validation.recorded'>): boolean {
+  if (!ok && healthOf(state.health, service, address, port)?.status === 'unhealthy') return false;
+  const before = primariesOfService(state, service);
+  updateFailoverState(state, service);
+  return !isSame(before, primariesOfService(state, service));
+}
+
+function checkedServerOf(state: State, { service, address, port }: Pick<Server, 'service' | 'address' | 'port'>): Server | undefined {
+  const isSameServer = (each: Server) => each.address === address && each.port === port;
+  return serverOf(state.registry, service, address, port) ?? replacedPrimariesOf(state, service).find(isSameServer);
+}
+
 export function evolveCheckVotes(state: MutableState, event: EventOf<'vote.recorded'>): readonly string[] {
-  const { service, address, port } = event.data;
-  const server = serverOf(state.registry, service, address, port);
+  const { service } = event.data;
+  const server = checkedServerOf(state, event.data);
   if (server === undefined) return none;
   const before = standingWithoutAgent(state, server);
   const flips = evolveVotes(state.health, event, state.configuration, thresholdsOf(state.configuration, server));

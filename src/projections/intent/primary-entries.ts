@@ -16,6 +16,8 @@ export const primaryValue = z.object({
   ...primaryChosen.data.omit({ service: true }).shape,
   /** The primary that the drain has replaced, if it does not return by itself. */
   from: address.optional(),
+  /** Of a wildcard: the region that was chosen, which later names of clusters inherit. */
+  region: z.string().optional(),
   /** The change of the last choice that the drain had seen. */
   after: z.object({ id: z.string(), version: z.string() }).optional(),
 });

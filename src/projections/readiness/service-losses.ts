@@ -6,7 +6,7 @@
 import { getOrCreate, groupBy } from '../../base/maps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
-import { updateFailoverState } from '../answers/failover-state.ts';
+import { updateWithoutWait } from '../answers/failover-state.ts';
 import { updateLatencySelection } from '../answers/latency-selection.ts';
 import { clientViewFor } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
@@ -165,7 +165,7 @@ function answerWithout(state: State, service: string, lost: readonly Server[]): 
     // Other regions still reply, so the failure is not one of an address family.
     (backends.get(key) as MutableBackendHealth).confirmed = true;
   }
-  updateFailoverState(copy, service);
+  updateWithoutWait(copy, service);
   updateLatencySelection(copy, service);
   return answerOf(copy, service) as ServiceAnswer;
 }

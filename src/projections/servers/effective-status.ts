@@ -55,7 +55,7 @@ import type { State } from '../state.ts';
 import { type AddressDrain, addressDrainName, addressDrainsOn, addressDrainText } from '../traffic-moves/address-drains.ts';
 import { completesAt, drainName, drainOn, drainText, keptShare, type RegionDrain } from '../traffic-moves/traffic-moves.ts';
 import type { Server } from './registry.ts';
-import { isReplacedServer } from './replaced-servers.ts';
+import { isKeptPrimary, isReplacedServer } from './replaced-servers.ts';
 
 export interface EffectiveStatus {
   readonly status: (typeof healthStatuses)[number];
@@ -290,7 +290,8 @@ function byValidation(state: State, server: Server, health: BackendHealth): Effe
 
 /** What a change that has not taken full effect adds to the reason. */
 function changeNote(state: State, server: Server, { last }: BackendHealth): string {
-  if (isReplacedServer(state, server)) return '; removed, and answered until the first check of its successor';
+  if (isReplacedServer(state, server))
+    return `; removed, and answered until ${isKeptPrimary(state, server) ? 'its successor is healthy' : 'the first check of its successor'}`;
   const pending = pendingCheckOf(state.pendingChecks, server);
   if (pending === undefined || pending.error === null || !last.ok) return '';
   return ` its old check, which counts until the new one of ${formatTime(pending.at)} passes; that fails: ${pending.error}`;

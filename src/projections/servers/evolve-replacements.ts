@@ -1,16 +1,17 @@
-/** Keeps a removed server while it has successors that were not checked yet (`replaced-servers.ts`), and forgets it then. */
+/** Keeps a removed server while it has successors to wait for (`replaced-servers.ts`), and forgets it then. */
 
 import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
-import { deferFailoverState } from '../answers/failover-state.ts';
+import { deferFailoverState, updateFailoverState } from '../answers/failover-state.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { forgetHealth, healthOf } from '../health/health.ts';
 import { provesChecks } from '../health/pending-checks.ts';
 import { forgetServerLatency } from '../health/server-latencies.ts';
 import type { MutableState, State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { replaceInFailoverState } from './inherited-state.ts';
 import { type Server, serversOf, sizeOf } from './registry.ts';
-import { isWaitingSuccessor } from './replaced-servers.ts';
+import { isKeptPrimary, isWaitingSuccessor } from './replaced-servers.ts';
 
 /** Of a service, with the successors: each event searches them. */
 const serversMax = 1_000;
@@ -30,11 +31,13 @@ function isServing(state: State, server: Server): boolean {
 /** After a server was removed from the registry. Other agents and DNS names have rules of their own. */
 export function keepOrForget(state: MutableState, removed: Server): void {
   const { service, address, port, agent, dnsName } = removed;
-  const replaced = { ...removed, updatedAt: state.at };
-  const mayBeKept = isOfCluster(removed) || (agent === undefined && dnsName === undefined);
+  // The messages of an agent update only the services of registered servers, so checks alone decide about a kept primary.
+  const isPrimary = isKeptPrimary(state, removed);
+  const replaced = { ...removed, agent: isPrimary ? undefined : agent, updatedAt: state.at };
+  const mayBeKept = isPrimary || isOfCluster(removed) || (agent === undefined && dnsName === undefined);
   const isHealthy = mayBeKept && healthOf(state.health, service, address, port)?.status === 'healthy';
   if (isHealthy && hasWaitingSuccessor(state, replaced)) store(state, service, [...(state.replacedServers.get(service) ?? []), replaced]);
-  else forget(state, removed);
+  else forget(state, replaced);
   endReplacements(state, service);
 }
 
@@ -43,19 +46,27 @@ export function endReplacements(state: MutableState, service: string, hasEnded =
   const all = state.replacedServers.get(service);
   if (all === undefined) return false;
   const ended = new Set(all.filter(hasEnded));
+  if (ended.size === 0) return false;
   store(
     state,
     service,
     all.filter((server) => !ended.has(server)),
   );
   for (const server of ended) forget(state, server);
-  return ended.size > 0;
+  return true;
 }
 
-/** Servers that were replaced together have the same successors. */
+/** After the failover state was updated: a replaced primary ends when another server has taken over. */
+export function endReplacedPrimaries(state: MutableState, service: string): void {
+  if (!state.replacedServers.has(service) || !hasOnePrimary(state.configuration?.domains.get(service))) return;
+  if (endReplacements(state, service)) updateFailoverState(state, service);
+}
+
+/** Servers that were replaced together have the same successors, except for a primary. */
 function withoutSuccessor(state: State): (replaced: Server) => boolean {
   let last: { readonly server: Server; readonly hasEnded: boolean } | undefined;
   return (server) => {
+    if (isKeptPrimary(state, server)) return !hasWaitingSuccessor(state, server);
     const { region, updatedAt, address } = last?.server ?? {};
     const isAlike = region === server.region && updatedAt === server.updatedAt && familyOf(address ?? '') === familyOf(server.address);
     if (last === undefined || !isAlike) last = { server, hasEnded: !hasWaitingSuccessor(state, server) };

@@ -4,33 +4,47 @@
  *
  *     other servers of the address family      new primary                             addresses that were healthy last
  *     of the same DNS name                     the first healthy or unchecked one      all of them
- *     of the same region                       the first healthy or unchecked one      the unchecked ones
- *     none of these                            none yet                                -
+ *     of the same region                       the same, those of the change first     the unchecked ones
+ *     none of these                            none yet; `manual`: unchanged           -
  */
 import type { EventOf } from '../../events/event.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { candidatesWithin } from '../answers/answers.ts';
-import type { Candidate } from '../answers/candidate-tiers.ts';
+import { leadingAddress, primariesOfService } from '../answers/primaries.ts';
+import { isUnchecked } from '../answers/primary-choice.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
-import type { FailoverMemory, MutableState, State } from '../state.ts';
+import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { endpointText } from './endpoint.ts';
 import { type Server, serversOf } from './registry.ts';
 
-/** Must be called after the server was removed from the registry, and before the failover state is updated. */
+/** Must be called after the server was removed from the registry, and before the failover state is updated. Its `updatedAt` is that time. */
 export function replaceInFailoverState(state: MutableState, removed: Server): void {
   const { service } = removed;
   const before = state.failoverStates.get(service);
   if (before === undefined) return;
   const views = before.views?.map((view) => ({ ...view, ...replacedIn(state, view, removed, view.allowed) }));
-  state.failoverStates.set(service, { ...before, ...replacedIn(state, before, removed), ...(views !== undefined && { views }) });
+  const after = { ...before, ...replacedIn(state, before, removed), ...(views !== undefined && { views }) };
+  state.failoverStates.set(service, { ...after, ...choiceDuringChange(state, removed) });
+}
+
+/**
+ * A change removes its servers one by one, and each would pass the primary to the next. As a choice for that moment, the first one
+ * is the primary again if no server remains that could take over.
+ */
+function choiceDuringChange(state: State, { service, address }: Server): Pick<FailoverState, 'choice'> {
+  if (!hasOnePrimary(state.configuration?.domains.get(service)) || state.failoverStates.get(service)?.choice !== undefined) return {};
+  const primaries = primariesOfService(state, service);
+  const isGone = ![...serversOf(state.registry, service)].some((server) => server.address === address);
+  return isGone && primaries.some((view) => leadingAddress(view) === address) ? { choice: { primaries, until: state.at + 1 } } : {};
 }
 
 /** The changed part of the memory. */
 function replacedIn(
   state: State,
-  { primary, lastHealthy }: FailoverMemory,
-  { service, address, region, dnsName }: Server,
+  { primary, takeoverSince, lastHealthy }: FailoverMemory,
+  { service, address, region, dnsName, updatedAt }: Server,
   allowed?: readonly string[],
 ): Partial<FailoverMemory> {
   const family = familyOf(address);
@@ -41,17 +55,15 @@ function replacedIn(
   if (others.some((candidate) => candidate.address === address)) return {};
   const ofName = others.filter(({ servers }) => dnsName !== undefined && servers.some(({ server }) => server.dnsName === dnsName));
   const inRegion = others.filter(({ servers }) => servers.some(({ server }) => server.region === region));
-  const successor = [...ofName, ...inRegion].find((candidate) => candidate.tier === 'healthy' || isUnchecked(candidate));
+  const added = inRegion.filter(({ servers }) => servers.some(({ server }) => server.registeredAt >= updatedAt));
+  const successor = [...ofName, ...added, ...inRegion].find((candidate) => candidate.tier === 'healthy' || isUnchecked(candidate));
+  const next = successor?.address ?? (hasOnePrimary(state.configuration?.domains.get(service)) ? address : null);
   const replacements = ofName.length > 0 ? ofName : inRegion.filter(isUnchecked);
   const remaining = [...lastHealthy[family], ...replacements.map((candidate) => candidate.address)].filter((other) => other !== address);
   return {
-    ...(primary[family] === address && { primary: { ...primary, [family]: successor?.address ?? null } }),
+    ...(primary[family] === address && { primary: { ...primary, [family]: next }, takeoverSince: { ...takeoverSince, [family]: null } }),
     ...(wasLastHealthy && { lastHealthy: { ...lastHealthy, [family]: [...new Set(remaining)] } }),
   };
-}
-
-function isUnchecked({ servers: [{ effectiveStatus }] }: Candidate): boolean {
-  return effectiveStatus.status === 'unknown';
 }
 
 /** The address of a DNS name in this service that has been healthy for the longest time; undefined: none is healthy. */

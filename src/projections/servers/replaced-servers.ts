@@ -3,18 +3,35 @@
  * Otherwise the name would fail over meanwhile. The same always applies to the load balancer of a cluster, whose addresses may rotate.
  * Successors are the servers that the same change adds to its service, region and address
  * family. The replaced server is not in the registry any more, so it is not checked, and commands do not see it.
+ *
+ * A failover cannot be taken back with `failback: manual`. So such a primary is still checked, and stays until its successors are healthy,
+ * including those that correct a first attempt, or until another server takes over.
  */
 import { isOfCluster } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { healthOf } from '../health/health.ts';
 import type { State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import type { Server } from './registry.ts';
 
-export function isWaitingSuccessor({ health }: State, server: Server, replaced: Server): boolean {
+export function isWaitingSuccessor(state: State, server: Server, replaced: Server): boolean {
   const { service, address, port, region, registeredAt } = server;
-  if (registeredAt !== replaced.updatedAt || region !== replaced.region) return false;
+  if (registeredAt < replaced.updatedAt || region !== replaced.region || familyOf(address) !== familyOf(replaced.address)) return false;
   if (isOfCluster(replaced) ? server.agent !== replaced.agent : server.source === 'agent') return false;
-  return familyOf(address) === familyOf(replaced.address) && healthOf(health, service, address, port) === undefined;
+  const health = healthOf(state.health, service, address, port);
+  return isKeptPrimary(state, replaced) ? health?.status !== 'healthy' : health === undefined && registeredAt === replaced.updatedAt;
+}
+
+/** Whether the server stays by the rule for primaries if it is replaced. Agents and DNS names replace their servers by themselves. */
+export function isKeptPrimary({ configuration, failoverStates }: State, { service, address, source, dnsName }: Server): boolean {
+  const known = hasOnePrimary(configuration?.domains.get(service)) ? failoverStates.get(service) : undefined;
+  if (known === undefined || source === 'agent' || dnsName !== undefined) return false;
+  return [known, ...(known.views ?? [])].some(({ primary }) => primary[familyOf(address)] === address);
+}
+
+export function replacedPrimariesOf(state: State, service: string): readonly Server[] {
+  if (!hasOnePrimary(state.configuration?.domains.get(service))) return [];
+  return state.replacedServers.get(service)?.filter((server) => isKeptPrimary(state, server)) ?? [];
 }
 
 export function isReplacedServer({ replacedServers }: State, server: Server): boolean {
@@ -29,12 +46,13 @@ export function withReplacedServers(state: State, service: string, inOrder: Serv
   const replaced = state.replacedServers.get(service);
   if (replaced === undefined) return inOrder;
   const addresses = new Set(replaced.map(({ address }) => address));
-  const times = new Set(replaced.map(({ updatedAt }) => updatedAt));
+  const since = replaced.reduce((earliest, { updatedAt }) => Math.min(earliest, updatedAt), Number.POSITIVE_INFINITY);
   let unplaced = replaced;
   return inOrder.flatMap((server) => {
-    if (!times.has(server.registeredAt) || healthOf(state.health, service, server.address, server.port) !== undefined) return [server];
+    if (server.registeredAt < since || healthOf(state.health, service, server.address, server.port)?.status === 'healthy') return [server];
     const before = unplaced.filter((each) => isWaitingSuccessor(state, server, each));
     if (before.length > 0) unplaced = unplaced.filter((each) => !isWaitingSuccessor(state, server, each));
-    return addresses.has(server.address) ? before : [...before, server];
+    const isHidden = addresses.has(server.address) && replaced.some((each) => isWaitingSuccessor(state, server, each));
+    return isHidden ? before : [...before, server];
   });
 }

@@ -10,6 +10,7 @@ import type { Logger } from '../../../platform/logger.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import { healthOf } from '../../../projections/health/health.ts';
 import { serversIn } from '../../../projections/servers/registry.ts';
+import { replacedPrimariesOf } from '../../../projections/servers/replaced-servers.ts';
 import type { State } from '../../../projections/state.ts';
 import type { ActiveSecrets } from '../../configuration/reload/reload.ts';
 import type { Probes } from '../../probes.ts';
@@ -129,7 +130,23 @@ const serversPerMs = 50;
 export function afterServersChanged(assign: () => void, { state }: Pick<Engine, 'state'>, clock: Clock): Listener {
   let isDue = false;
   let awaitsProofs = false;
-  return ({ cause }) => {
+  /** The services whose replaced primary is checked. No event marks the end of that. */
+  const withReplaced = new Set<string>();
+  function assignSoon(): void {
+    if (isDue) return;
+    isDue = true;
+    queueMicrotask(() => {
+      isDue = false;
+      assign();
+    });
+  }
+  return ({ cause, services }) => {
+    if (withReplaced.size > 0 || state.replacedServers.size > 0) {
+      for (const service of services) {
+        if (replacedPrimariesOf(state, service).length > 0) withReplaced.add(service);
+        else if (withReplaced.delete(service)) assignSoon();
+      }
+    }
     if (isDue || !('event' in cause)) return;
     const { type, data } = cause.event;
     if (type === 'check.tried' && data.error === null && !awaitsProofs) {
@@ -139,12 +156,7 @@ export function afterServersChanged(assign: () => void, { state }: Pick<Engine, 
         assign();
       });
     }
-    if (!changesConfiguration(cause.event) && !type.startsWith('server.') && type !== 'check.forced') return;
-    isDue = true;
-    queueMicrotask(() => {
-      isDue = false;
-      assign();
-    });
+    if (changesConfiguration(cause.event) || type.startsWith('server.') || type === 'check.forced') assignSoon();
   };
 }
 

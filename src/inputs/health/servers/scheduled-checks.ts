@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
 import { checkSettingsOf, isValidationEnabled, type RequestSettings, retrySettingsOf } from '../../../projections/health/check-settings.ts';
 import { type Server, type ServersOfService, serversOf } from '../../../projections/servers/registry.ts';
+import { replacedPrimariesOf } from '../../../projections/servers/replaced-servers.ts';
 import type { State } from '../../../projections/state.ts';
 import { targetOf } from '../checks/combined-check.ts';
 import type { ScheduledCheck } from '../shared-checks.ts';
@@ -33,6 +34,8 @@ export function validationTargets(state: State, secrets: () => ReadonlyMap<strin
       if (servers instanceof Map) for (const server of servers.values()) targets.push(ofServer(cache, server, build));
       else targets.push(...ofList(cache, service, servers, () => Array.from(serversOf(registry, service), build)));
     }
+    for (const service of state.replacedServers.keys())
+      for (const server of replacedPrimariesOf(state, service)) targets.push(ofServer(cache, server, build));
     return withOldChecks(targets, values);
   };
 }

@@ -3,6 +3,7 @@
 import type { Check } from '../../../inputs/health/check.ts';
 import { createCapacityWarning, loadOfScheduled } from '../../../inputs/health/scheduling/capacity.ts';
 import { afterServersChanged, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
+import { standbyChecks } from '../../../inputs/health/servers/standby-checks.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import { reportLateChecks } from '../../late-checks.ts';
@@ -37,6 +38,7 @@ export function setupChecks(node: Node): ServerChecks {
     logger.warn({ remedy: 'set guards.prove_checks to true, or to false to end this warning' }, 'new health checks apply untried');
   const isReady = createHealthReadiness({ engine, clock: world.clock, targets });
   node.onChange(afterServersChanged(assign, engine, world.clock));
+  node.onChange(standbyChecks(engine, world.clock, checker.checkNow));
   node.onReload((applied) => {
     if (applied) reloadFiles();
   });

@@ -36,7 +36,7 @@ describe('a choice', () => {
     const [fra, ams] = [overwatch(), overwatch('ams')];
     fra.execute(failover('us'));
     ams.mergeFrom(fra.state);
-    ams.record(...failing(b));
+    ams.record(...failing(b), ...up(a));
     assert.equal(answered(ams), a);
     ams.record(...up(a, b));
     assert.deepEqual([ams.mergeFrom(fra.state), ams.execute({ kind: 'resumeIntent' })], [[], []]);
@@ -93,7 +93,7 @@ describe('a peer that does not find the target healthy', () => {
 
   it('fails over meanwhile', () => {
     const ams = receiving(...failing(c), ...up(a, b));
-    ams.record(...failing(a));
+    ams.record(...failing(a), ...up(b));
     assert.equal(answered(ams), b);
   });
 

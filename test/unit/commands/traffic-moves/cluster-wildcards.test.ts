@@ -100,6 +100,20 @@ describe('the failover of a wildcard', () => {
     assert.deepEqual(primaries(node), [a]);
   });
 
+  it('is inherited by later names, whichever cluster reports first, until it is undone', () => {
+    const node = inBoth(manual);
+    node.execute(failover('us', { service: apps }));
+    const appears = (name) => {
+      node.report('eu', { name });
+      node.wait(5_000);
+      node.report('us', { name, addresses: [b] });
+      return primaryOf(node, name);
+    };
+    assert.equal(appears(blog), b);
+    node.undo();
+    assert.equal(appears('wiki.apps.example.com'), a);
+  });
+
   it('leaves a name without a usable server there, and reports it', () => {
     const node = inBoth(manual, [shop, blog]);
     node.report('us', { name: blog, addresses: [b], draining: 'no endpoint' });

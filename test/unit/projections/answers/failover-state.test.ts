@@ -122,7 +122,7 @@ describe('failover service', () => {
     ['auto: the first becomes the primary immediately', auto, at(5_000), a],
     ['manual: the second remains the primary', manual, at(5_000), b],
     ['manual: the second remains the primary without a time limit', manual, at(9_000_000), b],
-    ['manual: the first becomes the primary when the second fails', manual, at(6_000, ...failing(b)), a],
+    ['manual: the first becomes the primary when the second fails', manual, at(6_000, ...failing(b), ...up(a)), a],
     ['manual: the first becomes the primary when the second drains', manual, at(6_000, overridden(b, 'drain')), a],
     ['manual: the first remains the primary when that drain ends', manual, at(6_000, overridden(b, 'drain'), cleared(b)), a],
     ['delay: the second remains the primary at first', delay, at(5_000), b],
@@ -242,8 +242,8 @@ describe('failover service', () => {
       }
     });
 
-    it('returns the second while the first is unhealthy', () => {
-      answers({ tier: 'healthy', A: [b] }, running, outage, at(5_000, ...recovers(b)));
+    it('returns the first while the second waits for its takeover', () => {
+      answers({ tier: 'unhealthy', A: [a] }, running, outage, at(5_000, ...recovers(b)));
     });
   });
 
@@ -376,7 +376,7 @@ describe('failover between regions, after a failover to the second region', () =
       answers({ tier: 'healthy', A: [c] }, ...failedOver(failback), at(6_000, overridden(b, 'drain')));
     });
     it(`${failback}: leaves the region with its last server`, () => {
-      answers({ tier: 'healthy', A: [a] }, ...failedOver(failback), at(6_000, ...failing(b), ...failing(c)));
+      answers({ tier: 'healthy', A: [a] }, ...failedOver(failback), at(6_000, ...failing(b), ...failing(c), ...up(a)));
     });
   }
 

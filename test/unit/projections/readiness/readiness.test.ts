@@ -45,7 +45,7 @@ describe('shares of us and asia without eu', () => {
       const before = structuredClone({ health: state.health, failoverStates: state.failoverStates });
       const predicted = serviceLossesOf(state, app)?.losses.find(({ region }) => region === 'eu')?.flows;
       assert.deepEqual({ health: state.health, failoverStates: state.failoverStates }, before);
-      const failed = healthyFleet(words, ...events, ...failing(a), ...failing(a6));
+      const failed = healthyFleet(words, ...events, ...failing(a), ...failing(a6), checked(b, 'ok'));
       assert.deepEqual(predicted, flowsOf(answerOf(failed, app) as never, 'eu'));
     });
   }

@@ -80,7 +80,7 @@ describe('replacing the primary', () => {
       it(`${name} does not move clients after the first check: ${failback}`, () => {
         const state = initialState();
         run(state, ...steps);
-        assert.deepEqual(answeredAt(state).A, [backup], 'until then the backup answers');
+        assert.deepEqual(answeredAt(state).A, [failback === 'manual' ? next : backup], 'until the first check');
         run(state, [checked(next, 'ok')]);
         assert.deepEqual(answeredAt(state).A, [next]);
       });

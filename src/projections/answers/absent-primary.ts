@@ -1,0 +1,87 @@
+/**
+ * With `failback: manual`, the primary belongs to the name, also while it is none of its servers. A name without a primary inherits one:
+ * that of its other clients, its last choice, or a server in the region that was chosen for its wildcard, whichever of these two is later.
+ *
+ *     the primary                                              a healthy server                          result
+ *     was removed, or is inherited and not registered yet      none                                      it stays the primary
+ *     the same                                                 is new, and agents added it               wait: the primary may follow
+ *     none yet, and the region of the wildcard has no server   is new                                    wait
+ *     none yet, and an IPv4 server is not checked yet          is new, and none has IPv4                 wait
+ *     any of these                                             any other, or the wait is over            `primary.ts` selects one
+ */
+
+import type { Domain } from '../../events/settings/domains.ts';
+import { viewKey } from '../clients/client-views.ts';
+import { derivedFrom } from '../configuration/discovered-domains.ts';
+import { chosenPrimaryEntry, latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
+import type { FailoverMemory, State } from '../state.ts';
+import type { Family } from './address-family.ts';
+import type { Candidate } from './candidate-tiers.ts';
+import { isUnchecked, isUsable } from './primary-choice.ts';
+import { takeoverMsOf } from './takeover.ts';
+
+export type PrimaryMemory = Pick<FailoverMemory, 'primary' | 'takeoverSince'>;
+
+/** The candidates of the families that have their primaries in one region, for the clients of one view. */
+export interface PrimaryGroup {
+  readonly domain: Domain;
+  readonly families: readonly Family[];
+  readonly candidates: readonly Candidate[];
+  /** Undefined: all regions. */
+  readonly allowed: readonly string[] | undefined;
+}
+
+export function withInheritedPrimary(state: State, group: PrimaryGroup, memory: PrimaryMemory): PrimaryMemory {
+  return group.families.some((family) => memory.primary[family] !== null)
+    ? memory
+    : { ...memory, primary: inheritedPrimary(state, group, memory) ?? memory.primary };
+}
+
+function inheritedPrimary(state: State, group: PrimaryGroup, memory: PrimaryMemory): PrimaryMemory['primary'] | undefined {
+  const { domain, candidates, allowed } = group;
+  const ofOthers = allowed && state.failoverStates.get(domain.name)?.primary;
+  if (candidates.some(({ address, family }) => address === ofOthers?.[family])) return ofOthers;
+  const region = regionOfWildcard(state, group);
+  if (region === undefined) {
+    // A name that gets `failback: manual` while it is answered keeps its server.
+    const chosen = candidates.some(isUsable) ? undefined : valueOfPrimary(latestPrimaryEntry(state.intent, domain.name));
+    const view = chosen?.primaries.find((each) => viewKey(each.allowed) === viewKey(allowed));
+    return view && { A: view.A, AAAA: view.AAAA };
+  }
+  if (!isUndecided(state, group, memory)) return undefined;
+  const firstOf = (family: Family) => candidates.find((each) => each.family === family && each.regions.includes(region))?.address ?? null;
+  return { A: firstOf('A'), AAAA: firstOf('AAAA') };
+}
+
+function regionOfWildcard({ discovered, intent }: State, { domain, allowed }: PrimaryGroup): string | undefined {
+  const wildcard = derivedFrom(discovered, domain.name);
+  const entry = wildcard === undefined ? undefined : chosenPrimaryEntry(intent, wildcard);
+  if (entry === undefined || entry.change.version <= (latestPrimaryEntry(intent, domain.name)?.change.version ?? '')) return undefined;
+  const region = valueOfPrimary(entry)?.region;
+  return region !== undefined && domain.regions.includes(region) && (allowed?.includes(region) ?? true) ? region : undefined;
+}
+
+/** Whether a wait has begun, or no server has been healthy until now. */
+function isUndecided({ at }: State, { families, candidates }: PrimaryGroup, { takeoverSince }: PrimaryMemory): boolean {
+  return families.some((family) => takeoverSince[family] !== null) || candidates.every((each) => !isUsable(each) || each.since === at);
+}
+
+/** Implements the table above. Undefined: its last row applies, or none. Otherwise the primary stays as it is. */
+export function waitForAbsent(
+  state: State,
+  group: PrimaryGroup,
+  memory: PrimaryMemory,
+): { readonly takeoverSince: number | null; readonly dueAt: number | null } | undefined {
+  const { families, candidates } = group;
+  const named = families.flatMap((family) => memory.primary[family] ?? []);
+  if (candidates.some(({ address }) => named.includes(address))) return undefined;
+  const first = candidates.find(isUsable);
+  if (first === undefined) return { takeoverSince: null, dueAt: null };
+  const [{ server }] = first.servers;
+  const awaitsIpv4 = first.family === 'AAAA' && candidates.some((each) => each.family === 'A' && isUnchecked(each));
+  const mayFollow = named.length > 0 ? server.source === 'agent' : awaitsIpv4 || regionOfWildcard(state, group) !== undefined;
+  if (!mayFollow || !isUndecided(state, group, memory)) return undefined;
+  const [takeoverSince = state.at] = families.flatMap((family) => memory.takeoverSince[family] ?? []);
+  const dueAt = takeoverSince + takeoverMsOf(state, server);
+  return dueAt > state.at ? { takeoverSince, dueAt } : undefined;
+}

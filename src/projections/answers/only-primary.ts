@@ -1,0 +1,100 @@
+/**
+ * With `failback: manual`, clients must not write to a server that they will leave again without a command. So the tiers decide only while
+ * the primary is healthy or taken out, and a standby is answered only once it has become the primary (`primary.ts`):
+ *
+ *     the primary                     a standby                   `when_all_unhealthy`   answered
+ *     is healthy, drained or down     any                         any                    by the tiers
+ *     is not healthy                  waits for its takeover      any                    the primary
+ *     is stale or unknown             is not healthy              any                    the primary
+ *     is unhealthy                    is not healthy              last_healthy, all      the primary, if the tiers answer at all
+ *     is unhealthy                    is not healthy              servfail, nodata       nothing
+ *     is none of the servers (yet)    waits for its takeover      any                    an earlier server that is not checked yet, or nothing
+ *     is none of the servers (yet)    is not healthy              any                    by the tiers
+ *
+ * With `failover_between: regions`, the primary stands for its region. An unconfirmed container, and a server that an agent added before
+ * its first successful check, are never answered. Neither is an unhealthy primary beside a healthy one of the other family, unless it waits.
+ */
+
+import { isUnconfirmed } from '../agents/container-servers.ts';
+import { fallbackPolicyOf } from '../configuration/configuration.ts';
+import type { State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
+import type { PrimaryMemory } from './absent-primary.ts';
+import { type Family, families, otherFamily } from './address-family.ts';
+import type { Candidate, ServiceContext } from './candidate-tiers.ts';
+import { ranks } from './fallback.ts';
+import type { FamilyGroup } from './family-groups.ts';
+import { isUnchecked, isUsable, mayBeUsable } from './primary-choice.ts';
+
+type Groups = readonly FamilyGroup<Candidate>[];
+
+/** Implements the table above, for the groups of one view. */
+export function withOnlyPrimary(context: ServiceContext, groups: Groups, memory: PrimaryMemory | undefined): Groups {
+  if (memory === undefined || !hasOnePrimary(context.domain)) return groups;
+  const primaries = groups.flatMap(({ candidates }) => candidates.filter(({ address, family }) => address === memory.primary[family]));
+  if (primaries.every(isUsable) && families.every((family) => memory.takeoverSince[family] === null)) return groups;
+  const working = new Set(primaries.filter(isUsable).map(({ family }) => family));
+  return groups.map((group) => {
+    const answered = answeredOf(context, group.candidates, memory, working);
+    return answered === undefined ? group : { ...group, candidates: group.candidates.map((each) => marked(each, answered.has(each))) };
+  });
+}
+
+/** Undefined: the tiers decide. `working`: the families whose primary is healthy. */
+function answeredOf(
+  { state, active, domain }: ServiceContext,
+  candidates: readonly Candidate[],
+  { primary, takeoverSince }: PrimaryMemory,
+  working: ReadonlySet<Family>,
+): ReadonlySet<Candidate> | undefined {
+  const isWaiting = candidates.some(({ family }) => takeoverSince[family] !== null);
+  const isPrimary = ({ address, family }: Candidate) => address === primary[family];
+  const leader = candidates.find(isPrimary) ?? (isWaiting ? awaitedAmong(candidates) : undefined);
+  if (leader === undefined) return isWaiting ? new Set() : undefined;
+  const isInRegion = ({ regions }: Candidate) => regions.some((region) => leader.regions.includes(region));
+  const inRegion = candidates.filter(isInRegion);
+  const placeOf = (family: Family) => {
+    const own = inRegion.filter((each) => each.family === family);
+    const named = domain.failover_between === 'regions' ? [] : own.filter((each) => each === leader || isPrimary(each));
+    return (named.length > 0 ? named : own).filter((each) => !isOut(each));
+  };
+  if (placeOf(leader.family).length === 0) return undefined;
+  const returnsUnhealthy = ['last_healthy', 'all'].includes(fallbackPolicyOf(active.configuration, domain));
+  const isNeeded = isWaiting || (returnsUnhealthy && candidates.some(({ answers }) => answers));
+  const answeredIn = (family: Family): readonly Candidate[] => {
+    const place = placeOf(family);
+    const answering = inRegion.filter((each) => each.family === family && each.answers);
+    if (place.length === 0 || place.some(({ answers }) => answers)) return answering;
+    const best = place.reduce((least, { tierRank }) => Math.min(least, tierRank), Number.POSITIVE_INFINITY);
+    if (best < ranks.none) return place.filter(({ tierRank }) => tierRank === best);
+    const mustAnswer = takeoverSince[family] !== null || (isNeeded && !working.has(otherFamily(family)));
+    return mustAnswer ? place.filter((each) => isPrimary(each) && isProven(state, each)) : [];
+  };
+  const answered = families.flatMap(answeredIn);
+  // Clients of a healthy primary may still overflow into other regions.
+  return new Set(isUsable(leader) ? [...answered, ...candidates.filter((each) => each.answers && !isInRegion(each))] : answered);
+}
+
+/** At a first start: the server that the first healthy one waits for. */
+function awaitedAmong(candidates: readonly Candidate[]): Candidate | undefined {
+  const first = candidates.find(mayBeUsable);
+  return first !== undefined && isUnchecked(first) ? first : undefined;
+}
+
+/** Whether something other than a failure keeps it out of the answers. */
+function isOut({ servers }: Candidate): boolean {
+  return servers.some(({ server, effectiveStatus: { status, decidedBy } }) => {
+    if (status === 'unhealthy') return decidedBy !== 'validation' && decidedBy !== 'agent-claim';
+    return status === 'draining' || server.weight === 0;
+  });
+}
+
+function isProven(state: State, { servers }: Candidate): boolean {
+  return servers.every(({ server, awaitsFirstCheck }) => !awaitsFirstCheck && !isUnconfirmed(state, server));
+}
+
+function marked(candidate: Candidate, answers: boolean): Candidate {
+  if (candidate.answers === answers) return candidate;
+  const tier = answers && candidate.tier === undefined ? { tier: 'unhealthy' as const, tierRank: ranks.failed } : {};
+  return { ...candidate, ...tier, answers, isDecidedByPrimary: true };
+}
