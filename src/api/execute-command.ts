@@ -7,28 +7,21 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { type Command, type CommandEnvelope, isRejection, type Rejection, type Sender } from '../commands/command.ts';
 import { zoneWarnings } from '../commands/configuration/zone-warnings.ts';
-import { movedPrimaries } from '../commands/primaries/implied-primaries.ts';
+import { movedPrimaries, type NotedPrimaries, notePrimaries } from '../commands/primaries/moved-primaries.ts';
 import { shiftWarnings } from '../commands/traffic-moves/shift-warnings.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { Event, NewEvent } from '../events/event.ts';
+import type { Event } from '../events/event.ts';
 import type { IntentChange } from '../events/intent/intent.ts';
 import { encodeFamilies } from '../history/encode-answers.ts';
-import { failoverTarget } from '../projections/answers/primaries.ts';
 import { isAssertion } from '../projections/intent/assertions.ts';
 import { type AnswerChange, isSeen } from '../projections/preview.ts';
-import type { State } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 import type { Identity } from './http/authentication.ts';
 import { staysOnNode } from './http/compatibility.ts';
 import { rejectionError } from './http/errors.ts';
 import { permitted } from './http/token-limits.ts';
-import {
-  type answerChangeSchema,
-  type dryRunSchema,
-  movedPrimariesMax,
-  reasonText,
-  type SharedChange,
-} from './operations/command-fields.ts';
+import { encodeMovedPrimaries } from './moved-primaries.ts';
+import { type answerChangeSchema, type dryRunSchema, reasonText, type SharedChange } from './operations/command-fields.ts';
 import type { RouteContext } from './route-context.ts';
 import { encodeZoneWarnings } from './zone-warnings.ts';
 
@@ -70,6 +63,7 @@ export async function executeChange(
     return { ...(await executeCommand(engine, envelope)), change: undefined };
   await sharing.caughtUp;
   const before = { ...engine.state };
+  const primaries = primariesBefore(envelope.command, engine);
   const reason = reasonText.safeParse(Object(request.body).reason ?? Object(request.query).reason).data;
   const outcome = await executeCommand(engine, { ...envelope, origin: sharing.origin, ...(reason !== undefined && { reason }) });
   const recorded = changesIn(outcome.events.at(-1)).find(
@@ -79,7 +73,7 @@ export async function executeChange(
   // A removal is what the command asked for, and has no remedy now.
   const warnings = zoneWarnings(envelope.command, outcome.events, before, recentQueries).filter(({ kind }) => kind !== 'removed-name');
   const gradual = outcome.events.filter((event) => completed(event) !== event);
-  const moved = encodeMovedPrimaries(recorded?.entries ?? [], gradual, engine.state);
+  const moved = encodeMovedPrimaries(movedPrimaries(primaries, engine.state, gradual, recorded?.entries));
   const change = recorded && {
     id: recorded.id,
     overwatches: [...(await sharing.confirm(recorded))],
@@ -129,7 +123,7 @@ export async function executeBoundedDryRun(
   const dryRun = {
     events: outcome.newEvents.map(({ type, data, cause }) => ({ type, data, ...(cause !== undefined && { cause }) })),
     ...encodeZoneWarnings([...shiftWarnings(outcome.newEvents, engine.state), ...warnings]),
-    ...encodeMovedPrimaries([], outcome.newEvents, engine.state),
+    ...encodeMovedPrimaries(movedPrimaries(primariesBefore(envelope.command, engine), engine.state, outcome.newEvents)),
     changes: changes.map(encodeChange),
     ...(shift !== undefined && {
       shift: { moved: rounded(shift.moved), moved_at_least: rounded(shift.movedAtLeast), queries: shift.queries, seconds: shift.seconds },
@@ -140,15 +134,9 @@ export async function executeBoundedDryRun(
   return { dryRun, changed };
 }
 
-function encodeMovedPrimaries(
-  entries: IntentChange['entries'],
-  pending: readonly NewEvent[],
-  state: State,
-): Pick<SharedChange, 'moved_primaries' | 'moved_primaries_omitted'> {
-  const moved = movedPrimaries(entries, pending, state);
-  if (moved.length === 0) return {};
-  const listed = moved.slice(0, movedPrimariesMax).map((each) => ({ ...each, return_to: failoverTarget(state, each.service, each.from) }));
-  return { moved_primaries: listed, ...(moved.length > listed.length && { moved_primaries_omitted: moved.length - listed.length }) };
+/** A failover needs no warning: the move is what it asks for. */
+function primariesBefore({ kind }: Command, { state }: Engine): NotedPrimaries {
+  return kind === 'choosePrimary' ? new Map() : notePrimaries(state);
 }
 
 /** Those that clients see. */

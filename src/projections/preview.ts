@@ -43,7 +43,11 @@ export function isSeen({ before, after }: AnswerChange): boolean {
 }
 
 /** The services that the events affect, and a state after the events for these alone. It is valid until `state` changes. */
-export function stateAfter(state: State, events: readonly NewEvent[]): { readonly services: readonly string[]; readonly after: State } {
+export function stateAfter(
+  state: State,
+  events: readonly NewEvent[],
+  { keepsReplaced = false } = {},
+): { readonly services: readonly string[]; readonly after: State } {
   const services = affectedServices(state, events);
   if (services.length === 0) return { services, after: state };
   const changesIntent = events.some(({ type }) => type === 'configuration.applied' || type.startsWith('intent.'));
@@ -53,7 +57,7 @@ export function stateAfter(state: State, events: readonly NewEvent[]): { readonl
     evolve(copy, { node: '', v: 0, ...event, position: copy.position + 1, at: copy.at } as Event);
   }
   // A preview shows where a replacement leads.
-  for (const service of [...copy.replacedServers.keys()]) {
+  for (const service of keepsReplaced ? [] : [...copy.replacedServers.keys()]) {
     if (copy.replacedServers.get(service) === state.replacedServers.get(service)) continue;
     endReplacements(copy, service, () => true);
     updateFailoverState(copy, service);

@@ -1,14 +1,16 @@
 /** The primaries of failover services in words. */
-import type { z } from 'zod';
-import type { movedPrimaryFields } from '../../api/operations/command-fields.ts';
+import { groupBy } from '../../base/maps.ts';
 import { counted } from '../../projections/problems/words.ts';
 import type { ServiceAnswers } from '../client/answers.ts';
+import type { DryRun } from '../client/node-api.ts';
 import { momentOf, plain } from '../terminal/table.ts';
 
 export type ShownPrimary = NonNullable<ServiceAnswers['primary']>;
 
-interface MovedPrimaries {
-  readonly moved_primaries?: z.output<typeof movedPrimaryFields.moved_primaries>;
+type MovedPrimary = NonNullable<DryRun['moved_primaries']>[number];
+
+export interface MovedPrimaries {
+  readonly moved_primaries?: readonly MovedPrimary[] | undefined;
   readonly moved_primaries_omitted?: number | undefined;
 }
 
@@ -36,25 +38,43 @@ export function choiceLines(primary: ShownPrimary | undefined): readonly string[
   return [plain(`  primary ${primaryText(primary)}, chosen${by} on ${node} at ${momentOf(at)} (change ${change}): ${reason}`)];
 }
 
-/** One sentence for any number of names. */
-export function movedPrimariesNotes({ moved_primaries: moved = [], moved_primaries_omitted: omitted = 0 }: MovedPrimaries): string[] {
-  const [first] = moved;
-  if (first === undefined) return [];
+/** For `--json`. */
+export function movedPrimariesIn({ moved_primaries, moved_primaries_omitted }: MovedPrimaries): MovedPrimaries {
+  return { moved_primaries, moved_primaries_omitted };
+}
+
+/** What has to happen before a failover can return the primary. */
+const beforeReturn: Readonly<Record<string, string>> = {
+  drain: 'After the drain, return',
+  removal: 'After adding the server again, return',
+  replacement: 'After adding the server again, return',
+  failback: 'After setting failback: manual again, return',
+};
+
+/** Each note once: nodes agree unless their primaries differ. */
+export function movedPrimariesNotes(...responses: readonly MovedPrimaries[]): string[] {
+  const notes = responses.flatMap(({ moved_primaries: moved = [], moved_primaries_omitted: omitted = 0 }) =>
+    // Earlier releases report only drains.
+    Array.from(
+      groupBy(moved, ({ cause = 'drain' }) => [cause]),
+      ([cause, alike], index) => movedText(cause, alike, index === 0 ? omitted : 0),
+    ),
+  );
+  return [...new Set(notes)];
+}
+
+/** One note for any number of names. */
+function movedText(cause: string, moved: readonly MovedPrimary[], omitted: number): string {
+  const { service, from, to, return_to: target } = moved[0] as MovedPrimary;
   const count = moved.length + omitted;
-  if (count === 1) {
-    const { service, from, to, return_to: target } = first;
-    const command = `opengslb failover ${service} --to ${target}`;
-    return [
-      `the primary of ${service} moves from ${from} to ${to}, and stays there (failback: manual). After the drain, return it with "${command}"`,
-    ];
-  }
-  const names = moved.slice(0, namedMax).map(({ service }) => service);
+  const when = cause === 'replacement' ? ` when ${count === 1 ? 'that is' : 'their successors are'} healthy` : '';
+  const why = cause === 'failback' ? ', without failback: manual' : `, and ${count === 1 ? 'stays' : 'stay'} there (failback: manual)`;
+  const advice = beforeReturn[cause] ?? 'Return';
+  const example = `"opengslb failover ${service} --to ${target}"`;
+  if (count === 1) return `the primary of ${service} moves from ${from} to ${to}${when}${why}. ${advice} it with ${example}`;
+  const names = moved.slice(0, namedMax).map((each) => each.service);
   const listed = `${names.join(', ')}${count > namedMax ? ` and ${count - namedMax} more, which --json lists` : ''}`;
-  const isOneTarget = moved.every(({ return_to: target }) => target === first.return_to);
-  const command = isOneTarget
-    ? `"opengslb failover NAME --to ${first.return_to}"`
-    : `a command such as "opengslb failover ${first.service} --to ${first.return_to}"`;
-  return [
-    `the primaries of ${count} names move, and stay there (failback: manual): ${listed}. After the drain, return each with ${command}`,
-  ];
+  const isOneTarget = moved.every((each) => each.return_to === target);
+  const command = isOneTarget ? `"opengslb failover NAME --to ${target}"` : `a command such as ${example}`;
+  return `the primaries of ${count} names move${when}${why}: ${listed}. ${advice} each with ${command}`;
 }

@@ -20,7 +20,7 @@ import type { NodeError } from '../client/node-error.ts';
 import { withPeers } from '../client/peers.ts';
 import { type Acceptance, confirmationReader } from '../comparison/confirmations.ts';
 import { clientSettings } from '../contexts/settings.ts';
-import { movedPrimariesNotes } from '../drains/primary-text.ts';
+import { movedPrimariesIn, movedPrimariesNotes } from '../drains/primary-text.ts';
 import type { Io } from '../io.ts';
 import { style } from './colours.ts';
 import { laterLines } from './compatibility.ts';
@@ -134,7 +134,8 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
   const results = outcomes.map((outcome) => (outcome.ok ? { ...where(outcome), result: outcome.value } : failed(outcome)));
   const told = accepted.find(({ receipt }) => receipt?.change)?.receipt?.change;
   const [ofZones, trial] = [zoneWarningsIn(told ?? {}), told?.trial];
-  const moved = { moved_primaries: told?.moved_primaries, moved_primaries_omitted: told?.moved_primaries_omitted };
+  // A node that had received the change from a peer has seen no move.
+  const moved = movedPrimariesIn(accepted.find(({ receipt }) => receipt?.change?.moved_primaries)?.receipt?.change ?? {});
   const details = {
     key,
     results,
@@ -256,7 +257,7 @@ function showPreview<Preview extends DryRun>(
     io,
     outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : [])),
   );
-  new Set(outcomes.flatMap((outcome) => (outcome.ok ? movedPrimariesNotes(outcome.value) : []))).forEach((note) => void warn(io, note));
+  for (const note of movedPrimariesNotes(...outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : [])))) warn(io, note);
   failIfAny(outcomes);
 }
 

@@ -13,7 +13,7 @@
  */
 
 import { isSame } from '../../base/plain-data.ts';
-import { runSteps, type Steps } from '../../base/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import { affects, type NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
@@ -29,19 +29,10 @@ import {
   impliedSubject,
   latestPrimaryEntry,
   type PrimaryValue,
-  serviceOfPrimary,
   valueOfPrimary,
 } from '../../projections/intent/primary-entries.ts';
 import { affectedServices, stateAfter } from '../../projections/preview.ts';
 import type { State } from '../../projections/state.ts';
-import { completed } from '../../projections/traffic-moves/traffic-moves.ts';
-
-/** A primary that a drain replaces, and that does not return by itself. */
-export interface MovedPrimary {
-  readonly service: string;
-  readonly from: string;
-  readonly to: string;
-}
 
 /** `events`: those of an operator's command. One service per step. */
 export function* impliedPrimaries(events: readonly NewEvent[], state: State): Steps<readonly IntentEntry[]> {
@@ -55,16 +46,6 @@ export function* impliedPrimaries(events: readonly NewEvent[], state: State): St
     if (value !== undefined) entries.push({ ...impliedSubject(service), value: toJson(value) });
   }
   return entries;
-}
-
-/** By the entries of a change, and by what its events will still cause: all of it in a dry run, or the last step of a gradual drain. */
-export function movedPrimaries(entries: readonly IntentEntry[], pending: readonly NewEvent[], state: State): readonly MovedPrimary[] {
-  return [...entries, ...runSteps(impliedPrimaries(pending.map(completed), state))].flatMap((entry) => {
-    const service = serviceOfPrimary(entry);
-    const value = service === undefined ? undefined : valueOfPrimary(entry);
-    const to = leadingAddress(value?.primaries[0]);
-    return service === undefined || value?.from === undefined || to === null ? [] : [{ service, from: value.from, to }];
-  });
 }
 
 /** A change of the configuration drains nothing, and its preview is expensive. */

@@ -8,7 +8,7 @@ import { webhook } from '../../../events/settings/monitor-node.ts';
 import { region } from '../../../events/settings/regions.ts';
 import { zone } from '../../../events/settings/zones.ts';
 import { apiLimits } from '../../http/limits.ts';
-import { changeFields, commandHeaders, commandQuery, dryRunSchema, zoneWarningFields } from '../command-fields.ts';
+import { changeFields, commandHeaders, commandQuery, dryRunSchema, movedPrimaryFields, zoneWarningFields } from '../command-fields.ts';
 import { flag } from '../fields.ts';
 import { operation } from '../operation.ts';
 import { changeSchema } from '../peers/changes.ts';
@@ -46,6 +46,7 @@ const answer = z.strictObject({
   repeated: z.boolean().describe('Whether the request was executed before.'),
   ...changeFields,
   ...zoneWarningFields,
+  ...movedPrimaryFields,
 });
 
 export const applyConfiguration = operation({

@@ -2,7 +2,14 @@
 
 import { z } from 'zod';
 import { later } from '../../../base/compatibility/response-marks.ts';
-import { commandHeaders, reasonText, requireReasonWithForce, trialSchema, zoneWarningFields } from '../command-fields.ts';
+import {
+  commandHeaders,
+  movedPrimaryFields,
+  reasonText,
+  requireReasonWithForce,
+  trialSchema,
+  zoneWarningFields,
+} from '../command-fields.ts';
 import { flag } from '../fields.ts';
 import { operation } from '../operation.ts';
 
@@ -27,6 +34,7 @@ export const reloadFile = operation({
         [],
       ),
       ...zoneWarningFields,
+      ...movedPrimaryFields,
       restart_required: z.array(z.string()).describe('Changed settings that require a restart.'),
       environment_variables: z
         .array(z.string())

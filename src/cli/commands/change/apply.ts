@@ -8,6 +8,7 @@ import { subjectKey } from '../../../projections/intent/intent.ts';
 import { type NodeClient, yes } from '../../client/client.ts';
 import { NodeError } from '../../client/node-error.ts';
 import type { ApplyRequest } from '../../client/plan-file.ts';
+import { movedPrimariesIn, movedPrimariesNotes } from '../../drains/primary-text.ts';
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
@@ -168,9 +169,10 @@ async function dryRun(io: Io, path: string | undefined, source: Source, flags: A
   }
   const rejected = rejection && { reason: rejection.reason, message: rejection.message, remedy: rejection.remedy };
   const saved = flags.savePlan === undefined ? '' : `; the plan is in ${flags.savePlan}`;
-  if (flags.json) printJson(io, { dry_run: true, ...fieldsOf(plan, source), ...zoneWarningsIn(plan), rejected });
+  if (flags.json) printJson(io, { dry_run: true, ...fieldsOf(plan, source), ...zoneWarningsIn(plan), ...movedPrimariesIn(plan), rejected });
   else io.stdout.write(`${planText(io, plan)}\n${style.dim(`dry run: nothing was applied${saved}`)}\n`);
   warnOfZones(io, [plan]);
+  for (const note of movedPrimariesNotes(plan)) warn(io, note);
   warnOf(io, plan, 'its changes are not in this comparison');
   if (flags.check && plan.differences.some(isDrift)) {
     if (rejection !== undefined) warn(io, `apply would be rejected: ${rejection.message}`);

@@ -3,6 +3,7 @@
 import type { Command } from 'commander';
 import { reloadFile } from '../../../api/operations/configuration/reload.ts';
 import { yes } from '../../client/client.ts';
+import { type MovedPrimaries, movedPrimariesIn, movedPrimariesNotes } from '../../drains/primary-text.ts';
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason, warnOfTrial } from '../../terminal/change.ts';
 import { commandWith, warn, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -24,11 +25,12 @@ async function reload(io: Io, { reason, ...flags }: ReloadFlags): Promise<void> 
   const { force = false } = flags;
   requireReason(force, reason);
   const variables = new Set<string>();
-  const responses: ZoneWarnings[] = [];
+  const responses: (ZoneWarnings & MovedPrimaries)[] = [];
   await applyToNodes(io, flags, {
     summary: {
       get fields() {
-        return zoneWarningsIn(responses.find((each) => each.zone_warnings) ?? {});
+        const moved = movedPrimariesIn(responses.find((each) => each.moved_primaries) ?? {});
+        return { ...zoneWarningsIn(responses.find((each) => each.zone_warnings) ?? {}), ...moved };
       },
     },
     apply: async (client, key) => {
@@ -43,5 +45,6 @@ async function reload(io: Io, { reason, ...flags }: ReloadFlags): Promise<void> 
     },
   });
   warnOfZones(io, responses);
+  for (const note of movedPrimariesNotes(...responses)) warn(io, note);
   if (variables.size > 0) warn(io, `environment variables keep their values until a restart: ${[...variables].join(', ')}`);
 }

@@ -8,6 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deserialize } from 'node:v8';
 import { isRejection, type Origin, type Sender } from '../../../commands/command.ts';
 import { type ZoneWarning, zoneWarnings } from '../../../commands/configuration/zone-warnings.ts';
+import { type MovedPrimary, movedPrimaries, notePrimaries } from '../../../commands/primaries/moved-primaries.ts';
 import { shiftWarnings } from '../../../commands/traffic-moves/shift-warnings.ts';
 import type { RegionTrial } from '../../../commands/trial/trial-report.ts';
 import type { Engine } from '../../../engine/engine.ts';
@@ -41,6 +42,7 @@ export type ReloadOutcome =
       readonly position: number | null;
       readonly replaced: readonly string[];
       readonly ofZones?: readonly ZoneWarning[];
+      readonly moved?: readonly MovedPrimary[];
       readonly trial?: readonly RegionTrial[];
     } & KeptValues)
   | { readonly applied: false; readonly error: string; readonly remedy: string };
@@ -95,6 +97,7 @@ export function createReload(host: Host, options: ReloadOptions): Reload {
     secrets.current = new Map([...before, ...prepared.secrets]);
     const command = { kind: 'applyConfiguration', configuration, checkedDigest: digest, encoded, force } as const;
     const previous = { ...engine.state };
+    const primaries = notePrimaries(engine.state);
     const outcome = await engine.execute({ ...sender, ...(origin && { origin }), command });
     // A repeated command changes nothing, so another configuration may be active.
     secrets.current = isRejection(outcome) || outcome.repeated ? before : prepared.secrets;
@@ -105,6 +108,8 @@ export function createReload(host: Host, options: ReloadOptions): Reload {
     ];
     logZoneWarnings(logger, ofZones);
     const replaced = replacedIn(outcome.events);
+    const moved = movedPrimaries(primaries, engine.state);
+    if (moved.length > 0) logger.warn({ count: moved.length, primaries: moved.slice(0, 10) }, 'reload moves primaries');
     return {
       applied: true,
       position: outcome.events.at(-1)?.position ?? null,
@@ -112,6 +117,7 @@ export function createReload(host: Host, options: ReloadOptions): Reload {
       needRestart,
       variables,
       ...(ofZones.length > 0 && { ofZones }),
+      ...(moved.length > 0 && { moved }),
       ...(outcome.trial !== undefined && { trial: outcome.trial }),
     };
   };

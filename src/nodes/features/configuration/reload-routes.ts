@@ -4,6 +4,7 @@ import { senderOf } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
+import { encodeMovedPrimaries } from '../../../api/moved-primaries.ts';
 import { reloadFile } from '../../../api/operations/configuration/reload.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
@@ -22,6 +23,7 @@ export function configurationRoutes(api: Api, { reload, logger }: RouteContext):
       position,
       replaced_changes: [...replaced],
       ...encodeZoneWarnings(outcome.ofZones ?? []),
+      ...encodeMovedPrimaries(outcome.moved ?? []),
       restart_required: [...needRestart],
       environment_variables: [...variables],
       ...(trial !== undefined && { trial: [...trial] }),

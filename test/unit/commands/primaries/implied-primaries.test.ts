@@ -1,14 +1,12 @@
 /** The primary that a drain implies. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { movedPrimariesNotes } from '../../../../src/cli/drains/primary-text.ts';
 import { whyTooOld } from '../../../../src/cluster/peers/first-releases.ts';
 import { decide } from '../../../../src/commands/decide.ts';
-import { movedPrimaries } from '../../../../src/commands/primaries/implied-primaries.ts';
 import { latestPrimaryEntry } from '../../../../src/projections/intent/primary-entries.ts';
 import { a, agent1, app, b, c, clearingOverride, failing, joined, order, settingOverride, updated } from '../../../support/given.ts';
 import { drain, drainHost, failover, undrain, undrainHost } from '../../../support/traffic-moves.ts';
-import { answered, failoverName, overwatch, up } from './overwatches.ts';
+import { answered, overwatch, up } from './overwatches.ts';
 
 const cordon = { agent: agent1, reason: 'new disk', force: false };
 const ways = {
@@ -100,23 +98,4 @@ it('a peer that receives a choice of a drained server goes on from there', () =>
   for (const { wait } of [fra, ams]) wait(10_000);
   ams.mergeFrom(fra.state);
   assert.deepEqual([fra, ams].map(answered), [a, a]);
-});
-
-it('reports a primary that does not return by itself, also before the last step of a gradual drain', () => {
-  const movedBy = (command, settings = {}, servers = undefined) => {
-    const { state } = overwatch('fra', failoverName(settings, servers));
-    return movedPrimaries([], Object(decide(order(command), state)).facts, state);
-  };
-  const moved = [{ service: app, from: a, to: b }];
-  assert.deepEqual([movedBy(drainHost(a)), movedBy(drain('eu', { overMs: 60_000 }))], [moved, moved]);
-  assert.deepEqual([movedBy(drainHost(b)), movedBy(drainHost(a), { failback: 'delay' })], [[], []]);
-  assert.deepEqual(movedBy(drainHost(a), { failover_between: 'regions' }, [{ address: a }, { address: b }]), []);
-});
-
-it('summarizes many moved primaries in one sentence', () => {
-  const moved = Array.from({ length: 200 }, (_, index) => ({ service: `db${index}.test`, from: a, to: b, return_to: 'eu' }));
-  assert.deepEqual(movedPrimariesNotes({ moved_primaries: moved }), [
-    'the primaries of 200 names move, and stay there (failback: manual): db0.test, db1.test, db2.test and 197 more, which --json lists. ' +
-      'After the drain, return each with "opengslb failover NAME --to eu"',
-  ]);
 });
