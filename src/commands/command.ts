@@ -308,6 +308,8 @@ export interface MergeIntent {
   /** The peer that sent them. */
   readonly from: string;
   readonly changes: readonly IntentChange[];
+  /** Whether entries that this node has already replace its copies, which end at a wrong time. Default: false. */
+  readonly correctsExpiries?: boolean;
   /** See `assertionsIn`. */
   readonly unrecorded?: ReadonlyMap<string, number> | undefined;
 }
@@ -381,6 +383,8 @@ export interface Origin {
   readonly node: string;
   /** 12 random hex digits, new at every start, so that a restored node repeats no version. */
   readonly id: string;
+  /** How far event time is ahead of the right time. The engine sets it for each command. Default: 0. */
+  readonly aheadMs?: number;
 }
 
 export interface Rejection {

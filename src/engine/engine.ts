@@ -19,6 +19,7 @@ import { runSteps, type Steps } from '../base/steps.ts';
 import type { Command, CommandEnvelope, Rejection } from '../commands/command.ts';
 import type { TriedEnvelope, Untried } from '../commands/trial/trial.ts';
 import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
+import { eventTimeAheadMs } from '../platform/clock.ts';
 import type { Time } from '../platform/host/time.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { changesNothing } from '../projections/health/repetition.ts';
@@ -114,8 +115,10 @@ export function createEngine(
     if (disk.error !== undefined && !mayBuffer) return Promise.resolve(unavailableRejection(disk.error));
     if (commands.length() >= queuedCommandsMax) return Promise.resolve(tooMany(queuedCommandsMax));
     observations.queueHeld();
+    const origin = envelope.origin && { ...envelope.origin, aheadMs: eventTimeAheadMs(world.clock) };
+    const timed = origin === undefined ? envelope : { ...envelope, origin };
     return new Promise((settle) => {
-      commands.add({ envelope, after: observations.appended() + observations.length(), mayBuffer, settle });
+      commands.add({ envelope: timed, after: observations.appended() + observations.length(), mayBuffer, settle });
       loop.wake();
     });
   }

@@ -30,6 +30,8 @@ const limits = {
   confirmAfterMs: dayMs,
   /** Clocks that are closer agree. */
   differenceMsMax: 3_600_000,
+  /** For the order of changes, clocks that are closer agree. */
+  orderMsMax: 60_000,
   /** A shorter downtime is believed. */
   restartMsMax: 600_000,
   checkEveryMs: 60_000,
@@ -72,6 +74,8 @@ export function createGuardedClock(
   let cancelForgetting = (): void => {};
   /** The time of each other machine, and when it was received, by the monotonic clock. */
   const others = new Map<string, { readonly time: number; readonly at: number }>();
+  /** When another machine last showed both the system time and event time. */
+  let agreed: { readonly time: number; readonly at: number } | undefined;
   const listeners: (() => void)[] = [];
   const notify = (): void => listeners.forEach((listener) => void listener());
 
@@ -89,6 +93,7 @@ export function createGuardedClock(
     },
   });
   const agrees = (time: number): boolean => Math.abs(time - wall()) <= limits.differenceMsMax;
+  const isClose = (time: number): boolean => Math.abs(time - wall()) <= limits.orderMsMax;
 
   function forgetOthersUntil(until: number): void {
     for (const [machine, { at }] of others) if (at <= until) others.delete(machine);
@@ -121,6 +126,11 @@ export function createGuardedClock(
       const times = Array.from(others.values(), ({ time, at }) => time + Math.round(monotonic() - at));
       return possibleTimes({ system: wall(), event, others: times, differenceMsMax: limits.differenceMsMax, leapMsMax });
     },
+    timeBeforeStep() {
+      if (agreed === undefined || monotonic() - agreed.at > limits.confirmAfterMs) return undefined;
+      const time = agreed.time + Math.round(monotonic() - agreed.at);
+      return isClose(time) ? undefined : time;
+    },
     onChange: (listener) => void listeners.push(listener),
     isPlausible: () => isConfirmed || agrees(clock.now()),
     resumedAt: () => Math.min(resumption.get(), clock.now()),
@@ -130,6 +140,7 @@ export function createGuardedClock(
       const isNews = before === undefined || Math.abs(before.time + monotonic() - before.at - time) > limits.differenceMsMax;
       const isChange = !isConfirmed && (isNews || agrees(time));
       others.set(machine, { time, at: monotonic() });
+      if (isClose(time)) agreed = isClose(now) ? { time: wall(), at: monotonic() } : undefined;
       if (agrees(time)) isConfirmed = true;
       else doubtedAt = now;
       catchUpIfSafe();

@@ -19,7 +19,9 @@ export interface Clock {
 export interface ClockTrust {
   /** The times that may be right, the likeliest first. Only the system time if a machine or a day has confirmed it since its last step. */
   possibleTimes(eventTime: number): readonly number[];
-  /** The listener is called when they may have changed, except by a step. */
+  /** The time as it was before a step of the system clock that no other machine has followed; undefined: there is no such step. */
+  timeBeforeStep(): number | undefined;
+  /** The listener is called when the possible times may have changed, except by a step. */
   onChange(listener: () => void): void;
   /** Whether it is confirmed, or event time agrees with it. Only then may it confirm that of another node. */
   isPlausible(): boolean;
@@ -44,6 +46,7 @@ const slewMax = 0.01;
 const stepMs = 1_000;
 /** A timer that fires later than this was delayed by a process stall, not by normal load. */
 const stallMs = 1_000;
+const readingMsMax = 10;
 const checkIntervalMs = 500;
 
 /** Expected and actual time of the wall clock. */
@@ -134,6 +137,13 @@ export function systemClock(time: Time, options: SystemClockOptions = {}): Syste
 export function likelyNow(clock: Clock): number {
   const times = clock.trust?.possibleTimes(clock.now()) ?? [];
   return times[0] ?? clock.systemNow();
+}
+
+/** The difference between event time and the time that orders changes. Event time stays ahead after a start with a wrong clock. */
+export function eventTimeAheadMs(clock: Clock): number {
+  const aheadMs = clock.now() - (clock.trust?.timeBeforeStep() ?? likelyNow(clock));
+  // The two clocks are read one after the other.
+  return Math.abs(aheadMs) <= readingMsMax ? 0 : aheadMs;
 }
 
 /** How far event timestamps are ahead of the system clock, in whole seconds: they always differ by a little. */

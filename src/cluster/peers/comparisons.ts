@@ -22,6 +22,8 @@ interface ComparisonParts {
   readonly digests: IntentDigests;
   /** Returns the changes with the times of this node. */
   readonly merge: (from: string, received: readonly IntentChange[]) => Promise<readonly IntentChange[]>;
+  /** See `expiries.ts`. */
+  readonly checkExpiries: (peer: Peer, name: string, peerNow: number) => Promise<void>;
   /** Takes the place of a comparison with an outdated peer. */
   readonly fetchCommands: (peer: Peer) => Promise<void> | undefined;
   /** Called when a peer responds, also an outdated one. */
@@ -40,16 +42,17 @@ export interface Comparisons {
 }
 
 export function createComparisons(parts: ComparisonParts): Comparisons {
-  const { clock, node, links, digests, merge, fetchCommands, onResponse, onSynced } = parts;
+  const { clock, node, links, digests, merge, checkExpiries, fetchCommands, onResponse, onSynced } = parts;
   const rounds = new Map<Peer, Promise<boolean>>();
   /** Until then the peer fetches and merges by itself, and a transfer from here would double its work. */
   const fetchingUntil = new WeakMap<Peer, number>();
 
   async function synchronize(peer: Peer): Promise<void> {
     const response = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
-    const { node: name, version, now, doubted, buckets, writable, data = 'complete' } = response;
+    const { node: name, version, now, doubted, shifted, buckets, writable, data = 'complete' } = response;
     // Before the merge, whose times count from event time.
     if (!doubted) clock.trust?.compare(now, name);
+    const respondedAt = clock.now();
     links.succeeded(peer, {
       name,
       version,
@@ -60,6 +63,7 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
     const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));
     if (differing.length > bucketCount / 2 && clock.now() < (fetchingUntil.get(peer) ?? 0)) return;
     if (differing.length > 0) await transfer(peer, name, differing);
+    if (!doubted && !shifted) await checkExpiries(peer, name, now + clock.now() - respondedAt);
     links.succeeded(peer, { syncedAt: clock.now(), isLogWritable: writable ?? true });
     onSynced(peer, data);
   }

@@ -22,6 +22,7 @@ import {
   type Propagation,
   unlessLate,
 } from './confirmations.ts';
+import { createExpiryCheck, hasRightEventTime } from './expiries.ts';
 import { createIntentDigests, type IntentDigests } from './intent-digests.ts';
 import { type ChangeStatus, compare, exchangeLimits, pull, push, toWire } from './intent-protocol.ts';
 import { mergeReceived } from './merge-received.ts';
@@ -88,6 +89,7 @@ export function createExchange(given: ExchangeParts): Exchange {
     links,
     digests,
     merge: (from, changes) => mergeReceived(parts, from, changes),
+    checkExpiries: createExpiryCheck(engine, clock),
     fetchCommands: (peer) => upgrade?.fetchCommands(peer),
     onResponse: () => onResponse(),
     onSynced: (peer, status) => parts.recovery?.synced(peer, status),
@@ -181,7 +183,15 @@ function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDiges
     onCompare(peer);
     const data = parts.recovery?.status() ?? 'complete';
     const doubted = clock.trust?.isPlausible() === false;
-    const own = { node, version, now: clock.systemNow(), doubted, data, writable: engine.logError === undefined };
+    const own = {
+      node,
+      version,
+      now: clock.systemNow(),
+      doubted,
+      shifted: !hasRightEventTime(clock),
+      data,
+      writable: engine.logError === undefined,
+    };
     return { ...own, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
   });
   serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));

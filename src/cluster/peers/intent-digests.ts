@@ -23,6 +23,8 @@ export interface IntentDigests {
 const hashOf = (text: string): number => createHash('sha256').update(text).digest().readUIntBE(0, 6);
 const sumOf = (hashes: readonly number[]): number => hashes.reduce((sum, hash) => (sum + hash) % modulus, 0);
 
+export const bucketOf = (subject: Subject): number => hashOf(subjectKey(subject)) % bucketCount;
+
 /** Nothing is computed before the first use, so a node without peers pays nothing. */
 export function createIntentDigests(intent: Intent): IntentDigests {
   const sums = new Array<number>(bucketCount).fill(0);
@@ -33,7 +35,7 @@ export function createIntentDigests(intent: Intent): IntentDigests {
     const subject = { section, name };
     if (!isUsed || !isShared(subject)) return;
     const key = subjectKey(subject);
-    const bucket = hashOf(key) % bucketCount;
+    const bucket = bucketOf(subject);
     const hashOfEntry = ({ setting = '', change, superseded }: Entry) => hashOf(`${key} ${setting} ${change.version} ${!superseded}`);
     const hash = sumOf(entriesOf(intent, subject).map(hashOfEntry));
     sums[bucket] = sumOf([sums[bucket] ?? 0, hash, modulus - (hashes[bucket]?.get(key)?.hash ?? 0)]);

@@ -51,7 +51,7 @@ function operation<Request, Response>(path: string, request: z.ZodType<Request>,
 
 /**
  * The response has the digests of all buckets if its own digest differs. `now`: the system clock. `doubted`: it is not plausible.
- * Earlier releases send no `data` and no `writable`, which is about the log.
+ * `writable`: its log. `shifted`: its event time is wrong. Earlier releases send neither, and no `data`.
  */
 export const compare = operation(
   '/v1/intent/compare',
@@ -63,6 +63,7 @@ export const compare = operation(
     doubted: z.boolean().optional(),
     buckets: z.array(z.int()).length(bucketCount).optional(),
     data: z.enum(dataStatuses).optional(),
+    shifted: z.boolean().optional(),
     writable: z.boolean().optional(),
   }),
   smallBytesMax,

@@ -12,8 +12,10 @@ import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import { type ActiveConfiguration, namesOf } from '../../projections/configuration/configuration.ts';
 import { ownerOfSet } from '../../projections/configuration/record-sets.ts';
 import { hasAppliedForm, isRestored, markedOrigin } from '../../projections/intent/change-kinds.ts';
+import { timeOfChange } from '../../projections/intent/change-time.ts';
 import {
   allEntries,
+  correctsExpiry,
   entriesIn,
   entriesOf,
   isNewTo,
@@ -55,7 +57,10 @@ export function* changeEvent(
   const withFiles = yield* mapInSteps(entries, (entry) => withSeenFile(entry, state));
   const serials = serialEntries(entries, state);
   yield;
-  const version = versionOf(nextTime(state), originOf(entries, command, origin));
+  const time = timeOfChange(entries, state, state.at - (origin.aheadMs ?? 0));
+  // This process may have used a time that is not after all others, and two changes must never have one version.
+  const id = time > state.history.clock ? origin.id : changeId(`${origin.id} ${state.position}`, undefined);
+  const version = versionOf(time, originOf(entries, command, id));
   const change: IntentChange = {
     id: changeId(version, request),
     version,
@@ -70,7 +75,7 @@ export function* changeEvent(
   return { type: 'intent.changed', data: { change } };
 }
 
-function originOf(entries: readonly IntentEntry[], { kind }: CommandEnvelope['command'], { id }: Origin): string {
+function originOf(entries: readonly IntentEntry[], { kind }: CommandEnvelope['command'], id: string): string {
   if (kind === 'applyFile') return markedOrigin('apply', id);
   return entries.some(hasAppliedForm) ? markedOrigin('command', id) : id;
 }
@@ -236,11 +241,12 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
 }
 
 /** Records the entries that win and the changes that are not listed yet, with their effects. */
-export function* mergeIntent({ from, changes: received, unrecorded }: MergeIntent, state: Configured): Steps<Decision> {
+export function* mergeIntent({ from, changes: received, unrecorded, correctsExpiries }: MergeIntent, state: Configured): Steps<Decision> {
+  const replaces = correctsExpiries ? correctsExpiry : wins;
   const isUnlisted = isNewTo(state.history);
   const changes = received.flatMap((change) => {
     const shared = change.entries.filter(isShared).map((entry) => withOwnFile(entry, state));
-    const winners = shared.filter((entry) => wins({ ...entry, change }, rivalOf(entriesOf(state.intent, entry), entry)));
+    const winners = shared.filter((entry) => replaces({ ...entry, change }, rivalOf(entriesOf(state.intent, entry), entry)));
     const entries = isUnlisted({ ...change, entries: shared }) ? shared : winners;
     return entries.length === 0 ? [] : [{ change: { ...change, entries }, winners }];
   });

@@ -113,7 +113,7 @@ export const timeOfVersion = (version: string): number => Number(version.slice(0
 
 export const versionOf = (time: number, origin: string): string => `${String(time).padStart(15, '0')}-${origin}`;
 
-/** The time of the next version: after all that this node has seen, whatever the clocks show. */
+/** A time after all versions that this node has seen, whatever the clocks show. `change-time.ts` has the time of a real version. */
 export function nextTime({ history, at }: { readonly history: ChangeHistory; readonly at: number }): number {
   return Math.max(at, history.clock + 1);
 }
@@ -135,10 +135,15 @@ export function rivalOf(entries: readonly Entry[], { setting }: IntentEntry): En
   return entries.find((entry) => entry.setting === setting);
 }
 
+/** Each node has its own copy of the times of an entry. `cluster/peers/expiries.ts` decides when that of a peer replaces it. */
+export function correctsExpiry(entry: Entry, rival: Entry | undefined): boolean {
+  return entry.change.version === rival?.change.version && entry.until !== rival.until && entry.superseded === rival.superseded;
+}
+
 /** The entries of a subject after the merge; the same list if the entry lost. */
 export function withEntry(entries: readonly Entry[], entry: Entry): readonly Entry[] {
   const rival = rivalOf(entries, entry);
-  if (!wins(entry, rival)) return entries;
+  if (!wins(entry, rival) && !correctsExpiry(entry, rival)) return entries;
   const merged = [...entries.filter((each) => each !== rival), entry];
   // Each order has new values, so void ones would accumulate. The entry that made them void stays.
   return entry.section === 'challenge' ? merged.filter((each) => !isVoid(merged, each)) : merged;

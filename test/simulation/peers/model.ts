@@ -3,7 +3,7 @@
  * its node had right afterwards, follows on which disks each write is, and takes the last one of each key from that list.
  *
  * It reads versions from the changes, because the order of concurrent writes is arbitrary. Each must be greater than all that its node had
- * received.
+ * received for the same subjects.
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
@@ -77,8 +77,11 @@ export function createModel(count: (what: string) => void) {
       const { order, change, before, after, file } = acknowledged;
       const { version } = change;
       assertAim(acknowledged, suspended.has(order.aim?.key ?? ''));
-      for (const id of disk.keys())
-        assert((writes.get(id) as Write).version < version, `${version} is not after ${id}, which its node had`);
+      const keys = new Set(change.entries.map(({ section, name }) => `${section} ${name}`.replace(/^local-/, '')));
+      for (const earlier of Array.from(disk.keys(), (id) => writes.get(id) as Write).filter(({ key }) =>
+        keys.has(key.replace(/^local-/, '')),
+      ))
+        assert(earlier.version < version, `${version} is not after ${earlier.id}, which its node had`);
       for (const entry of change.entries.filter(({ section }) => section !== 'serial')) {
         const [id, key] = [idOf(version, entry), `${entry.section} ${entry.name}`];
         const shown = key.replace(/^local-/, '');

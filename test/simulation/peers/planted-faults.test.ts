@@ -20,9 +20,9 @@ const faults = [
   },
   {
     name: 'versions come from the clock alone',
-    file: 'src/projections/intent/intent.ts',
-    correct: 'Math.max(at, history.clock + 1)',
-    faulty: 'at',
+    file: 'src/projections/intent/change-time.ts',
+    correct: 'latestRival(entries, intent)',
+    faulty: '0',
     noticed: /is not after .*, which its node had/,
   },
 ];

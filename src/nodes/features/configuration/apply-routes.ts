@@ -24,9 +24,11 @@ import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { pathText } from '../../../inputs/configuration/problem.ts';
 import { redactSections } from '../../../inputs/configuration/secrets.ts';
 import { prepareWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
+import { eventTimeAheadMs } from '../../../platform/clock.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
-import { type Entry, nextTime, subjectKey } from '../../../projections/intent/intent.ts';
+import { timeOfChange } from '../../../projections/intent/change-time.ts';
+import { type Entry, subjectKey } from '../../../projections/intent/intent.ts';
 
 type Response = z.output<(typeof applyConfiguration)['responses'][200]>;
 
@@ -110,7 +112,8 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
       for (const secret of newSecrets) sharedSecrets.remove(secret);
     });
     const asserted = assertion && !repeated ? earlierAssertion(assertion, state) : undefined;
-    if (asserted !== undefined) sharing?.unrecorded?.set(asserted.name, nextTime({ history: state.history, at: context.clock.now() }));
+    if (asserted !== undefined)
+      sharing?.unrecorded?.set(asserted.name, timeOfChange([], state, context.clock.now() - eventTimeAheadMs(context.clock)));
     // The digest of the command does not cover them.
     if (repeated && replacesSecrets) throw rejectionError(keyReused(envelope.idempotencyKey ?? ''));
     if (newSecrets.length > 0) await sharedSecrets.exchange();

@@ -30,7 +30,11 @@ it('takes the system time of a peer as evidence only if that peer does not doubt
   const { parts } = await changedDomain(test);
   const compared = [];
   let isPlausible = false;
-  const clock = { ...parts.clock, systemNow: () => 5, trust: { isPlausible: () => isPlausible, compare: (time) => compared.push(time) } };
+  const clock = {
+    ...parts.clock,
+    systemNow: () => 5,
+    trust: { timeBeforeStep: () => 5, isPlausible: () => isPlausible, compare: (time) => compared.push(time) },
+  };
   const handlers = new Map();
   const peer = { url: 'ams', request: async ({ path }, message) => handlers.get(path)(message, peer) };
   const exchange = createExchange({
