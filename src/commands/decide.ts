@@ -13,6 +13,7 @@ import { type ExecutedCommand, scopedKey } from '../projections/executed-command
 import { isAssertion } from '../projections/intent/assertions.ts';
 import { isShared } from '../projections/intent/intent.ts';
 import { allZones } from '../projections/intent/serials.ts';
+import { isKeyRemoval } from '../projections/keys/removed-keys.ts';
 import type { AnswerChange } from '../projections/preview.ts';
 import { isPreviewed } from '../projections/servers/server-order.ts';
 import type { State } from '../projections/state.ts';
@@ -40,16 +41,7 @@ import { changeEvent, commitEntries, mergeIntent, onlyHere, resumeIntent, serial
 import { type Local, type SharedRule, sharedRules } from './intent/intent-entries.ts';
 import { beyondLimit, compactIntent } from './intent/intent-size.ts';
 import type { Configured, IntentDecision } from './intent/intent-values.ts';
-import {
-  abortRotation,
-  addFirstKeys,
-  confirmDs,
-  enterKeyStage,
-  importKey,
-  removeRetiredKey,
-  removeZoneKeys,
-  startRotation,
-} from './keys/zone-keys.ts';
+import { addFirstKeys, confirmDs, enterKeyStage, importKey, removeRetiredKey, startRotation } from './keys/zone-keys.ts';
 import { defineMonitors } from './monitors/monitors.ts';
 import { attestAnswers, recordPrimaries, startNode, stopNode } from './node/node.ts';
 import { adoptPrimaries, primaryEntries } from './primaries/choose-primary.ts';
@@ -105,7 +97,9 @@ function* decideUntried(
   yield;
   const isChange = origin !== undefined && entries.length > 0;
   const implied = isChange && entries.every(isShared) ? yield* impliedPrimaries(events, state) : [];
-  const shared = isChange ? [yield* changeEvent([...entries, ...implied], envelope, origin, request, state as Configured)] : [];
+  // An earlier release ignores the removal of a key, so it must not take the same command for a repetition.
+  const sharedRequest = entries.some(isKeyRemoval) ? undefined : request;
+  const shared = isChange ? [yield* changeEvent([...entries, ...implied], envelope, origin, sharedRequest, state as Configured)] : [];
   let plan: TrialPlan | undefined;
   const onPlan = trial && ((planned: TrialPlan): void => void (plan = planned));
   const tooLarge = beyondLimit(entries, state);
@@ -256,8 +250,8 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   enterKeyStage: { rule: enterKeyStage, from: 'node' },
   confirmDs: { rule: confirmDs, from: 'administrator', local: ownKeys },
   removeRetiredKey: { rule: removeRetiredKey, from: 'node' },
-  abortRotation: { rule: abortRotation, from: 'administrator', local: ownKeys },
-  removeZoneKeys: { rule: removeZoneKeys, from: 'administrator', local: ownKeys },
+  abortRotation: { shared: sharedRules.abortRotation, from: 'administrator' },
+  removeZoneKeys: { shared: sharedRules.removeZoneKeys, from: 'administrator' },
   importKey: { rule: importKey, from: 'administrator', local: ownKeys },
   setGeoMapping: { shared: sharedRules.setGeoMapping, from: 'operator', action: 'mappings' },
   removeGeoMapping: { shared: sharedRules.removeGeoMapping, from: 'operator', action: 'mappings' },

@@ -16,6 +16,7 @@ import { mappingOf } from '../../projections/clients/geo-mappings.ts';
 import { type Entry, entriesOf, type Intent, type Section, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
 import { targetOfName } from '../../projections/intent/intent-subjects.ts';
 import { webhookOf } from '../../projections/intent/shared-webhooks.ts';
+import { isKeyRemoval } from '../../projections/keys/removed-keys.ts';
 import { decidingEntry, isOnlyHere } from '../../projections/overrides/override-origin.ts';
 import { overrideOn } from '../../projections/overrides/overrides.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
@@ -25,6 +26,7 @@ import { withoutAgent } from '../agents/claims.ts';
 import { latencyEffects } from '../clients/entered-latencies.ts';
 import { isRejection, type Rejection } from '../command.ts';
 import { freezeEffects } from '../freezes/freezes.ts';
+import { removalEffects } from '../keys/key-removals.ts';
 import { primaryEffects } from '../primaries/choose-primary.ts';
 import { forcedCheckEffects } from '../servers/forced-checks.ts';
 import { addressDrainEffects } from '../traffic-moves/host-drains.ts';
@@ -78,7 +80,10 @@ const rules: Readonly<Record<Section, Rule>> = {
   challenge: none,
   webhook: webhookEffects,
   peer: none,
-  serial: (name, state, isNew) => primaryEffects({ section: 'serial', name }, state, isNew),
+  serial: (name, state, isNew) =>
+    isKeyRemoval({ section: 'serial', name })
+      ? removalEffects(name, state, isNew)
+      : primaryEffects({ section: 'serial', name }, state, isNew),
   upgrade: none,
 };
 

@@ -1,5 +1,5 @@
 /** The commands about the DNSSEC keys of zones. `zone-keys.ts` decides them. */
-import type { KeyAlgorithm } from '../../events/keys/keys.ts';
+import type { KeyAlgorithm, KeyStage } from '../../events/keys/keys.ts';
 
 /** The public part of a key that was generated for a command. The private part is stored on disk. */
 export interface GeneratedKey {
@@ -69,6 +69,8 @@ export interface ImportKey extends GeneratedKey {
   readonly zone: string;
   /** The key that it will replace, according to its origin; null: none. */
   readonly successorOf: number | null;
+  /** Its stage at the peer that sent it. */
+  readonly stage?: KeyStage;
   /** Whether its origin already signs with it. */
   readonly signs: boolean;
   /**

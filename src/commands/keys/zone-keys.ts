@@ -5,10 +5,11 @@
  */
 
 import { durationMs, durationText } from '../../base/values/duration.ts';
-import type { NewEvent } from '../../events/event.ts';
+import type { NewEvent, NewEventOf } from '../../events/event.ts';
 import { dnskeyKeptSeconds, recordsKeptSeconds } from '../../projections/answers/record-ttls.ts';
 import { membersOf } from '../../projections/intent/peers.ts';
 import { activeKeyOf, isSigned, keysOf, retiringKeyOf, successorOf, type ZoneKey } from '../../projections/keys/key-rotation.ts';
+import { hasRemovedKey, removalOf } from '../../projections/keys/removed-keys.ts';
 import type { State } from '../../projections/state.ts';
 import type { Decision, Rejection } from '../command.ts';
 import type {
@@ -128,13 +129,13 @@ export function removeRetiredKey({ zone, keyTag }: RemoveRetiredKey, state: Stat
 
 /**
  *     stage of the successor  force  decision
- *     no successor            any    rejected: no-rotation
+ *     no successor            any    rejected: no-rotation; nothing, if a peer may have aborted it
  *     published               any    key.removed
  *     announced               no     rejected: rotation-announced, because the parent may already publish its DS
  *     announced               yes    key.removed
  *     trusted, or active      any    rejected: rotation-past-ds
  */
-export function abortRotation({ zone, reason, force }: AbortRotation, state: State): Decision {
+export function abortRotation({ zone, reason, force }: AbortRotation, state: State): Removals {
   const keys = keysOf(state, zone);
   const successor = successorOf(keys);
   if (successor?.stage === 'trusted' || retiringKeyOf(keys) !== undefined) {
@@ -144,7 +145,7 @@ export function abortRotation({ zone, reason, force }: AbortRotation, state: Sta
       remedy: 'wait until the rotation is complete, then start another one to replace this key',
     };
   }
-  if (successor === undefined) return noRotation(zone);
+  if (successor === undefined) return mayRepeatPeer(zone, state) ? [] : noRotation(zone);
   if (successor.stage === 'announced' && !force) {
     return {
       rejected: 'rotation-announced',
@@ -155,10 +156,17 @@ export function abortRotation({ zone, reason, force }: AbortRotation, state: Sta
   return [{ type: 'key.removed', data: { zone, keyTag: successor.keyTag, reason }, cause: successor.position }];
 }
 
+type Removals = readonly NewEventOf<'key.removed'>[] | Rejection;
+
+/** An operator may send a removal to each overwatch, and that of the first arrives from the peer before the command. */
+function mayRepeatPeer(zone: string, state: State): boolean {
+  return membersOf(state).length > 0 && hasRemovedKey(state.intent, zone);
+}
+
 /** Removes the keys of a zone that is no longer served. If the zone returns without them, its parent needs a new DS. */
-export function removeZoneKeys({ zone, reason }: RemoveZoneKeys, state: State): Decision {
+export function removeZoneKeys({ zone, reason }: RemoveZoneKeys, state: State): Removals {
   const keys = keysOf(state, zone);
-  if (keys.length === 0) return unknownZone(zone);
+  if (keys.length === 0) return mayRepeatPeer(zone, state) ? [] : unknownZone(zone);
   if (state.configuration?.zones.has(zone)) {
     return {
       rejected: 'zone-served',
@@ -166,7 +174,7 @@ export function removeZoneKeys({ zone, reason }: RemoveZoneKeys, state: State): 
       remedy: 'remove the zone from the configuration and its DS from the parent first; to replace the key, start a rotation',
     };
   }
-  return keys.map(({ keyTag, position }): NewEvent => ({ type: 'key.removed', data: { zone, keyTag, reason }, cause: position }));
+  return keys.map(({ keyTag, position }) => ({ type: 'key.removed', data: { zone, keyTag, reason }, cause: position }));
 }
 
 /**
@@ -178,6 +186,7 @@ export function removeZoneKeys({ zone, reason }: RemoveZoneKeys, state: State): 
  *     any                                 a signing key, with replaces        it is active; key.removed for all others
  *     include the imported key            -                                   nothing, except for the next row
  *     active, waiting successor           that successor, with takesOver      key.stage_entered: active
+ *     any                                 aborted in its stage at the peer    nothing
  *     active                              its predecessor                     nothing: the origin is behind
  *     none                                the signing key of its origin       key.imported, active
  *     none                                any other                           rejected: no-key; the signing key comes first
@@ -190,7 +199,7 @@ export function removeZoneKeys({ zone, reason }: RemoveZoneKeys, state: State): 
  *     any                                 any other                           rejected: key-unrelated
  */
 export function importKey(command: ImportKey, state: State): Decision {
-  const { kind: _kind, signs, takesOver = false, replaces = false, ...offered } = command;
+  const { kind: _kind, stage = 'published', signs, takesOver = false, replaces = false, ...offered } = command;
   const { zone, keyTag } = offered;
   if (!isSigned(state, zone)) return unknownZone(zone);
   const keys = keysOf(state, zone);
@@ -198,6 +207,7 @@ export function importKey(command: ImportKey, state: State): Decision {
   if (existing !== undefined && existing.publicKey !== offered.publicKey) return tagTaken(zone, keyTag);
   if (replaces && signs) return replacement(offered, keys, state);
   if (existing !== undefined) return takesOver && existing === successorOf(keys) ? [activation(offered, state)] : [];
+  if (!signs && removalOf(state.intent, offered)?.stages.includes(stage)) return [];
   if (keys.length === 0 && !signs) return noKey(zone);
   if (keys.length === 0) return [firstImport(offered)];
 
@@ -216,7 +226,7 @@ export function importKey(command: ImportKey, state: State): Decision {
   return [{ type: 'key.removed', data: { zone, keyTag: successor.keyTag, reason }, cause: successor.position }, ...events];
 }
 
-type Offered = Omit<ImportKey, 'kind' | 'signs' | 'takesOver' | 'replaces'>;
+type Offered = Omit<ImportKey, 'kind' | 'stage' | 'signs' | 'takesOver' | 'replaces'>;
 
 function firstImport(offered: Offered): NewEvent {
   return { type: 'key.imported', data: { ...offered, successorOf: null, waitSeconds: 0 } };

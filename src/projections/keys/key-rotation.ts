@@ -13,7 +13,7 @@
 
 import type { Mutable } from '../../base/mutable.ts';
 import { durationMs } from '../../base/values/duration.ts';
-import type { EventOf } from '../../events/event.ts';
+import type { Event, EventOf } from '../../events/event.ts';
 import type { KeyAlgorithm, KeyStage } from '../../events/keys/keys.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { type MutableDeadlines, setDeadline } from '../deadlines.ts';
@@ -43,6 +43,11 @@ export interface ZoneKey {
 export type Keys = ReadonlyMap<string, readonly ZoneKey[]>;
 
 type KeyEvent = EventOf<'key.generated' | 'key.stage_entered' | 'key.imported' | 'key.removed'>;
+
+export function changesKeys(event: Event): event is KeyEvent {
+  const { type } = event;
+  return type === 'key.generated' || type === 'key.stage_entered' || type === 'key.imported' || type === 'key.removed';
+}
 
 /** Applies an event about a key. Events that do not match the known keys have no effect. */
 export function evolveKeys(keys: Mutable<Keys>, event: KeyEvent): void {

@@ -48,7 +48,6 @@ const rotation: Subject = {
   name: 'the zone keys',
   hosts: ['ns1'],
   change: () => [`dnssec rotate ${zone}`, 2],
-  // A rotation that one overwatch aborts returns from its peer.
   reset: `dnssec abort ${zone} --reason test`,
   command: 'dnssec keys',
   valueIn: ({ keys }) => keys.filter(({ can_sign, stage }) => can_sign && ['active', 'published'].includes(stage)).length,

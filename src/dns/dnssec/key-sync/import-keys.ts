@@ -24,19 +24,15 @@ export interface ImportOptions {
   readonly client: KeySyncClient;
   /** The peer's name in events. */
   readonly from: string;
-  /** Whether this node has lost data that no peer has confirmed. Omitted: false. */
-  readonly isUnconfirmed?: boolean | undefined;
   readonly onRejected: (offer: Offer, rejection: Rejection) => void;
 }
 
 /** Returns the number of imported keys. Rejects with a `PeerError` if the peer sends invalid data. */
 export async function importKeys(parts: ImportOptions, listed: readonly ListedZone[]): Promise<number> {
-  const { engine, from, isUnconfirmed } = parts;
+  const { engine, from } = parts;
   let imported = 0;
   for (const some of chunksOf(listed.filter(isStorable(parts)), keySyncLimits.privateKeysPerRequest / keySyncLimits.keysPerZone)) {
-    const candidates = some.flatMap((zone) =>
-      offersOf(zone, keysOf(engine.state, zone.zone), from, isUnconfirmed).map((offer) => ({ zone, offer })),
-    );
+    const candidates = some.flatMap((zone) => offersOf(zone, keysOf(engine.state, zone.zone), from).map((offer) => ({ zone, offer })));
     const wanted = candidates.filter(({ offer }) => isWanted(parts, offer));
     const privateKeys = await fetchPrivateKeys(parts, wanted);
     for (const [index, { offer }] of wanted.entries()) {
@@ -158,13 +154,13 @@ export function* chunksOf<T>(all: readonly T[], size: number): Generator<readonl
  *     has no key                                 the retiring key as signing key, then the active one as its replacement;
  *                                                without a retiring key only the active one; then the successor
  *     signs with the peer's active key           the successor
- *     has the peer's active key in another       the active key; it replaces the signing key if the peer no longer lists
- *     stage, or not at all                       the retiring one, or if this node is restored: other peers may have removed that
+ *     has the peer's active key in another       the active key, which replaces the signing key at once: the peer has
+ *     stage, or not at all                       waited until resolvers accept it
  */
 
 export type Offer = Omit<ImportKey, 'kind'>;
 
-export function offersOf({ zone, keys }: ListedZone, local: readonly ZoneKey[], from: string, isUnconfirmed = false): readonly Offer[] {
+export function offersOf({ zone, keys }: ListedZone, local: readonly ZoneKey[], from: string): readonly Offer[] {
   const [active, retiring, successor] = [
     keys.find(({ stage }) => stage === 'active'),
     keys.find(({ stage }) => stage === 'retiring'),
@@ -172,13 +168,13 @@ export function offersOf({ zone, keys }: ListedZone, local: readonly ZoneKey[], 
   ];
   if (active === undefined) return [];
   const offer = (key: ListedKey | undefined, role: { signs: boolean; takesOver?: boolean }): Offer[] =>
-    key === undefined ? [] : [{ zone, ...partsOf(key), from, ...role }];
+    key === undefined ? [] : [{ zone, ...partsOf(key), from, stage: key.stage, ...role }];
   if (local.length === 0) {
     const signing = offer(active, { signs: true, takesOver: retiring !== undefined });
     return [...offer(retiring, { signs: true }), ...signing, ...offer(successor, { signs: false })];
   }
   if (activeKeyOf(local)?.publicKey === active.public_key) return offer(successor, { signs: false });
-  return offer(active, { signs: true, takesOver: retiring === undefined || isUnconfirmed });
+  return offer(active, { signs: true, takesOver: true });
 }
 
 function partsOf({ key_tag: keyTag, algorithm, public_key: publicKey, successor_of: successorOf, created_at: createdAt }: ListedKey) {

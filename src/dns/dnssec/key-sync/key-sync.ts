@@ -1,26 +1,29 @@
 /**
- * Key sync: overwatches that share zones fetch each other's keys. This node polls its peers, imports what continues its own keys, and serves
+ * Key sync: overwatches that share zones fetch each other's keys. This node polls its peers, also when one announces a step of a rotation, imports what continues its own keys, and serves
  * requests. Failures are logged and retried. DNS never waits for it, except for one round at the first start, because a zone without a key
  * cannot be signed.
  */
 
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
-import type { Peer } from '../../../cluster/peers/operation.ts';
-import type { Engine } from '../../../engine/engine.ts';
+import { type Peer, PeerError } from '../../../cluster/peers/operation.ts';
+import type { Engine, Listener } from '../../../engine/engine.ts';
+import type { Event } from '../../../events/event.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import { changesSection } from '../../../projections/intent/intent.ts';
 import { hasJoinPending, membersOf } from '../../../projections/intent/peers.ts';
-import { isSigned, keysOf } from '../../../projections/keys/key-rotation.ts';
+import { changesKeys, isSigned, keysOf } from '../../../projections/keys/key-rotation.ts';
 import type { State } from '../../../projections/state.ts';
 import type { Keys } from '../keys/keys.ts';
 import { disagreements } from './agreement.ts';
+import { createAnnouncements } from './announcements.ts';
 import { createKeySyncClient } from './client.ts';
 import { chunksOf, type ImportOptions, importKeys, replaceKeys } from './import-keys.ts';
 import { listingOf, privateKeysOf } from './listing.ts';
-import { createPeerState, type PeerState, rotationBlockedBy } from './peers.ts';
-import { fetchPrivateKeys, keySyncLimits, type ListedZone, listKeys } from './protocol.ts';
+import { createPeerState, endOfWaits, type PeerState, rotationBlockedBy } from './peers.ts';
+import { announceKeys, fetchPrivateKeys, keySyncLimits, type ListedZone, listKeys } from './protocol.ts';
 
 export interface KeySyncParts {
   /** A running engine with a configuration. */
@@ -34,8 +37,6 @@ export interface KeySyncParts {
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
   /** Whether the unrelated keys of a peer replace those of this node. Omitted: never. */
   readonly yieldsTo?: (listed: ListedZone) => Promise<boolean>;
-  /** Whether this node has lost no data, or a peer has confirmed them. Omitted: always. */
-  readonly isConfirmed?: () => boolean;
 }
 
 /** Result of one round of requests to all peers. */
@@ -63,15 +64,17 @@ export interface KeySync {
   fetchKeys(peer: Peer): Promise<boolean>;
   /** Asks the peers now. For each of the zones whose DS must not be shown, the reason. */
   disagreements(zones: readonly string[]): Promise<ReadonlyMap<string, string>>;
-  /** Polls at once if a peer that has completed its join was never asked. Call when the members change. */
-  pollNewPeers(): void;
+  /** Announces the steps of rotations, and polls new members. */
+  readonly listener: Listener;
+  /** Asks the peers to fetch the keys of this node. Resolves when each has responded or failed. */
+  announce(): Promise<void>;
   /** Starts periodic polling. */
   start(): void;
   stop(): Promise<void>;
 }
 
 export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
-  const { engine, clock, random, keys, channel, node, logger, yieldsTo, isConfirmed = () => true } = parts;
+  const { engine, clock, random, keys, channel, node, logger, yieldsTo } = parts;
   const { state } = engine;
   const peerStates = new WeakMap<Peer, PeerState>();
   let round: Promise<SyncResult> | undefined;
@@ -80,6 +83,7 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
   let isStarted = false;
   let isStopped = false;
   let cancel = () => {};
+  let nextPollAt = Infinity;
 
   const dnssec = () => state.configuration?.configuration.overwatch.dnssec;
   const signingPeers = () => (dnssec()?.enabled ? channel.peers() : []);
@@ -89,6 +93,7 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
     return known;
   }
   const peers = () => signingPeers().map(stateOf);
+  const announcements = createAnnouncements(clock, signingPeers);
   const settings = () => {
     const { poll_interval: interval = '1h', timeout = '30s' } = dnssec()?.key_sync ?? {};
     return { intervalMs: durationMs(interval), timeoutMs: durationMs(timeout) };
@@ -122,13 +127,13 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
     let imported = 0;
     for (const names of chunksOf(requested, keySyncLimits.zonesPerRequest)) {
       const listed = await client.zones(names);
-      imported += await importOrReplace(
-        { engine, keys, client, from: peer.url, isUnconfirmed: !isConfirmed(), onRejected: report },
-        listed,
-      );
+      imported += await importOrReplace({ engine, keys, client, from: peer.url, onRejected: report }, listed);
       for (const one of listed) if (keysOf(state, one.zone).length > 1) zones.set(one.zone, one);
     }
     stateOf(peer).answered(clock.now(), zones);
+    // A step may have waited for this response.
+    if (zones.size > 0) keys.checkAll();
+    pollBy(endOfWaits(peers(), clock.now()));
     return imported;
   }
 
@@ -162,14 +167,41 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
 
   function pollAt(at: number): void {
     cancel();
+    nextPollAt = at;
     cancel = clock.schedule(at, () => {
+      nextPollAt = Infinity;
       void syncNow().finally(() => {
-        if (isStopped) return;
-        pollAt(clock.now() + nextPollMs({ intervalMs: settings().intervalMs, failures: failedRounds, random: random() }));
+        const intervalEnd = clock.now() + nextPollMs({ intervalMs: settings().intervalMs, failures: failedRounds, random: random() });
+        pollBy(Math.min(intervalEnd, endOfWaits(peers(), clock.now())));
       });
     });
   }
 
+  function pollBy(at: number): void {
+    if (isStarted && !isStopped && at < nextPollAt) pollAt(at);
+  }
+
+  async function fetchKeys(peer: Peer): Promise<boolean> {
+    try {
+      await syncWith(peer);
+      return true;
+    } catch (error) {
+      if (!isStopped) stateOf(peer).failed(clock.now(), error instanceof Error ? error.message : String(error));
+      return false;
+    }
+  }
+
+  function followEvent(event: Event): void {
+    if (changesSection(event, 'peer') && peers().some((peer) => isNew(state, peer))) pollBy(clock.now());
+    // The key of an aborted rotation returns if a peer has gone too far with it.
+    if (event.type === 'key.removed') pollBy(clock.now());
+    else if (changesKeys(event) && keysOf(state, event.data.zone).length > 1) void announcements.send();
+  }
+
+  channel.serve(announceKeys, async (_message, peer) => {
+    if (!(await fetchKeys(peer))) throw new PeerError(`${node} cannot fetch the keys`);
+    return {};
+  });
   channel.serve(listKeys, ({ zones }) => listingOf(state, keys, zones, node, clock.now()));
   channel.serve(fetchPrivateKeys, ({ keys: requested }, { url }) => {
     const answer = privateKeysOf(keys, requested);
@@ -190,25 +222,21 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
     peers,
     unknownPeerRequests: channel.unknownPeerRequests,
     syncNow,
-    async fetchKeys(peer) {
-      try {
-        await syncWith(peer);
-        return true;
-      } catch (error) {
-        if (!isStopped) stateOf(peer).failed(clock.now(), error instanceof Error ? error.message : String(error));
-        return false;
-      }
-    },
+    fetchKeys,
+    announce: announcements.send,
     disagreements: (zones) => disagreements(state, signingPeers(), zones, clock.now()),
-    pollNewPeers() {
-      if (isStarted && !isStopped && peers().some((peer) => isNew(state, peer))) pollAt(clock.now());
+    listener({ cause }) {
+      if ('event' in cause && (changesKeys(cause.event) || changesSection(cause.event, 'peer')))
+        queueMicrotask(() => followEvent(cause.event));
     },
     start() {
       isStarted = true;
       pollAt(clock.now());
+      if ([...state.keys.values()].some(({ length }) => length > 1)) void announcements.send();
     },
     async stop() {
       isStopped = true;
+      announcements.stop();
       cancel();
       // A running round may wait for a peer that is down.
       await channel.close();

@@ -107,6 +107,14 @@ export function rotationBlockedBy(peers: readonly PeerZones[], key: ZoneKey, ste
   return undefined;
 }
 
+/** When the next wait that a peer has reported ends, so that its next response may allow a step. Infinity: there is none. */
+export function endOfWaits(peers: readonly Pick<PeerState, 'zones' | 'lastSuccess'>[], now: number): number {
+  const ends = peers.flatMap(({ zones, lastSuccess }) =>
+    [...(zones?.values() ?? [])].flatMap(({ keys }) => keys.map(({ kept_seconds: seconds = 0 }) => (lastSuccess ?? 0) + seconds * 1_000)),
+  );
+  return ends.reduce((first, end) => (end > now ? Math.min(first, end) : first), Infinity);
+}
+
 function lagOf(zones: PeerZones['zones'], { zone, keyTag, publicKey }: ZoneKey, step: Parameters<RotationGuard>[1]): string | undefined {
   if (zones === undefined) return 'has not responded yet';
   const listed = zones.get(zone);

@@ -30,7 +30,9 @@ export const keySyncLimits = {
   rejectedKeyEventsMax: 1_000,
   /** Timeout of the requests that a start, a new zone or the list of DS records waits for. */
   missingKeysMsMax: 2_000,
-  /** Timeout of a sync command. */
+  /** Between requests that a peer fetch the keys, until it has. */
+  announceRetryMs: 2_000,
+  /** Timeout of a sync command, and of such a request. */
   syncNowMsMax: 8_000,
 } as const;
 
@@ -89,4 +91,6 @@ export type Messages = { readonly [Name in keyof typeof messages]: z.output<(typ
 
 const sizes = { requestBytesMax: keySyncLimits.requestBytesMax, responseBytesMax: keySyncLimits.answerBytesMax };
 export const listKeys = { path: '/v1/keys', request: messages.zonesAsked, response: messages.listing, ...sizes };
+/** The peer fetches the keys of the sender before it responds. */
+export const announceKeys = { path: '/v1/keys/changed', request: z.object({}), response: z.object({}), ...sizes };
 export const fetchPrivateKeys = { path: '/v1/private-keys', request: messages.keysAsked, response: messages.privateKeys, ...sizes };

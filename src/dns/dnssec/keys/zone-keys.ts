@@ -6,13 +6,12 @@
 
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Engine, Listener } from '../../../engine/engine.ts';
-import type { Event, EventOf } from '../../../events/event.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { SecretsError } from '../../../platform/secrets-folder.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
-import { isSigned, keysOf, mayMakeKeys, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
+import { changesKeys, isSigned, keysOf, mayMakeKeys, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import { createFirstKeys, stopsStart } from './first-keys.ts';
 import { createKeyChanges } from './key-changes.ts';
 import { createKeyErrors } from './key-errors.ts';
@@ -56,6 +55,7 @@ export async function openKeys(host: Host, { engine, clock, secrets, logger, onC
   const { isMember, isConfirmed } = membership;
   const mayCreate = (): boolean => !isMember() && isConfirmed() && mayMakeKeys(state);
   const suspended = new Map<string, readonly ZoneKey[]>();
+  const removed: Pick<ZoneKey, 'zone' | 'keyTag'>[] = [];
   const isSuspended = (zone: string): boolean => suspended.get(zone) === keysOf(state, zone) && !isConfirmed();
   const settings = () => state.configuration?.configuration.overwatch.dnssec;
   const intervalMs = (): number => durationMs(settings()?.parent_interval ?? '5m');
@@ -79,14 +79,24 @@ export async function openKeys(host: Host, { engine, clock, secrets, logger, onC
   function removeKey(zone: string, keyTag: number): void {
     forget({ zone, keyTag });
     parentMonitor.forget({ zone, keyTag });
-    try {
-      files.remove(zone, keyTag);
-    } catch (error) {
-      logger.warn({ err: error }, 'cannot delete retired key file');
+    removed.push({ zone, keyTag });
+    deleteFiles();
+  }
+
+  /** While the log only buffers the removal of a key, a start after a crash would need its file. */
+  function deleteFiles(): void {
+    if (removed.length === 0 || engine.logError !== undefined) return;
+    for (const { zone, keyTag } of removed.splice(0)) {
+      try {
+        if (!keysOf(state, zone).some((key) => key.keyTag === keyTag)) files.remove(zone, keyTag);
+      } catch (error) {
+        logger.warn({ err: error }, 'cannot delete retired key file');
+      }
     }
   }
 
   const listener: Listener = ({ cause }) => {
+    deleteFiles();
     if ('deadline' in cause) {
       if (cause.deadline.kind === 'key-due') schedule.check([cause.deadline.key]);
       return;
@@ -144,9 +154,4 @@ export async function openKeys(host: Host, { engine, clock, secrets, logger, onC
       await working;
     },
   };
-}
-
-function changesKeys(event: Event): event is EventOf<'key.generated' | 'key.stage_entered' | 'key.imported' | 'key.removed'> {
-  const { type } = event;
-  return type === 'key.generated' || type === 'key.stage_entered' || type === 'key.imported' || type === 'key.removed';
 }

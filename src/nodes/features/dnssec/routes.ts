@@ -23,7 +23,8 @@ import { serve } from '../../../api/serve.ts';
 import { formatDeadline } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { keyFlags } from '../../../base/values/vocabulary.ts';
-import { isRejection } from '../../../commands/command.ts';
+import { unlessLate } from '../../../cluster/peers/confirmations.ts';
+import { type CommandEnvelope, isRejection } from '../../../commands/command.ts';
 import type { KeySync, SyncResult } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import { keySyncLimits } from '../../../dns/dnssec/key-sync/protocol.ts';
 import { dsRecordOf, dsText } from '../../../dns/dnssec/keys/key-records.ts';
@@ -31,6 +32,7 @@ import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
+import { changesIn } from '../../../projections/intent/intent.ts';
 import { keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import { dnssecDisabledText, withoutKeyText } from '../../../projections/problems/dependency-rules.ts';
 import type { State } from '../../../projections/state.ts';
@@ -167,6 +169,7 @@ function changeRoutes(api: Api, context: DnssecContext): void {
   serve(api, rotateZoneKey, async (request) => {
     const outcome = await context.keys.rotate(request.body.zone, senderOf(identityOf(request), request.headers['idempotency-key']));
     if (isRejection(outcome)) throw rejectionError(outcome);
+    await unlessLate(context.keySync.announce(), context.clock);
     return after(request.body.zone, outcome.repeated);
   });
 
@@ -181,13 +184,13 @@ function changeRoutes(api: Api, context: DnssecContext): void {
 
   serve(api, abortRotation, async (request) => {
     const command = { kind: 'abortRotation', ...request.body, force: request.query.force } as const;
-    const { repeated } = await executeCommand(engine, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
+    const repeated = await executeRemoval(context, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
     return after(request.body.zone, repeated);
   });
 
   serve(api, removeZoneKeys, async (request) => {
     const command = { kind: 'removeZoneKeys', ...request.body } as const;
-    const { repeated } = await executeCommand(engine, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
+    const repeated = await executeRemoval(context, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
     return { success: true as const, message: `removed all keys of ${request.body.zone}`, repeated };
   });
 
@@ -199,6 +202,13 @@ function changeRoutes(api: Api, context: DnssecContext): void {
     limit.abort();
     return { success: true as const, message: describeRound(round), repeated: false };
   });
+}
+
+/** Waits briefly for connected peers, and returns whether the command is a repetition. The response names no change, because none is listed. */
+async function executeRemoval({ engine, sharing }: DnssecContext, envelope: CommandEnvelope): Promise<boolean> {
+  const { events, repeated } = await executeCommand(engine, { ...envelope, ...(sharing && { origin: sharing.origin }) });
+  for (const change of events.flatMap(changesIn)) await sharing?.confirm(change);
+  return repeated;
 }
 
 /** Resolves to nothing, so that the response tells the client to check the status later. */

@@ -12,8 +12,8 @@ import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import { signedZones } from '../../../dns/dnssec/keys/signing-keys.ts';
 import type { Signing } from '../../../dns/publication/signing.ts';
 import { openSigning } from '../../../dns/publication/signing.ts';
-import { changesSection } from '../../../projections/intent/intent.ts';
 import { membersOf } from '../../../projections/intent/peers.ts';
+import { successorOf } from '../../../projections/keys/key-rotation.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import type { Recovery } from '../recovery/setup.ts';
@@ -48,14 +48,11 @@ export async function setupDnssec(node: Node, channel: Channel, recovery: Recove
     channel,
     node: world.log.node,
     logger,
-    isConfirmed,
     yieldsTo: conflicts.yieldsTo,
   });
   node.onStop(() => keySync.stop());
   node.onStop(conflicts.stop);
-  node.onChange(({ cause }) => {
-    if ('event' in cause && changesSection(cause.event, 'peer')) queueMicrotask(keySync.pollNewPeers);
-  });
+  node.onChange(keySync.listener);
   recovery.onChange((isAlone) => {
     if (isAlone) missing.stopWaiting();
     keys.checkAll();
@@ -66,6 +63,9 @@ export async function setupDnssec(node: Node, channel: Channel, recovery: Recove
     // A key of the backup may have been retired since.
     if (recovery.status() === 'restored')
       await Promise.race([verified, node.host.time.sleep(keySyncLimits.missingKeysMsMax, { ref: false })]);
+  } else if ([...engine.state.keys.values()].some(successorOf)) {
+    // The peers may have begun to sign with the successor.
+    await Promise.race([keySync.syncNow(), node.host.time.sleep(keySyncLimits.missingKeysMsMax, { ref: false })]);
   }
 
   const mayGetKey = (zone: string): boolean => (keys.errorOf(zone)?.code ?? 'secrets-damaged') === 'secrets-damaged';

@@ -44,7 +44,7 @@ describe('offersOf a peer', () => {
       'with an active key that is only published here',
       [listed(1, 'retiring'), listed(2, 'active')],
       [here(1, 'active'), here(2, 'trusted')],
-      ['2 signs'],
+      ['2 signs, takes over'],
     ],
     ['with an active key that is missing here', [listed(2, 'active')], [here(1, 'active')], ['2 signs, takes over']],
     ['with a successor of a missing key', [listed(2, 'active'), listed(3, 'published')], [here(1, 'active')], ['2 signs, takes over']],
@@ -62,10 +62,4 @@ describe('offersOf a peer', () => {
       assert.deepEqual(offers, expected);
     });
   }
-});
-
-it('lets a restored node sign with the active key of a peer at once, also while the peer lists the retiring one', () => {
-  const zone = { zone: app, signed: true, keys: [listed(1, 'retiring'), listed(2, 'active')] };
-  const takesOver = (isUnconfirmed: boolean) => offersOf(zone, [here(1, 'active')], 'peer', isUnconfirmed)[0]?.takesOver;
-  assert.deepEqual([takesOver(true), takesOver(false)], [true, false]);
 });
