@@ -134,3 +134,23 @@ it('reports a change that is too large for an outdated peer, or that it cannot f
   assert.notEqual(handlers.get('/v1/commands')({ after: 0 }, peer).commands.length, 0);
   assert.deepEqual(warnings, [['change too large for outdated peer', large.id]]);
 });
+
+it('calls no node unreachable when a full buffer of the log drops changes', async (test) => {
+  const [fra, ams] = [await changedDomain(test, { ttl: 7 }, 'fra'), await changedDomain(test, { answers: 'all' }, 'ams')];
+  const error = 'The log cannot be written: no space.';
+  const full = { state: ams.parts.engine.state, logError: new Error(error), execute: async () => ({ rejected: 'log-unavailable', error }) };
+  const handlers = { fra: new Map(), ams: new Map() };
+  function exchangeOf(parts, other: 'fra' | 'ams') {
+    // Only the message of an error crosses the network.
+    const request = async ({ path }, message) => handlers[other].get(path)(message, {});
+    const peer = { url: other, request: (...args) => request(...args).catch(({ message }) => Promise.reject(new PeerError(message))) };
+    const serve = ({ path }, handle) => handlers[parts.node].set(path, handle);
+    return createExchange({ ...parts, channel: { peers: () => [peer], serve } });
+  }
+  const [ofFra, ofAms] = [exchangeOf(fra.parts, 'ams'), exchangeOf({ ...ams.parts, engine: full }, 'fra')];
+  await ofAms.syncNow();
+  await ofFra.syncNow();
+  assert.deepEqual((await ofFra.confirm(fra.change))[1], { node: 'ams', status: 'missing', reason: 'its log is not writable' });
+  const seen = [ofFra, ofAms].map((each) => each.views().map(({ connection, isLogWritable }) => `${connection} ${isLogWritable}`));
+  assert.deepEqual(seen, [['connected false'], ['connected true']]);
+});

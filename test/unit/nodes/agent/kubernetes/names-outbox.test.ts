@@ -137,3 +137,11 @@ test('replaces the removals for an absent overwatch by pages when they exceed a 
   );
   assert.deepEqual(summaries(exchange(1)), ['page 1']);
 });
+
+test('sends all changes to an overwatch that acknowledges none', () => {
+  const { outbox, exchange, drain } = given(600);
+  exchange(0);
+  for (let index = 0; index < 600; index += 1) drain(index, 1);
+  const messages = [1, 2, 3, 4].flatMap((round) => outbox.take(round * 20_000));
+  assert.equal(new Set(messages.flatMap(({ content }) => content.names.map(({ name }) => name))).size, 600);
+});
