@@ -53,7 +53,7 @@ test('deletes the keys of a zone on a peer as soon as that no longer serves it',
       .some((name) => name.startsWith(sold));
   for (const host of members) {
     write(host, [zone]);
-    assert.equal((await api(host, '/config/reload?force=true', 'POST')).status, 200);
+    assert.equal((await api(host, '/config/reload?force=true&reason=sold', 'POST')).status, 200);
     if (host === 'ns1') await run(host, `dnssec remove ${sold} --reason sold`);
     await world.pass(1_000);
     assert.deepEqual(members.map(hasFile), [false, host === 'ns1']);
