@@ -1,3 +1,5 @@
+/** Updates what the answer of a service remembers of the past: its primary (`primary.ts`) and its fallback (`fallback.ts`). */
+
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { clientViewsOf, viewKey } from '../clients/client-views.ts';

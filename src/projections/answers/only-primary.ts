@@ -65,10 +65,11 @@ function answeredOf(
     const place = placeOf(family);
     const answering = inRegion.filter((each) => each.family === family && each.answers);
     if (place.length === 0 || place.some(({ answers }) => answers)) return answering;
+    // Clients have a working primary in the other family.
+    if (takeoverSince[family] === null && working.has(otherFamily(family))) return place.filter(({ tier }) => tier === 'unknown');
     const best = place.reduce((least, { tierRank }) => Math.min(least, tierRank), Number.POSITIVE_INFINITY);
     if (best < ranks.none) return place.filter(({ tierRank }) => tierRank === best);
-    const mustAnswer = takeoverSince[family] !== null || (isNeeded && !working.has(otherFamily(family)));
-    return mustAnswer ? place.filter((each) => isPrimary(each) && isProven(state, each)) : [];
+    return isNeeded ? place.filter((each) => isPrimary(each) && isProven(state, each)) : [];
   };
   const answered = families.flatMap(answeredIn);
   // Clients of a healthy primary may still overflow into other regions.

@@ -60,6 +60,11 @@ it('keeps both families in the region of the primary', () => {
   assert.deepEqual(published([...before, down], at(5_000, ...up(b6, b)), at(9_000, ...up(a6))), [`${a} ${a6}`]);
 });
 
+it('answers no failed IPv6 address beside a healthy primary', () => {
+  const before = [name({ when_all_unhealthy: 'all' }, [a, a6, ...inUs(b, b6)]), at(10, ...up(a, a6, b, b6))];
+  assert.deepEqual(published(before, at(1_000, ...failing(a6), ...up(b6))), [`${a} ${a6}`, a]);
+});
+
 it('keeps all servers of the region with failover_between: regions', () => {
   const settings = { when_all_unhealthy: 'last_healthy', failover_between: 'regions' };
   const before = [name(settings, [a, c, ...inUs(b)]), at(10, ...up(a, b, c)), at(1_000, ...failing(b), ...failing(a), ...failing(c))];
