@@ -7,8 +7,8 @@
  *     none has failed for 20 s               up
  *     any other                              not yet
  */
+import type { Selectors } from '../../projections/monitors/webhook-routing.ts';
 import type { CurrentStatus } from './monitor-changes.ts';
-import type { WebhookSettings } from './webhook.ts';
 
 /** No id of a monitor has a colon. */
 export const databaseId = 'opengslb:database';
@@ -29,8 +29,6 @@ export function followDatabase(): (failure: string | undefined, now: number) => 
     return isFailing ? { status: 'degraded', since, reason: failure } : { status: 'up', since, reason: 'the database works' };
   };
 }
-
-type Selectors = Pick<WebhookSettings, 'monitors' | 'labels'>;
 
 /** A webhook that selects monitors belongs to their team, and receives it only if there is no other. */
 export function receivesDatabase(webhook: Selectors, all: readonly Selectors[]): boolean {

@@ -10,7 +10,7 @@
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 
-type Selectors = Pick<Configuration['webhooks'][number], 'monitors' | 'labels'>;
+export type Selectors = Pick<Configuration['webhooks'][number], 'monitors' | 'labels'>;
 
 export function selectionOf({ monitors, labels }: Selectors): (monitor: Pick<MonitorSettings, 'id' | 'labels'>) => boolean {
   if (monitors === undefined && labels === undefined) return () => true;

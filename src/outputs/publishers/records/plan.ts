@@ -39,12 +39,12 @@ export interface RecordPlan {
 
 export type PlanOptions = Pick<RecordSettings, 'zone' | 'policy' | 'owner'> & Pick<RecordTarget, 'ttlSeconds'>;
 
-export const keyOf = ({ name, type }: Pick<RecordSet, 'name' | 'type'>) => `${type} ${name}`;
+export const typeAndNameOf = ({ name, type }: Pick<RecordSet, 'name' | 'type'>) => `${type} ${name}`;
 
 export function planChanges(desired: DesiredRecords, found: FoundRecords, options: PlanOptions): RecordPlan {
   const { policy, owner, ttlSeconds: limits } = options;
-  const foundSets = new Map(found.sets.map((set) => [keyOf(set), set]));
-  const desiredKeys = new Set(desired.sets.map(keyOf));
+  const foundSets = new Map(found.sets.map((set) => [typeAndNameOf(set), set]));
+  const desiredKeys = new Set(desired.sets.map(typeAndNameOf));
   const withAddress = new Set(desired.sets.map(({ name }) => name));
   const changes: RecordChange[] = [];
   const problems: RecordProblem[] = [];
@@ -52,7 +52,7 @@ export function planChanges(desired: DesiredRecords, found: FoundRecords, option
 
   for (const set of desired.sets) {
     const { name, type } = set;
-    const before = foundSets.get(keyOf(set));
+    const before = foundSets.get(typeAndNameOf(set));
     const after = { ...set, ttlSeconds: Math.min(Math.max(set.ttlSeconds, limits.min), limits.max) };
     if (found.aliases.has(name)) problems.push(aliasProblem(set));
     else if (before !== undefined && before.owner !== owner) problems.push(ownerProblem(before, options));
@@ -61,7 +61,7 @@ export function planChanges(desired: DesiredRecords, found: FoundRecords, option
   }
   for (const before of found.sets) {
     const { name, type } = before;
-    if (before.owner !== owner || desiredKeys.has(keyOf(before))) continue;
+    if (before.owner !== owner || desiredKeys.has(typeAndNameOf(before))) continue;
     if (desired.names.has(name) && !withAddress.has(name) && before.values.length > 0) problems.push(addressProblem(before));
     else if (policy === 'sync') changes.push({ name, type, before, after: undefined });
   }

@@ -22,7 +22,7 @@ import type { PublisherProblem, PublisherStatus } from '../publisher-status.ts';
 import type { RecordPlan } from './plan.ts';
 import type { TargetError } from './record-target.ts';
 import { createZoneComparison, type ZoneComparisonOptions } from './zone-comparison.ts';
-import { createZoneContents } from './zone-contents.ts';
+import { createZoneMemory } from './zone-memory.ts';
 
 const pollMs = 1_000;
 const takeoverMs = 2_000;
@@ -62,8 +62,8 @@ export interface Reconciler {
 export function startReconciler(options: ReconcilerOptions): Reconciler {
   const { target, desired, permission, clock, random, logger } = options;
   const aborting = new AbortController();
-  const contents = createZoneContents({ ...options.settings, ttlSeconds: target.ttlSeconds });
-  const zone = createZoneComparison(options, contents, aborting.signal);
+  const memory = createZoneMemory({ ...options.settings, ttlSeconds: target.ttlSeconds });
+  const zone = createZoneComparison(options, memory, aborting.signal);
   let [failures, failedInRow] = [0, 0];
   let error: PublisherProblem | undefined;
   let token: number | null = null;
@@ -78,12 +78,12 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
     if (allowed === undefined) {
       error = undefined;
       zone.reset();
-      contents.forget();
+      memory.forget();
       return now + pollMs;
     }
     if (allowed.token !== token) {
       token = allowed.token;
-      contents.forget();
+      memory.forget();
       [notBefore, regularAt] = [token === null ? now : now + takeoverMs, now];
     }
     if (now < notBefore) return notBefore;
@@ -122,10 +122,10 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
     const nothing = { publisher: target.name, failure: error, outdated: [], cachedSeconds: 0 };
     const allowed = permission();
     if (allowed === undefined) return { ...nothing, state: 'standby' };
-    const wanted = allowed.token === token && contents.isKnown() ? desired() : undefined;
+    const wanted = allowed.token === token && memory.isKnown() ? desired() : undefined;
     if (wanted === undefined) return { ...nothing, state: 'unread' };
-    const cachedSeconds = contents.cachedSeconds(query, clock.now());
-    return { ...nothing, state: 'read', outdated: contents.outdated(query, wanted), cachedSeconds };
+    const cachedSeconds = memory.cachedSeconds(query, clock.now());
+    return { ...nothing, state: 'read', outdated: memory.outdated(query, wanted), cachedSeconds };
   }
 
   const loop = startLoop({ clock, signal: aborting.signal, run, wokenAt: () => Math.max(notBefore, clock.now() + collectMs) });

@@ -10,7 +10,7 @@ import type { DesiredRecords } from './desired-records.ts';
 import { planChanges, type RecordPlan } from './plan.ts';
 import type { FoundRecords, RecordChange, RecordTarget } from './record-target.ts';
 import { type PublishedChanges, writeChanges } from './write-changes.ts';
-import type { ZoneContents } from './zone-contents.ts';
+import type { ZoneMemory } from './zone-memory.ts';
 
 export interface ZoneComparisonOptions {
   readonly target: RecordTarget;
@@ -47,7 +47,7 @@ const repeatsMax = 2;
 /** Addresses of a record set in an event. Another program may have added any number. */
 const recordedMax = 1_000;
 
-export function createZoneComparison(options: ZoneComparisonOptions, contents: ZoneContents, signal: AbortSignal): ZoneComparison {
+export function createZoneComparison(options: ZoneComparisonOptions, memory: ZoneMemory, signal: AbortSignal): ZoneComparison {
   const { target, settings, desired, onPublished, clock } = options;
   let writes = 0;
   let plan: RecordPlan | undefined;
@@ -89,11 +89,11 @@ export function createZoneComparison(options: ZoneComparisonOptions, contents: Z
     if (allowed.token !== storedToken) await target.write([], allowed, signal);
     storedToken = allowed.token;
     const found = await target.read(signal);
-    contents.read(found, clock.now());
+    memory.read(found, clock.now());
     const wanted = desired();
     plan = planFor(found, wanted);
     if (plan === undefined) return undefined;
-    contents.willWrite(plan.changes);
+    memory.willWrite(plan.changes);
     await writeChanges(target, plan.changes, { permission: allowed, signal, onWritten: published });
     reached = JSON.stringify(wanted?.sets);
     const nextAt = clock.now() + delayAfter(plan.changes);

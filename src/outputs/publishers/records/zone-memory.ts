@@ -4,7 +4,7 @@
  */
 import type { CopyQuery, OutdatedName } from '../../../projections/waits/published-copies.ts';
 import type { DesiredRecords } from './desired-records.ts';
-import { keyOf, type PlanOptions, planChanges } from './plan.ts';
+import { type PlanOptions, planChanges, typeAndNameOf } from './plan.ts';
 import type { FoundRecordSet, FoundRecords, RecordChange } from './record-target.ts';
 
 /** Of a set without one TTL. Cloudflare applies it to automatic and proxied records. */
@@ -12,7 +12,7 @@ const unknownTtlSeconds = 300;
 /** Resolvers count whole seconds. */
 const roundingMs = 1_000;
 
-export interface ZoneContents {
+export interface ZoneMemory {
   read(found: FoundRecords, at: number): void;
   willWrite(changes: readonly RecordChange[]): void;
   /** Another node may write from now on. */
@@ -25,7 +25,7 @@ export interface ZoneContents {
 
 const cachedMsOf = ({ ttlSeconds = unknownTtlSeconds }: FoundRecordSet): number => 1_000 * ttlSeconds + roundingMs;
 
-export function createZoneContents(options: PlanOptions): ZoneContents {
+export function createZoneMemory(options: PlanOptions): ZoneMemory {
   let sets = new Map<string, FoundRecordSet>();
   let aliases: FoundRecords['aliases'] = new Set();
   /** By address. */
@@ -42,7 +42,7 @@ export function createZoneContents(options: PlanOptions): ZoneContents {
 
   return {
     read(found, at) {
-      const next = new Map(found.sets.map((set) => [keyOf(set), set]));
+      const next = new Map(found.sets.map((set) => [typeAndNameOf(set), set]));
       for (const [key, before] of sets) noteChange(before, next.get(key), at);
       if (unknownUntil === undefined) {
         unknownUntil = new Map();
@@ -56,7 +56,7 @@ export function createZoneContents(options: PlanOptions): ZoneContents {
         if (after === undefined) continue;
         const values = [...new Set([...(before?.values ?? []), ...after.values])];
         const ttlSeconds = before === undefined ? after.ttlSeconds : Math.max(before.ttlSeconds ?? unknownTtlSeconds, after.ttlSeconds);
-        sets.set(keyOf(after), { ...after, values, ttlSeconds, owner: options.owner });
+        sets.set(typeAndNameOf(after), { ...after, values, ttlSeconds, owner: options.owner });
       }
     },
     forget() {
@@ -64,10 +64,10 @@ export function createZoneContents(options: PlanOptions): ZoneContents {
     },
     isKnown: () => unknownUntil !== undefined,
     outdated({ addresses }, desired) {
-      const wanted = new Map(desired.sets.map((set) => [keyOf(set), set.values]));
+      const wanted = new Map(desired.sets.map((set) => [typeAndNameOf(set), set.values]));
       const isOutdated = (set: FoundRecordSet) =>
         (set.owner === options.owner || desired.names.has(set.name)) &&
-        set.values.some((address) => addresses.has(address) && !wanted.get(keyOf(set))?.includes(address));
+        set.values.some((address) => addresses.has(address) && !wanted.get(typeAndNameOf(set))?.includes(address));
       const outdated = [...sets.values()].filter(isOutdated);
       return outdated.length === 0 ? [] : withReasons({ sets: outdated, aliases }, desired, options);
     },
@@ -82,13 +82,13 @@ export function createZoneContents(options: PlanOptions): ZoneContents {
 
 function withReasons(outdated: FoundRecords, desired: DesiredRecords, options: PlanOptions): readonly OutdatedName[] {
   const plan = planChanges(desired, outdated, options);
-  const changed = new Set(plan.changes.map(keyOf));
-  const problems = new Map(plan.problems.map((problem) => [keyOf(problem), problem]));
+  const changed = new Set(plan.changes.map(typeAndNameOf));
+  const problems = new Map(plan.problems.map((problem) => [typeAndNameOf(problem), problem]));
   return outdated.sets.map((set) => {
     const { name, type, owner } = set;
-    if (changed.has(keyOf(set))) return { name };
+    if (changed.has(typeAndNameOf(set))) return { name };
     const cause = owner === options.owner ? 'its policy is upsert-only' : 'it does not own them';
     const left = { message: `it does not delete the ${type} records of ${name}, because ${cause}`, remedy: 'delete them at the provider' };
-    return { name, kept: problems.get(keyOf(set)) ?? left };
+    return { name, kept: problems.get(typeAndNameOf(set)) ?? left };
   });
 }
