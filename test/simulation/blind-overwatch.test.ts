@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addresses, createInstallation, service, webAddresses } from './installation.ts';
+import { configFile } from './operator.ts';
 
-const { world, hosts, setUp, attempt, answered, eventually, untilAnswered } = createInstallation(1);
+const { world, hosts, setUp, attempt, answered, eventually, untilAnswered, write } = createInstallation(1);
 const without = (address: string) => webAddresses.filter((each) => each !== address);
 const stop = (address: string) => world.servers.disturb([{ address, port: 80 }], { kind: 'down' });
 const explained = async () => (await attempt('ns1', `explain ${service}`)).stdout;
@@ -25,6 +26,9 @@ test('without its agents, it follows its peer, also after a crash', async () => 
   world.network.cut({ from: 'ns1', to: webAddresses });
   const repair = stop(addresses.web3);
   await untilAnswered('ns1', without(addresses.web3));
+  const file = String(hosts.ns1.disk.files.readFileSync(configFile));
+  assert.match(file, /^overwatch:$/m);
+  write('ns1', configFile, file.replace(/^overwatch:$/m, '$&\n  stale: { remove_after: 30s }'));
   hosts.ns1.systemd.processOf('opengslb-overwatch').kill();
   await world.pass(15_000);
   assert.deepEqual(await answered('ns1'), without(addresses.web3));
@@ -33,8 +37,8 @@ test('without its agents, it follows its peer, also after a crash', async () => 
   await untilAnswered('ns1');
 });
 
-test('without any sight, both keep all addresses beyond `stale.remove_after`', async () => {
+test('without any sight, it keeps all addresses beyond `stale.remove_after`, and so does its peer', async () => {
   world.network.cut({ from: 'ns2', to: webAddresses });
-  await world.pass(6 * 60_000);
+  await world.pass(70_000);
   assert.deepEqual([await answered('ns1'), await answered('ns2')], [webAddresses, webAddresses]);
 });

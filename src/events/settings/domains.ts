@@ -62,7 +62,7 @@ export const domain = z.strictObject({
   ttl: ttlSeconds.optional(),
   /** Number of addresses in one answer. `all`: up to 64; of more than 64 servers, 64 in turn. */
   answers: z.union([z.enum(['single', 'all']), z.int(answersExpected).min(1).max(16)], answersExpected).default('single'),
-  /** Answer when no server is healthy, draining or unknown. Default `servfail`, or `last_healthy` if `dns.return_last_healthy` is true. */
+  /** Answer when no server is known to work. Default `servfail`, or `last_healthy` if `dns.return_last_healthy` is true. */
   when_all_unhealthy: fallbackPolicy.optional(),
   /**
    * Target of a CNAME that clients receive instead of SERVFAIL or NODATA when no server is left, such as a status page. It is not checked.

@@ -202,7 +202,7 @@ export const overwatch = z.strictObject({
     .strictObject({
       /** Time without a heartbeat after which a legacy agent is stale, at least 75 s. Other agents send their own limit. */
       threshold: duration(1000).default('30s'),
-      /** Time without a heartbeat after which an agent's backends are removed. */
+      /** Time without a heartbeat after which an agent's backends are removed, unless a name needs them as its fallback. */
       remove_after: duration(1000).default('5m'),
     })
     .prefault({}),

@@ -198,7 +198,7 @@ it('an address that was called safe to stop is in no answer until its drain ends
 });
 
 it('with dns.return_drained, the claim says that the address may be answered again, and it is', async (context) => {
-  const counts = await campaign([1], true);
+  const counts = await campaign([6], true);
   context.diagnostic(JSON.stringify(counts));
   assert(counts['answered again, as announced'] > 0);
   assert.equal(counts['answered again'], undefined);
