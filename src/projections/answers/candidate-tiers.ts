@@ -1,5 +1,5 @@
 /**
- * A candidate is an address of the service. It has the tier and the rank of its worst port, and only the candidates of the best rank answer
+ * A candidate is an address of the service. It has the worst tier and the worst rank of its ports, and only the candidates of the best rank answer
  * (I5). `fallback.ts` has the rule for both.
  *
  * The weight is what remains after the weight reduction by its agent's signals; an override restores the full weight.
@@ -30,7 +30,7 @@
  *     stale, draining, weight 0        any other                       as above
  */
 
-import type { tiers } from '../../base/values/vocabulary.ts';
+import { tiers } from '../../base/values/vocabulary.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { type AddedServers, isAdmitted } from '../agents/added-servers.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
@@ -169,6 +169,15 @@ function standingWithOtherFamily(state: State, fallback: Fallback, entry: Evalua
   return isDown ? fallback.unreachedStandingOf(entry) : entry;
 }
 
+function isWorse(one: Standing, other: Standing): boolean {
+  const orderOf = ({ tier }: Standing): number => (tier === undefined ? tiers.length : tiers.indexOf(tier));
+  return (orderOf(one) - orderOf(other) || one.rank - other.rank) > 0;
+}
+
+function addressRank(servers: Candidate['servers']): number {
+  return servers.reduce((worst, { rank }) => Math.max(worst, rank), 0);
+}
+
 function candidatesOf(
   { state, active, domain, added }: ServiceContext,
   family: Family,
@@ -181,14 +190,14 @@ function candidatesOf(
     if (familyOf(address) !== family) continue;
     const others = byAddress.get(address);
     if (others === undefined) byAddress.set(address, [entry]);
-    else if (entry.rank > others[0].rank) others.unshift(entry);
+    else if (isWorse(entry, others[0])) others.unshift(entry);
     else others.push(entry);
   }
   const all = [...byAddress.values()];
-  const best = all.reduce((least: number, [{ rank }]) => Math.min(least, rank), ranks.none);
+  const best = all.reduce((least: number, servers) => Math.min(least, addressRank(servers)), ranks.none);
   const targets = cnameTargetsOf(active, domain.name);
   return all.map((servers) => {
-    const [{ rank }] = servers;
+    const rank = addressRank(servers);
     const cname = targets.find((target) => servers.every(({ server }) => server.dnsName === target));
     let { tier, weight, baseWeight } = servers[0];
     let { since } = servers[0].effectiveStatus;

@@ -107,7 +107,7 @@ export function deferFailoverState(state: MutableState, service: string): boolea
 function rememberedFrom(
   state: State,
   domain: Domain,
-  answer: Candidates,
+  answer: Candidates<Candidate>,
   before: FailoverMemory | undefined,
   allowed: readonly string[] | undefined,
 ): FailoverMemory & Pick<FailoverState, 'dueAt'> {

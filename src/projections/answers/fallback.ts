@@ -35,6 +35,7 @@
 
 import { assertNever } from '../../base/assert-never.ts';
 import { isOlderThan } from '../../base/compatibility/versions.ts';
+import type { tiers } from '../../base/values/vocabulary.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
@@ -47,7 +48,8 @@ import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../se
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { FailoverMemory, State, StoppedAddress } from '../state.ts';
 import { type Family, families, familyOf } from './address-family.ts';
-import type { Candidate, EvaluatedServer, Tier } from './candidate-tiers.ts';
+
+type Tier = (typeof tiers)[number];
 
 /** The last column of the first table above, from 0. */
 export const ranks = {
@@ -75,7 +77,20 @@ export const excluded: Standing = { tier: undefined, rank: ranks.none };
 const healthy: Standing = { tier: 'healthy', rank: ranks.healthy };
 
 /** What the rule reads of a server. */
-type Observed = Pick<EvaluatedServer, 'server' | 'effectiveStatus' | 'weight'>;
+interface Observed {
+  readonly server: Server;
+  readonly effectiveStatus: EffectiveStatus;
+  readonly weight: number;
+}
+
+/** What the lists read of a candidate of `candidate-tiers.ts`. The first of its servers is the worst. */
+interface Candidate {
+  readonly address: string;
+  readonly family: Family;
+  readonly tier: Tier | undefined;
+  readonly answers: boolean;
+  readonly servers: readonly [Observed, ...Observed[]];
+}
 
 export interface Fallback {
   standingOf(observed: Observed): Standing;
@@ -149,8 +164,8 @@ export function returnsLastHealthy(state: State, domain: Domain): boolean {
   return policyOf(state, domain) === 'last_healthy';
 }
 
-export interface Candidates {
-  readonly candidates: readonly Candidate[];
+export interface Candidates<C extends Candidate = Candidate> {
+  readonly candidates: readonly C[];
   readonly stopped: readonly StoppedAddress[];
 }
 
@@ -210,7 +225,7 @@ function lastSuccessAtOf(state: State, { servers }: Candidate): number | null {
 
 /** Neither an override nor a stale agent begins this time again. */
 function healthySinceOf(state: State, { servers }: Candidate): number {
-  const sinceOf = ({ server }: EvaluatedServer): number =>
+  const sinceOf = ({ server }: Observed): number =>
     (healthOf(state.health, server.service, server.address, server.port) ?? observedStatusOf(state, server)).since;
   return Math.max(...servers.map(sinceOf));
 }
@@ -267,7 +282,7 @@ export function isSafeToStop({ liveness }: State, server: Server, { status, deci
   return server.agent !== undefined && liveness.get(server.agent)?.left === true;
 }
 
-function hasWorkedAfter(state: State, { server }: EvaluatedServer, at: number): boolean {
+function hasWorkedAfter(state: State, { server }: Observed, at: number): boolean {
   const health = healthOf(state.health, server.service, server.address, server.port);
   if (health !== undefined) return (health.lastOkAt ?? 0) > at;
   // Without checks of this node: its agent reported it healthy until then.

@@ -81,7 +81,8 @@ export function explainCandidate(candidate: Candidate, answer: ServiceAnswer): s
 }
 
 /** Why a candidate that has a tier does not answer. The ranks of the fallback do not follow the order of the tiers. */
-function precedenceText({ tier, servers: [{ report }] }: Candidate, deciding: FamilyAnswer | undefined): string {
+function precedenceText({ tier, servers }: Candidate, deciding: FamilyAnswer | undefined): string {
+  const report = servers.find((each) => each.report !== undefined)?.report;
   if (report !== undefined && deciding?.tier !== 'healthy') return `${report.source} reported that it fails`;
   const isLaterTier = tier !== undefined && deciding?.tier !== undefined && tiers.indexOf(deciding.tier) >= tiers.indexOf(tier);
   return isLaterTier && tier !== 'draining'
