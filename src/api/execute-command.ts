@@ -103,6 +103,11 @@ export async function addChangeHeaders({ change }: FastifyRequest, reply: Fastif
   // Proxies limit the size of headers.
   const first = reply.statusCode === 204 ? change.zone_warnings?.[0] : undefined;
   if (first !== undefined) reply.header('opengslb-zone-warning', encodeURI(JSON.stringify(first)));
+  const [moved, ...others] = reply.statusCode === 204 ? (change.moved_primaries ?? []) : [];
+  if (moved === undefined) return;
+  const omitted = others.length + (change.moved_primaries_omitted ?? 0);
+  const fields = { moved_primaries: [moved], ...(omitted > 0 && { moved_primaries_omitted: omitted }) };
+  reply.header('opengslb-moved-primary', encodeURI(JSON.stringify(fields)));
 }
 
 export async function executeDryRun(context: DryRunContext, envelope: CommandEnvelope): Promise<z.output<typeof dryRunSchema>> {

@@ -53,14 +53,17 @@ function receiptOf({ headers, body }: ApiResponse): Receipt | undefined {
   const { repeated = false, change } = receiptIn(body);
   const named = typeof applied === 'string' && others === '' ? applied.split(', ') : undefined;
   const ofHeaders = named?.map((node) => ({ node: percentDecode(node), status: 'applied' }));
-  const { change: details = change } = receiptIn(warningAsBody(id, headers['opengslb-zone-warning']));
+  const { change: details = change } = receiptIn(warningsAsBody(id, headers));
   const hasDetails = details?.zone_warnings ?? details?.trial ?? details?.moved_primaries;
   return { id, repeated, ...(hasDetails && { change: details }), overwatches: change?.overwatches ?? ofHeaders };
 }
 
-/** A response without a body has its first warning in a header. */
-function warningAsBody(id: string, header: unknown): object {
-  return typeof header === 'string' ? { change: { id, overwatches: [], zone_warnings: [parseJson(percentDecode(header))] } } : {};
+/** A response without a body has its first warning, and its first moved primary, in headers. */
+function warningsAsBody(id: string, headers: ApiResponse['headers']): object {
+  const decode = (header: unknown) => (typeof header === 'string' ? parseJson(percentDecode(header)) : undefined);
+  const [warning, moved] = [decode(headers['opengslb-zone-warning']), decode(headers['opengslb-moved-primary'])];
+  if (warning === undefined && moved === undefined) return {};
+  return { change: { ...Object(moved), id, overwatches: [], ...(warning !== undefined && { zone_warnings: [warning] }) } };
 }
 
 /** Empty: the response has no body, or another form. */
