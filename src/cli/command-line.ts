@@ -18,7 +18,7 @@ export async function runCommandLine(
   // The original also accepts its options with one dash.
   const words = args.map((word) => word.replace(/^-(?=(?:config|mode|version)(?:=|$))/, '--'));
   try {
-    const tree = await program(io, words);
+    const tree = await program(io, words, runCommandLine);
     await tree.parseAsync(words, { from: 'user' });
   } catch (error) {
     if (isClosedPipe(error)) return io.exit();

@@ -20,7 +20,10 @@ type Load = () => Promise<Command>;
 
 type Groups = Readonly<Record<string, Readonly<Record<string, Load>>>>;
 
-const commandGroups = (io: Io): Groups => ({
+/** `runCommandLine`, which this file cannot import. `simulate` runs it on its machines. */
+type CommandLineRunner = (args: readonly string[], io: Io) => Promise<void>;
+
+const commandGroups = (io: Io, commandLine: CommandLineRunner | undefined): Groups => ({
   'Everyday work:': {
     status: async () => (await import('./commands/inspect/status.ts')).statusCommand(io),
     explain: async () => (await import('./commands/inspect/explain.ts')).explainCommand(io),
@@ -81,7 +84,7 @@ const commandGroups = (io: Io): Groups => ({
     bundle: async () => (await import('./commands/logs/bundle.ts')).bundleCommand(io),
     replay: async () => (await import('./commands/logs/replay.ts')).replayCommand(io),
     log: async () => (await import('./commands/logs/log.ts')).logCommand(io),
-    simulate: async () => (await import('./commands/logs/simulate.ts')).simulateCommand(io),
+    simulate: async () => (await import('./commands/logs/simulate.ts')).simulateCommand(io, commandLine),
   },
   'This client:': {
     context: async () => (await import('./terminal/context.ts')).contextCommand(io),
@@ -97,7 +100,7 @@ const momentsHelp = `Moments, in UTC unless they have a zone:
   Times from date, journalctl, git and server logs can be pasted in quotes.`;
 
 /** The command tree needed for a command line; without words, the complete tree. */
-export async function program(io: Io, args: readonly string[] = []): Promise<Command> {
+export async function program(io: Io, args: readonly string[] = [], commandLine?: CommandLineRunner): Promise<Command> {
   const root = new Command('opengslb')
     .description('Global server load balancer: authoritative DNS that answers with healthy servers')
     .version(`opengslb ${version}`, '-v, --version')
@@ -111,7 +114,7 @@ export async function program(io: Io, args: readonly string[] = []): Promise<Com
       const { runConfiguredNode, defaultConfiguration } = await io.time.waitFor(import('./commands/run/run-node.ts'));
       await runConfiguredNode(io, { config: options.config ?? defaultConfiguration(io.env), mode: options.mode });
     });
-  const groups = commandGroups(io);
+  const groups = commandGroups(io, commandLine);
   const isNeeded = neededFor(args, groups);
   for (const [heading, commands] of Object.entries(groups)) {
     const needed = Object.entries(commands).filter(([name]) => isNeeded(name));

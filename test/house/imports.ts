@@ -43,7 +43,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   'classic-level': { rooms: ['src/engine/log/level-log.ts', 'src/engine/log/level-records.ts', 'src/engine/log/damaged-store.ts'] },
   commander: { rooms: ['src/cli/'] },
   croner: { rooms: ['src/projections/monitors/schedule.ts'] },
-  'dns-packet': { rooms: ['src/dns/', 'src/cli/demo/', 'src/inputs/health/checks/dns-check.ts'] },
+  'dns-packet': { rooms: ['src/dns/', 'src/cli/demo/', 'src/cli/simulation/judge/', 'src/inputs/health/checks/dns-check.ts'] },
   fastify: { rooms: ['src/api/', 'src/nodes/features/'] },
   'fastify-type-provider-zod': { rooms: ['src/api/'] },
   'ipaddr.js': { rooms: ['src/'] },
@@ -120,6 +120,16 @@ export const noCircles: Rule = (sources) =>
   cyclesIn(new Map(sources.map((source) => [source.path, targetsOf(source)]))).map(
     (cycle) => `${cycle[0]}:1: imports itself: ${cycle.join(' -> ')}`,
   );
+
+/** A judge that used the rules of the product would agree with their mistakes. */
+export const theJudgeIsIndependent: Rule = (sources) =>
+  sources
+    .filter(({ path }) => path.startsWith('src/cli/simulation/judge/'))
+    .flatMap((source) =>
+      source.imports
+        .filter((entry) => /^src\/(projections|commands|engine|nodes)\//.test(target(source, entry)))
+        .map(({ line, specifier }) => `${source.path}:${line}: the judge may not import ${specifier}`),
+    );
 
 export const packagesKeepToTheirRooms: Rule = (sources) => {
   const users = new Map<string, Set<string>>();

@@ -1,13 +1,12 @@
-/** Simulated failures: every scenario of the package keeps the guarantees, and each guarantee is violated when the product is broken on purpose. */
+/** Simulated failures: every scenario of the package keeps the laws, and `simulate` does what its manual says. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
-import { type GuaranteeId, guarantees } from '../../src/cli/simulation/guarantees.ts';
+import { runCommandLine } from '../../src/cli/command-line.ts';
 import { unsimulatedSettings } from '../../src/cli/simulation/node-configurations.ts';
 import { readScenario, shippedScenarios } from '../../src/cli/simulation/read-scenario.ts';
-import { type Scenario, scenario as schema } from '../../src/cli/simulation/scenario.ts';
-import type { ScenarioOverwatch } from '../../src/cli/simulation/scenario-overwatch.ts';
-import { type SimulationReport, simulate } from '../../src/cli/simulation/simulation.ts';
+import { scenario as schema } from '../../src/cli/simulation/scenario.ts';
+import { type SimulationReport, simulate as simulateWith } from '../../src/cli/simulation/simulation.ts';
 import { exportLines } from '../../src/engine/log/export.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
@@ -17,6 +16,7 @@ import { read } from '../house/source.ts';
 const configurationOf = (path: string) => readConfiguration(machine, { path, environment: {}, hostProblems: () => [] }).configuration;
 const configuration = configurationOf('config/scenarios/configuration.yaml');
 const service = 'app.example.com';
+const simulate = (options) => simulateWith({ ...options, commandLine: runCommandLine });
 
 async function logsOf({ logs }: SimulationReport): Promise<readonly string[]> {
   const texts: string[] = [];
@@ -25,11 +25,12 @@ async function logsOf({ logs }: SimulationReport): Promise<readonly string[]> {
 }
 
 describe('scenarios of the package', () => {
-  for (const name of shippedScenarios()) {
+  // search.test.ts runs `random`.
+  for (const name of shippedScenarios().filter((each) => each !== 'random')) {
     test(`${name}: all guarantees hold, and the description is not empty`, async () => {
-      const { scenario, configurationPath, validate } = readScenario(name);
+      const { scenario, configuration: path, validate } = readScenario(name);
       assert.notEqual(scenario.description, '');
-      const own = configurationOf(configurationPath ?? '');
+      const own = configurationOf(path);
       validate(own);
       const { violations, timeline } = await simulate({ scenario, configuration: own, seed: 1 });
       assert.deepEqual(violations, []);
@@ -160,7 +161,7 @@ describe('the servers that were healthy last', () => {
     assert.ok(lost.unresolved > lost.requests / 4, `${lost.unresolved} of ${lost.requests}`);
   });
 
-  test('include one that fails later on an overwatch that is cut off, where SERVFAIL sends resolvers to its peer', async () => {
+  test('include one that fails later on an overwatch that is cut off and has no peer, where SERVFAIL sends resolvers to the other one', async () => {
     const [old, referred] = [await clientsOf('partition', true), await clientsOf('partition', false)];
     const lasted = ({ firstFailure, lastFailure }) => (lastFailure - firstFailure) / 60_000;
     assert.ok(lasted(old) > 5 && lasted(referred) < 1.5, `requests failed for ${lasted(old)} and ${lasted(referred)} minutes`);
@@ -196,81 +197,16 @@ describe('2,000 servers hang at once', () => {
   test('they leave late with 256 slots', async () => assert.deepEqual(await violated({ max_concurrent: 256 }), ['failed-server-leaves']));
 });
 
-describe('a broken product violates', () => {
-  type Sabotage = (overwatch: ScenarioOverwatch) => void;
-  /** From then on, the node publishes no new answers. */
-  const freeze: Sabotage = (overwatch) => {
-    const answer = overwatch.answerOf(service);
-    Object.assign(overwatch, { answerOf: () => answer });
-  };
-  const empty: Sabotage = (overwatch) => {
-    const answer = overwatch.answerOf(service);
-    assert.ok(answer !== undefined);
-    Object.assign(overwatch, { answerOf: () => ({ ...answer, families: { A: undefined, AAAA: undefined } }) });
-  };
-  const withoutFirst: Sabotage = (overwatch) => {
-    const answer = overwatch.answerOf(service);
-    assert.ok(answer !== undefined);
-    Object.assign(overwatch, { answerOf: () => ({ ...answer, candidates: answer.candidates.slice(1) }) });
-  };
-  /** The state changes without an event. */
-  const corrupt: Sabotage = ({ state }) => {
-    const health = state?.health.get(service)?.get('192.0.2.3:80');
-    assert.ok(health !== undefined);
-    health.status = 'unhealthy';
-  };
-  const down = { at: '1m', for: '3m', down: '192.0.2.1' };
-  const override = { server: '192.0.2.2', action: 'drain' };
-  const cases: Readonly<
-    Record<Exclude<GuaranteeId, 'published-records-follow'>, readonly [steps: readonly object[], atMs: number, sabotage: Sabotage]>
-  > = {
-    'answer-while-available': [[], 120_000, empty],
-    'failed-server-leaves': [[down], 30_000, freeze],
-    'working-server-returns': [[down], 120_000, freeze],
-    'servers-return': [[], 30_000, withoutFirst],
-    'drain-arrives': [[{ at: '1m', drain: 'web-1' }], 30_000, freeze],
-    'person-decides': [[{ at: '1m', override }], 30_000, freeze],
-    'last-file-holds': [[{ at: '1m', apply: { node: 'ow-1', ttl: 5 } }], 30_000, (node) => Object.assign(node, { applyTtl: () => true })],
-    'restart-keeps-answers': [
-      [
-        { at: '2m', override },
-        { at: '2m1s', for: '1m', crash: 'ow-1' },
-      ],
-      120_000,
-      corrupt,
-    ],
-    'replay-agrees': [[], 590_000, corrupt],
-  };
-  const agents = [{ name: 'web-1', region: 'europe', backends: [{ service, address: '10.0.0.1', port: 80 }] }];
-  const scenarioWith = (steps: readonly object[]): Scenario => schema.parse({ overwatches: 1, agents, steps });
-  for (const { id } of guarantees) {
-    if (id === 'published-records-follow') continue;
-    const [steps, at, sabotage] = cases[id];
-    test(id, async () => {
-      const options = { scenario: scenarioWith(steps), configuration, seed: 1 };
-      assert.deepEqual((await simulate(options)).violations, []);
-      const onSecond = (afterMs: number, [overwatch]: readonly ScenarioOverwatch[]) => {
-        if (afterMs === at && overwatch !== undefined) sabotage(overwatch);
-      };
-      const { violations } = await simulate({ ...options, onSecond });
-      assert.ok(
-        violations.some(({ guarantee }) => guarantee === id),
-        JSON.stringify(violations),
-      );
-    });
-  }
-
-  test('published-records-follow, if the provider executes outdated updates', async () => {
-    const { scenario } = readScenario('delayed-writer');
-    const publish = { zone: 'example.com', conditional_updates: false };
-    const { violations } = await simulate({ scenario: { ...scenario, publish }, configuration, seed: 1 });
-    assert.deepEqual(new Set(violations.map(({ guarantee }) => guarantee)), new Set(['published-records-follow']));
-  });
+test('a provider that executes outdated updates violates published-records-follow', async () => {
+  const { scenario } = readScenario('delayed-writer');
+  const publish = { zone: 'example.com', conditional_updates: false };
+  const { violations } = await simulate({ scenario: { ...scenario, publish }, configuration, seed: 1 });
+  assert.deepEqual(new Set(violations.map(({ guarantee }) => guarantee)), new Set(['published-records-follow']));
 });
 
 test('names the drain of an agent as the cause, and not the claim that arrives with it', async () => {
-  const { scenario, configurationPath } = readScenario('agents-cut-off');
+  const { scenario, configuration: path } = readScenario('agents-cut-off');
   const drain = { ...scenario, duration: 30_000, steps: schema.parse({ steps: [{ at: '10s', drain: 'web-3' }] }).steps };
-  const lines = linesOf(await simulate({ scenario: drain, configuration: configurationOf(configurationPath ?? ''), seed: 1 }));
+  const lines = linesOf(await simulate({ scenario: drain, configuration: configurationOf(path), seed: 1 }));
   assert.match(lines.at(-1) ?? '', /started to drain/);
 });

@@ -7,6 +7,7 @@
  *     npm run torture -- fuzz [--packets 50000000] [--seed N]                 the answer table compared with the reference responder
  *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
+ *     npm run torture -- laws [--seconds 3600] [--seeds N] [--seed N]         the search for broken laws, on all cores
  *     npm run torture -- peers [--seeds 1000] [--seed N]                      overwatches that share their intent, in the simulated world
  *     npm run torture -- power [--rounds 1000] [--seed N]                     power losses in the simulated world
  *     npm run torture -- recovery [--rounds 20] [--seed N]                    overwatches that are wiped, restored, replaced and moved
@@ -29,6 +30,7 @@ import { playDnsCampaign } from './dns.ts';
 import { explainAnswers, figuresTable } from './explain/campaign.ts';
 import { canMount, failDisk } from './failing-disk.ts';
 import { type FuzzFigures, playFuzz } from './fuzz/fuzz.ts';
+import { searchLaws } from './laws/campaign.ts';
 import { playMutations } from './mutations/campaign.ts';
 import { tryPackages } from './packages.ts';
 import { tryProperties } from './properties.ts';
@@ -62,6 +64,7 @@ const named = [
   'explain',
   'fuzz',
   'gossip',
+  'laws',
   'mutations',
   'packages',
   'peers',
@@ -134,6 +137,10 @@ if (campaign === 'gossip') {
     );
   const play = () => playGossipCampaign({ ...gossip, firstSeed: seed, onSeed });
   await part(`${gossip.seeds} clusters in virtual time, from --seed ${seed}`, play);
+}
+if (campaign === 'laws') {
+  const limits = { seconds: whole('seconds', 3_600), seeds: whole('seeds', Infinity) };
+  await part(`the search for broken laws, from --seed ${seed}`, () => searchLaws({ ...limits, firstSeed: seed, onStep: say }));
 }
 if (campaign === 'peers') {
   const seeds = whole('seeds', 1_000);

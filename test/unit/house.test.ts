@@ -6,7 +6,7 @@ import { defineEvent, type EventDefinition } from '../../src/events/define-event
 import { catalogue } from '../../src/events/event.ts';
 import { onlyBordersTouchTheMachine } from '../house/borders.ts';
 import { catalogueIsSound, definitionsAreListed } from '../house/catalogue.ts';
-import { bundledRooms, importsPointDown, noCircles, packagesKeepToTheirRooms, rooms } from '../house/imports.ts';
+import { bundledRooms, importsPointDown, noCircles, packagesKeepToTheirRooms, rooms, theJudgeIsIndependent } from '../house/imports.ts';
 import { modulesKeepNoState } from '../house/module-state.ts';
 import { pureFilesArePure } from '../house/purity.ts';
 import {
@@ -56,6 +56,11 @@ const house: Readonly<Record<string, House>> = {
       [{ 'src/attic/a.ts': "import { b } from './b.ts';" }, /src\/attic is not listed/],
     ],
     valid: { 'src/nodes/a.ts': "import { b } from '../native/b.ts';\nimport { c } from '../events/c.ts';\nimport { d } from './d.ts';" },
+  },
+  'the judge shares no rule with the product': {
+    rule: theJudgeIsIndependent,
+    violations: [impure("import { b } from '../../../projections/b.ts';", /the judge may not import/, 'src/cli/simulation/judge/a.ts')],
+    valid: { 'src/cli/simulation/judge/a.ts': "import { b } from '../../../events/b.ts';" },
   },
   'only borders touch the machine': {
     rule: onlyBordersTouchTheMachine,

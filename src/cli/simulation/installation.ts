@@ -1,8 +1,19 @@
-/** Sets up the machines of a scenario in the simulated world, and starts their nodes. */
+/** Sets up the machines of a scenario in the simulated world, and starts their nodes: with configurations that it writes, or as `init` and `join` do. */
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { fingerprintOfOverwatch } from '../../cluster/identity/node-identity.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { readConfiguration } from '../../inputs/configuration/read.ts';
+import { appliedFileOf, writeAppliedFile } from './applied-file.ts';
 import type { AnswerChange } from './followed-answers.ts';
-import { agentConfiguration, dataFolder, hasPeers, overwatchConfiguration, type Setting } from './node-configurations.ts';
+import {
+  agentConfiguration,
+  dataFolder,
+  hasPeers,
+  initialisedConfiguration,
+  overwatchConfiguration,
+  type Setting,
+} from './node-configurations.ts';
 import { type PublishedZone, startPublishedZone } from './publishing/published-zone.ts';
 import { overwatchNames } from './scenario.ts';
 import { createScenarioAgent, type ScenarioAgent } from './scenario-agent.ts';
@@ -15,22 +26,35 @@ export interface Installation {
   readonly agents: readonly ScenarioAgent[];
   /** Undefined: nothing is published. */
   readonly zone: PublishedZone | undefined;
+  /** What the overwatches have at the beginning. */
+  readonly configuration: Configuration;
 }
+
+type Changed = (change: AnswerChange) => void;
 
 /** The first overwatch starts earlier by several requests, so that it is the first writer of a published zone with every seed. */
 const headStartMs = 300;
+/** A joined overwatch answers once it has checked the servers like its peers. */
+const joinedWithinMs = 15_000;
 
-/** Settles while the world runs. */
-export async function startInstallation(world: World, setting: Setting, changed: (change: AnswerChange) => void): Promise<Installation> {
+const addMachine = (world: World, { parties }: Setting, name: string): Machine =>
+  world.addMachine({ name, addresses: [parties.addressOf(name)] });
+
+export function startInstallation(world: World, setting: Setting, changed: Changed): Promise<Installation> {
+  return setting.scenario.installation === 'init' ? initialise(world, setting, changed) : world.finish(configure(world, setting, changed));
+}
+
+async function configure(world: World, setting: Setting, changed: Changed): Promise<Installation> {
   const { scenario, parties } = setting;
-  const addMachine = (name: string): Machine => world.addMachine({ name, addresses: [parties.addressOf(name)] });
   const zone = scenario.publish && startPublishedZone(world, parties, scenario.publish.conditional_updates);
-  const machines = overwatchNames(scenario).map(addMachine);
+  const machines = overwatchNames(scenario).map((name) => addMachine(world, setting, name));
   const fingerprints = new Map(hasPeers(scenario) ? await Promise.all(machines.map(createIdentity)) : []);
   const overwatches = machines.map((machine) =>
     createScenarioOverwatch({ world, machine, changed, configuration: overwatchConfiguration(machine.name, setting, fingerprints) }),
   );
-  const agents = scenario.agents.map((agent) => createScenarioAgent(addMachine(agent.name), agentConfiguration(agent, setting)));
+  const agents = scenario.agents.map((agent) =>
+    createScenarioAgent(addMachine(world, setting, agent.name), world.now, agentConfiguration(agent, setting)),
+  );
   await Promise.all(
     overwatches.map(async (overwatch, index) => {
       if (zone !== undefined && index > 0) await new Promise<void>((later) => world.scheduler.schedule(world.now() + headStartMs, later));
@@ -38,7 +62,7 @@ export async function startInstallation(world: World, setting: Setting, changed:
     }),
   );
   await Promise.all(agents.map((agent) => agent.start()));
-  return { overwatches, agents, zone };
+  return { overwatches, agents, zone, configuration: overwatchConfiguration('ow-1', setting, fingerprints) };
 }
 
 /** As `opengslb dnssec identity`. */
@@ -47,4 +71,47 @@ function createIdentity(machine: Machine): Promise<readonly [name: string, finge
   return new Promise((resolve) => {
     machine.start(async (io) => resolve([name, fingerprintOfOverwatch(io, join(dataFolder, 'secrets'), name, io.time.wall())]));
   });
+}
+
+/** The steps of `docs/getting-started.md`. */
+async function initialise(world: World, setting: Setting, changed: Changed): Promise<Installation> {
+  const { scenario, configuration: wanted } = setting;
+  const [first, ...others] = overwatchNames(scenario).map((name) => addMachine(world, setting, name)) as [Machine, ...Machine[]];
+  const overwatches: ScenarioOverwatch[] = [];
+  const agents: ScenarioAgent[] = [];
+
+  async function install(machine: Machine, args: readonly string[], file = 'config.yaml'): Promise<Configuration> {
+    await succeed(machine, [...args, '--address', machine.addresses[0], '--no-start']);
+    return machine.call(async (io) => readConfiguration(io, { path: `/etc/opengslb/${file}`, environment: {} }).configuration);
+  }
+  async function addOverwatch(machine: Machine, args: readonly string[]): Promise<Configuration> {
+    const configuration = initialisedConfiguration(await install(machine, args), setting);
+    overwatches.push(createScenarioOverwatch({ world, machine, changed, configuration }));
+    await world.finish((overwatches.at(-1) as ScenarioOverwatch).start());
+    return configuration;
+  }
+
+  const written = await addOverwatch(first, ['init', '--zone', wanted.dns.zones[0]?.name ?? '']);
+  await succeed(first, ['apply', writeAppliedFile(first, appliedFileOf(wanted))]);
+  for (const { cidr, region } of wanted.overwatch.geolocation.custom_mappings) await succeed(first, ['geo', 'set', cidr, region]);
+  for (const machine of others) await addOverwatch(machine, ['join', await succeed(first, ['invite', 'overwatch'])]);
+  for (const { name, region, backends } of scenario.agents) {
+    const token = await succeed(first, [
+      'invite',
+      'agent',
+      ...backends.flatMap(({ service, port }) => ['--service', `${service}:${port}`]),
+    ]);
+    const machine = addMachine(world, setting, name);
+    agents.push(createScenarioAgent(machine, world.now, await install(machine, ['join', token, '--region', region], 'agent.yaml')));
+    await world.finish((agents.at(-1) as ScenarioAgent).start());
+  }
+  await world.pass(joinedWithinMs);
+  const overwatch = { ...written.overwatch, geolocation: wanted.overwatch.geolocation };
+  return { overwatches, agents, zone: undefined, configuration: { ...written, ...appliedFileOf(wanted), overwatch } };
+}
+
+async function succeed(machine: Machine, args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await machine.run(args);
+  assert(code === 0, `opengslb ${args[0]} succeeds on ${machine.name}, but: ${stderr}`);
+  return stdout.trim();
 }

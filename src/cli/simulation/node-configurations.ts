@@ -7,10 +7,10 @@ import { configuredChecks } from '../../commands/settings/health-checks.ts';
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { redactSections } from '../../inputs/configuration/secrets.ts';
 import { databaseSettings } from '../../projections/clients/geo-mappings.ts';
-import { leaseStoreParty, type Parties, zoneParty } from './parties.ts';
+import { leaseStoreParty, type Parties, receiverParty, zoneParty } from './parties.ts';
 import { overwatchNames, type Scenario } from './scenario.ts';
 
-export const ports = { dns: 53, etcd: 2379, gossip: 7946, api: 8080, peers: 8443 } as const;
+export const ports = { dns: 53, etcd: 2379, gossip: 7946, api: 8080, peers: 8443, webhook: 9000 } as const;
 export const dataFolder = '/var/lib/opengslb';
 export const zoneKey = { name: 'simulated', algorithm: 'hmac-sha256', secret: Buffer.alloc(32, 2).toString('base64') } as const;
 
@@ -53,7 +53,27 @@ function without<Section extends object>(section: Section, [key = '', ...rest]: 
   return (rest.length === 0 ? others : { ...others, [key]: without(inner, rest) }) as Section;
 }
 
-export const hasPeers = ({ steps }: Scenario): boolean => steps.some(({ apply }) => apply !== undefined);
+export function hasPeers({ peers, installation, steps }: Scenario): boolean {
+  return installation === 'init' || (peers ?? steps.some((step) => (step.apply ?? step.run ?? step.slip ?? step.log_lost) !== undefined));
+}
+
+/** The seed reveals the key of the digests in the log, so the nodes get no real secret. */
+const simulatedPart = (configuration: Configuration): Configuration =>
+  outsideSettings.reduce(without, redactSections(configuration, undefined));
+
+/** One webhook replaces those of the user. It receives problems if one of those does. */
+function webhooksOf({ parties, configuration }: Setting): Configuration['webhooks'] {
+  const url = `http://${parties.addressOf(receiverParty)}:${ports.webhook}/`;
+  const problems = configuration.webhooks.some((webhook) => webhook.problems === true);
+  return configurationSchema.parse({ webhooks: [{ name: 'simulated', url, problems }] }).webhooks;
+}
+
+/** `written`: by `init` or `join`. It gets the times of the scenario's configuration, which `apply` cannot set. */
+export function initialisedConfiguration(written: Configuration, setting: Setting): Configuration {
+  const { stale, notifications, dnssec } = setting.configuration.overwatch;
+  const own = { stale, notifications, dnssec: { ...written.overwatch.dnssec, dnskey_ttl: dnssec.dnskey_ttl } };
+  return { ...written, webhooks: webhooksOf(setting), overwatch: { ...written.overwatch, ...own } };
+}
 
 export interface Setting {
   readonly scenario: Scenario;
@@ -65,27 +85,26 @@ export interface Setting {
 /** `fingerprints`: by name, of the overwatches that are peers. */
 export function overwatchConfiguration(name: string, setting: Setting, fingerprints: ReadonlyMap<string, string>): Configuration {
   const { scenario, parties } = setting;
-  // The seed reveals the key of the digests in the log, so the nodes get no real secret.
-  const written = outsideSettings.reduce(without, redactSections(setting.configuration, undefined));
+  const written = simulatedPart(setting.configuration);
   const { agent: _agent, monitor: _monitor, overwatch, dns, ...shared } = written;
   const { gossip: _gossip, ...unconnected } = overwatch;
   const address = parties.addressOf(name);
   const isPeer = fingerprints.has(name);
   const own = configurationSchema.parse({
-    api: { enabled: isPeer, address: `127.0.0.1:${ports.api}` },
+    api: { enabled: true, address: `127.0.0.1:${ports.api}` },
     overwatch: {
       peers: Array.from(fingerprints, ([peer, fingerprint]) => ({ url: `https://${parties.addressOf(peer)}:${ports.peers}`, fingerprint })),
     },
     ...publishingSettings(setting),
   });
-  const { api, metrics, publishers, webhooks, etcd } = own;
+  const { api, metrics, publishers, etcd } = own;
   return {
     ...shared,
     ...(etcd && { etcd }),
     api,
     metrics,
     publishers,
-    webhooks,
+    webhooks: webhooksOf(setting),
     dns: { ...dns, listen_address: `${address}:${ports.dns}`, cookies: {} },
     overwatch: {
       ...unconnected,

@@ -6,6 +6,8 @@ import type { Endpoint } from './world/servers.ts';
 export const clientsParty = 'clients';
 export const zoneParty = 'zone';
 export const leaseStoreParty = 'lease-store';
+/** Receives the webhooks. No step can name it. */
+export const receiverParty = 'receiver';
 
 export interface Parties {
   /** Of a machine. */
@@ -22,12 +24,24 @@ export function partyGroups(scenario: Scenario, servers: readonly Endpoint[]): R
   ]);
 }
 
-/** No machine has the address of a server, so that a partition from an agent leaves the servers on its host reachable. */
+/**
+ * No machine has the address of a server, so that a partition from an agent leaves the servers on its host reachable. Only an agent that
+ * `join` sets up has that of its servers.
+ */
 export function createParties(scenario: Scenario, servers: readonly Endpoint[]): Parties {
   const groups = partyGroups(scenario, servers);
-  const machines = [...overwatchNames(scenario), ...scenario.agents.map(({ name }) => name), clientsParty, zoneParty, leaseStoreParty];
+  const machines = [
+    ...overwatchNames(scenario),
+    ...scenario.agents.map(({ name }) => name),
+    clientsParty,
+    zoneParty,
+    leaseStoreParty,
+    receiverParty,
+  ];
   const free = freeAddresses(new Set(groups.get('servers')));
   const addresses = new Map(machines.map((name) => [name, free.next().value]));
+  if (scenario.installation === 'init')
+    for (const { name, backends } of scenario.agents) addresses.set(name, backends[0]?.address as string);
   return { addressOf: (name) => addresses.get(name) as string, membersOf: (party) => groups.get(party) ?? [party] };
 }
 

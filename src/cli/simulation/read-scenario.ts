@@ -3,22 +3,24 @@ import { existsSync, readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { closestMatch } from '../../base/closest-match.ts';
-import type { Configuration } from '../../events/settings/configuration.ts';
+import { configurationProblems } from '../../commands/settings/validate.ts';
+import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { formatProblem, type Path, type Problem, pathText, problemList, quoted } from '../../inputs/configuration/problem.ts';
 import { readDocument } from '../../inputs/configuration/read-document.ts';
 import { folderOf, readArgumentFile } from '../../inputs/configuration/source-file.ts';
 import { locationAt, type MapTree } from '../../inputs/configuration/tree.ts';
 import { machine } from '../../platform/host/machine.ts';
+import { commandWords, knownCommands, readCommandLine } from './judge/commands.ts';
 import { clientsParty, leaseStoreParty, partyGroups, zoneParty } from './parties.ts';
-import { anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
-import { actionOf, serversOfStep, simulatedEndpointsOf } from './steps.ts';
+import { actionOf, anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
+import { serversOfStep, simulatedEndpointsOf } from './scenario-servers.ts';
 
 const shippedFolder = fileURLToPath(new URL('../../../config/scenarios/', import.meta.url));
 
 export interface ReadScenario {
   readonly scenario: Scenario;
-  /** The configuration that it brings; undefined: none. */
-  readonly configurationPath: string | undefined;
+  /** The file of the configuration that it brings, or that configuration itself; undefined: none. */
+  readonly configuration: string | Configuration | undefined;
   /** Values that are valid but probably unintended, one line each, with their location. */
   readonly warnings: readonly string[];
   /** Throws a `ConfigurationError` if a step names a server or node that does not exist. */
@@ -45,13 +47,14 @@ export function readScenario(source: string): ReadScenario {
   if (text === undefined) return problems.fail();
   const { value, tree, warnings } =
     readDocument(machine, schema, { text, file, environment: process.env, report: problems.report }) ?? problems.fail();
+  const own = typeof value.configuration === 'object' ? ownConfiguration(value.configuration, tree, problems.report) : undefined;
   problems.failIfAny();
   const empty = tree.entries.size === 0 ? [formatProblem({ ...tree.location, path: '', message: 'is empty, so nothing fails' })] : [];
   const late = value.steps.flatMap(({ at }, index) => (at > value.duration ? [['steps', index, 'at']] : []));
   const neverRuns = { message: 'is after the end of the scenario, so the step never runs', remedy: 'increase duration' };
   return {
     scenario: value,
-    configurationPath: value.configuration === undefined ? undefined : resolve(folderOf(machine.system, file), value.configuration),
+    configuration: typeof value.configuration === 'string' ? resolve(folderOf(machine.system, file), value.configuration) : own,
     warnings: [
       ...warnings,
       ...empty,
@@ -63,6 +66,25 @@ export function readScenario(source: string): ReadScenario {
       problems.failIfAny();
     },
   };
+}
+
+function ownConfiguration(settings: object, tree: MapTree, report: (problem: Problem) => void): Configuration | undefined {
+  const { data, error } = configurationSchema.safeParse(settings);
+  const problems = error?.issues ?? configurationProblems(data as Configuration).filter(({ severity }) => severity !== 'warning');
+  for (const { path, message } of problems) {
+    const place = ['configuration', ...path] as Path;
+    report({ ...locationAt(tree, place), path: pathText(place), message });
+  }
+  return data;
+}
+
+/** What `init` and `join` need. */
+function* installationProblems({ installation, agents, publish }: Scenario, { dns }: Configuration): Generator<readonly [Path, string]> {
+  if (installation !== 'init') return;
+  if (dns.zones.length !== 1) yield [['installation'], 'init needs a configuration with one zone in dns.zones'];
+  if (publish !== undefined) yield [['publish'], 'needs "installation: file"'];
+  for (const [index, { backends }] of agents.entries())
+    if (new Set(backends.map(({ address }) => address)).size > 1) yield [['agents', index], 'an agent of join has one address'];
 }
 
 const noServers = {
@@ -82,6 +104,8 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     const remedy = intended === undefined ? `known are ${known.slice(0, 10).join(', ')}` : `did you mean ${intended}?`;
     return { ...locationAt(tree, path), path: pathText(path), value: quoted(name), message: `unknown ${kind}`, remedy };
   };
+  for (const [path, message] of installationProblems(scenario, configuration))
+    yield { ...locationAt(tree, path), path: pathText(path), message };
   const services = configuration.domains.map(({ name }) => name);
   const regions = configuration.regions.map(({ name }) => name);
   for (const [agent, { region, backends }] of scenario.agents.entries()) {
@@ -97,16 +121,24 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
       const problem = unknown(path, server, 'server', [...addresses, 'all', anyServer, otherServers]);
       yield endpoints.length === 0 ? { ...problem, ...noServers } : problem;
     }
-    if (step.crash !== undefined && !nodes.includes(step.crash)) yield unknown(path, step.crash, 'node', nodes);
+    const ended = step.crash ?? step.stop ?? step.power_cut ?? step.pause;
+    if (ended !== undefined && !nodes.includes(ended)) yield unknown(path, ended, 'node', nodes);
+    for (const command of [step.run?.command, step.run?.at_end])
+      if (command !== undefined && readCommandLine(commandWords(command)) === undefined)
+        yield unknown(path, commandWords(command).slice(0, 2).join(' '), 'command for a scenario', knownCommands);
     if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
     const { mistyped_check: region = 'all' } = step;
     if (region !== 'all' && !regions.includes(region)) yield unknown(path, region, 'region', [...regions, 'all']);
-    const node = step.disk_full ?? (step.clock_step ?? step.apply)?.node ?? step.late_updates;
-    if (node !== undefined && !overwatches.includes(node)) yield unknown(path, node, 'overwatch', overwatches);
-    for (const party of step.partition ?? [])
+    for (const node of overwatchesOf(step)) if (!overwatches.includes(node)) yield unknown(path, node, 'overwatch', overwatches);
+    for (const party of step.partition ?? (step.block === undefined ? [] : [step.block.from, ...step.block.to]))
       if (!parties.includes(party) && serversOfStep(party, endpoints, undefined).length === 0)
         yield unknown(path, party, 'party', [...parties, ...addresses]);
   }
+}
+
+function overwatchesOf(step: Step): readonly string[] {
+  const node = step.disk_full ?? step.log_lost ?? step.late_updates ?? step.follow_advice ?? (step.clock_step ?? step.apply)?.node;
+  return [node, (step.run ?? step.slip)?.on, step.slip?.revert_on].flatMap((name) => name ?? []);
 }
 
 /** The server that a step names, if it names one. */

@@ -2,10 +2,12 @@
  * The scenario of a simulation: the nodes, and what happens to them. `read-scenario.ts` reads it from a YAML file. Each step has one action,
  * which lasts for `for`, or to the end.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
-import { canonicalDuration, durationMs } from '../../base/values/duration.ts';
+import { canonicalDuration, durationMs, durationText } from '../../base/values/duration.ts';
 import { domainName, duration, port, serviceName } from '../../base/values/scalars.ts';
+import { yamlText } from '../../inputs/configuration/yaml/yaml-text.ts';
 
 const simulationLimits = {
   durationMsMax: 7 * 86_400_000,
@@ -13,6 +15,8 @@ const simulationLimits = {
   agentsMax: 200,
   stepsMax: 10_000,
 } as const;
+
+export const descriptionLengthMax = 200;
 
 /** Instead of a name, for steps that work with any configuration. */
 export const allServers = 'all';
@@ -38,7 +42,7 @@ const signedTime = z
   .refine((text) => duration(1).safeParse(text.replace(/^-/, '')).success, 'expected a duration such as 2h or -5m')
   .transform((text) => (text.startsWith('-') ? -durationMs(text.slice(1)) : durationMs(text)));
 
-const actions = {
+const faults = {
   /** The server refuses connections. */
   down: server.optional(),
   /** Each response takes this much longer. */
@@ -49,16 +53,37 @@ const actions = {
   flapping: z.strictObject({ server, every: positiveTime }).optional(),
   /** Nothing passes between the two: nodes, addresses, or `overwatches`, `agents`, `servers` and `clients`. */
   partition: z.tuple([node, node], 'expected two parties, such as [ow-1, servers]').optional(),
+  /** A firewall rule. The parties are those of a partition. */
+  block: z
+    .strictObject({
+      from: node,
+      to: z.array(node).min(1),
+      /** Default: all traffic. */
+      only: z.enum(['checks', 'gossip', 'peers']).optional(),
+      one_way: z.boolean().optional(),
+    })
+    .optional(),
   /** The process of the overwatch or agent is killed. It starts again at the end of the step. */
   crash: node.optional(),
+  /** The same in order: an agent drains its servers, and leaves. */
+  stop: node.optional(),
+  /** The same for its machine, which loses what was not synced. */
+  power_cut: node.optional(),
+  /** The process does not run, and continues at the end of the step. */
+  pause: node.optional(),
+  /** The overwatch crashes, and starts without its log at the end of the step. */
+  log_lost: node.optional(),
   /** The disk of the overwatch is full. */
   disk_full: node.optional(),
   /** The system clock of the overwatch is set. */
   clock_step: z.strictObject({ node, by: signedTime }).optional(),
-  /** The agent drains the backends on its host, as `opengslb drain on`. */
-  drain: node.optional(),
   /** Updates of the published zone by this overwatch arrive at the end of the step. */
   late_updates: node.optional(),
+} as const;
+
+const requests = {
+  /** The agent drains the backends on its host, as `opengslb drain on`. */
+  drain: node.optional(),
   /** A person gives the HTTP checks of a region, or of `all`, a path that no server has, and resets the region at the end of the step. */
   mistyped_check: z.string().min(1).optional(),
   /** Sets an override on all overwatches that can be reached, and clears it at the end of the step. */
@@ -77,7 +102,26 @@ const actions = {
     .optional(),
   /** Applies the domains of the configuration with this TTL on the overwatch, as `opengslb apply`. */
   apply: z.strictObject({ node, ttl: z.int().min(1).max(86_400) }).optional(),
+  /** A command line on the host of an overwatch, without `opengslb`, and another one at the end of the step. */
+  run: z.strictObject({ on: node, command: z.string().min(1), at_end: z.string().min(1).optional() }).optional(),
+  /** Applies the regions and domains of the configuration with `--prune` and a slip, and without the slip at the end of the step. */
+  slip: z
+    .strictObject({
+      on: node,
+      /** A value of the file, and the one that it gets instead. */
+      replace: z.tuple([z.string(), z.string()], 'expected two values, such as [192.0.2.1, 192.0.2.11]').optional(),
+      /** An address or a domain that the file lacks. */
+      without: z.string().min(1).optional(),
+      force: z.boolean().optional(),
+      /** Default: the same overwatch. */
+      revert_on: node.optional(),
+    })
+    .optional(),
+  /** An operator runs `opengslb status` on the overwatch, and then the first command in it that changes something. */
+  follow_advice: node.optional(),
 } as const;
+
+const actions = { ...faults, ...requests } as const;
 
 export type ActionName = keyof typeof actions;
 export const actionNames = Object.keys(actions) as readonly ActionName[];
@@ -94,22 +138,33 @@ const step = z
     error: `expected one action: ${actionNames.join(', ')}`,
   });
 
+const backend = z.strictObject({ service: serviceName, address, port });
+
 const agent = z.strictObject({
   name: domainName,
   region: z.string().min(1),
   /** The servers on its host. */
-  backends: z.array(z.strictObject({ service: serviceName, address, port })).min(1),
+  backends: z.array(backend).min(1),
 });
 
 export const scenario = z.strictObject({
   /** One sentence for the list of scenarios. */
-  description: z.string().max(200).default(''),
-  /** Configuration of the overwatches, if the command names none. Relative to the folder of the scenario. */
-  configuration: z.string().min(1).optional(),
+  description: z.string().max(descriptionLengthMax).default(''),
+  /** Configuration of the overwatches, if the command names none: a path from the folder of the scenario, or the settings themselves. */
+  configuration: z.union([z.string().min(1), z.record(z.string(), z.unknown())], 'expected a path, or settings').optional(),
+  /**
+   * `file`: each overwatch has the configuration. `init`: the nodes are set up with `init` and `join`, and its names with `apply`.
+   * `random`: the seed selects the configuration, the nodes and one of both, unless the command names a configuration.
+   */
+  installation: z.enum(['file', 'init', 'random']).default('file'),
+  /** Whether the overwatches share changes. Default: if a step or the installation needs that. */
+  peers: z.boolean().optional(),
   duration: positiveTime.refine((ms) => ms <= simulationLimits.durationMsMax, 'expected at most 7d').default(600_000),
   /** Their number. They are named `ow-1`, `ow-2`, and so on. */
   overwatches: z.int().min(1).max(simulationLimits.overwatchesMax).default(2),
   agents: z.array(agent).max(simulationLimits.agentsMax).default([]),
+  /** Servers that work, and that a step can add. */
+  spare_servers: z.array(backend).max(simulationLimits.agentsMax).default([]),
   /** Zone of another provider, where the overwatches publish their answers. */
   publish: z
     .strictObject({
@@ -119,12 +174,35 @@ export const scenario = z.strictObject({
     })
     .optional(),
   steps: z.array(step).max(simulationLimits.stepsMax).default([]),
-  /** Number of further steps that the seed selects. */
+  /** The seed selects up to so many further faults and requests. */
   random_steps: z.int().nonnegative().max(simulationLimits.stepsMax).default(0),
 });
 
 export type Scenario = z.output<typeof scenario>;
 export type Step = Scenario['steps'][number];
+
+export function actionOf(step: Step): ActionName {
+  return actionNames.find((name) => step[name] !== undefined) as ActionName;
+}
+
+/** Whether it happens to the world. People do the other steps. */
+export const isFault = (step: Step): boolean => Object.hasOwn(faults, actionOf(step));
+
+/** The scenario as its file has it. Defaults are left out. */
+export function scenarioText(parsed: Scenario): string {
+  const defaults = scenario.parse({});
+  const own = Object.entries(parsed).filter(([key, value]) => !isDeepStrictEqual(value, Reflect.get(defaults, key)));
+  const { configuration, ...rest } = Object.fromEntries(own);
+  const written = (key: string, value: unknown): unknown => {
+    if (typeof value !== 'number') return value;
+    if (key === 'share') return `${Math.round(100 * value)}%`;
+    const isTime = ['at', 'for', 'by', 'every', 'expires_in', 'duration'].includes(key);
+    return isTime ? `${value < 0 ? '-' : ''}${durationText(Math.abs(value))}` : value;
+  };
+  // A copy has no object twice, for which YAML would use an alias.
+  const copy = JSON.parse(JSON.stringify({ configuration }));
+  return yamlText({ description: rest.description, ...copy, ...JSON.parse(JSON.stringify(rest, written)) });
+}
 
 export function overwatchNames({ overwatches }: Pick<Scenario, 'overwatches'>): readonly string[] {
   return Array.from({ length: overwatches }, (_, index) => `ow-${index + 1}`);

@@ -3,41 +3,41 @@
  * the same events, byte for byte.
  *
  *     steps ──> world ──> nodes ──> DNS ──> clients
- *                 └─ truth ─> guarantees <── answers
+ *                 └─ truth ─> judge <── responses, commands, webhooks
  */
 
 import assert from 'node:assert/strict';
 import type { EventLog } from '../../engine/log/log.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { stateAt } from '../../history/past-state.ts';
-import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { digest } from '../../projections/digest.ts';
 import { shown } from '../../projections/explain/timeline.ts';
 import { type ClientExperience, createClients } from './clients.ts';
 import type { AnswerChange } from './followed-answers.ts';
-import { type GuaranteeId, isSettled, type Violation, violationsOf } from './guarantees.ts';
 import { startInstallation } from './installation.ts';
-import { createObserver, type Observer } from './observation.ts';
+import { createJudge } from './judge/judge.ts';
+import { createFindings, type Findings, type Reached, type Violation } from './judge/laws.ts';
+import { hasPeers } from './node-configurations.ts';
+import { createNodeFaults } from './node-faults.ts';
 import { createParties } from './parties.ts';
-import { randomSteps } from './random-steps.ts';
+import { createPeople } from './people.ts';
 import type { Scenario, Step } from './scenario.ts';
 import type { ScenarioOverwatch } from './scenario-overwatch.ts';
-import { createSteps, simulatedEndpointsOf } from './steps.ts';
+import { simulatedEndpointsOf } from './scenario-servers.ts';
+import { startWebhookReceiver, truthOf } from './scenario-truth.ts';
+import { createSteps } from './steps.ts';
 import { seededRandom } from './world/seeded-random.ts';
-import { createWorld, type World } from './world/world.ts';
+import { createWorld, type World, type WorldOptions, workMsMax } from './world/world.ts';
 
 /** The first health checks fill the answers. The timeline begins with the result. */
 const startMs = 1_000;
 
-/** A step that takes longer has met a fault of a node. */
-const stepMsMax = 300_000;
-
-export interface SimulationOptions {
+export interface SimulationOptions extends WorldOptions {
+  /** Without random parts: see `search/random-scenario.ts`. */
   readonly scenario: Scenario;
   /** With secrets: they are replaced, so that the logs can be shared. */
   readonly configuration: Configuration;
-  readonly seed: number;
-  /** Called once in each simulated second, before the guarantees are checked. `afterMs`: since the beginning. */
+  /** Called once in each simulated second, before the laws are checked. `afterMs`: since the beginning. */
   readonly onSecond?: (afterMs: number, overwatches: readonly ScenarioOverwatch[]) => void;
 }
 
@@ -54,42 +54,45 @@ export interface SimulationReport {
   readonly clients: readonly ClientExperience[];
   /** The first of each guarantee, overwatch and service. */
   readonly violations: readonly Violation[];
+  readonly reached: ReadonlySet<Reached>;
   /** One for each overwatch. */
   readonly logs: readonly EventLog[];
 }
 
-type Violated = (guarantee: GuaranteeId, overwatch: string, service: string | null, reason: string) => void;
-
-export async function simulate({ scenario, configuration, seed, onSecond = () => {} }: SimulationOptions): Promise<SimulationReport> {
-  const world = createWorld({ seed });
-  const [from, to] = [world.now(), world.now() + scenario.duration];
+export async function simulate({ scenario, configuration, onSecond = () => {}, ...options }: SimulationOptions): Promise<SimulationReport> {
+  const { seed } = options;
+  const world = createWorld(options);
+  const beginning = world.now();
   const services = configuration.domains.map(({ name }) => name);
   const endpoints = simulatedEndpointsOf(configuration, scenario);
   for (const endpoint of endpoints) world.servers.add(endpoint);
   const parties = createParties(scenario, endpoints);
   const timeline: (AnswerChange | StepEntry)[] = [];
-  const violations = new Map<string, Violation>();
   let phase: 'start' | 'scenario' | 'end' = 'start';
+  const findings = createFindings(() => (phase === 'end' ? to : world.now()));
 
-  const violated: Violated = (guarantee, overwatch, service, reason) => {
-    const key = `${guarantee} ${overwatch} ${service}`;
-    if (!violations.has(key)) violations.set(key, { at: Math.min(world.now(), to), guarantee, overwatch, service, reason });
-  };
-  const note = (step: string): void => void timeline.push({ at: world.now(), step });
+  const note = (step: string): void => void (phase === 'end' || timeline.push({ at: world.now(), step }));
   const changed = (change: AnswerChange): void => {
     if (phase === 'scenario') timeline.push(change);
-    if (change.isRestart) violated('restart-keeps-answers', change.overwatch, change.service, 'the answer after the restart differs');
+    const results = findings.resultsOf(change.overwatch, change.service);
+    results.check('restart-keeps-answers', change.isRestart && 'the answer after the restart differs');
   };
-  const installation = await settled(world, startInstallation(world, { scenario, configuration, parties }, changed));
+  startWebhookReceiver(world, parties, (body) => phase === 'scenario' && judge.receiveWebhook(body));
+  const installation = await startInstallation(world, { scenario, configuration, parties }, changed);
+  const from = scenario.installation === 'init' ? world.now() : beginning;
+  const to = from + scenario.duration;
   const { overwatches } = installation;
-  const scene = { ...installation, world, parties, endpoints };
-  const observer = createObserver({ ...scene, isDisturbed: () => steps.running > 0, appliedTtl: () => steps.appliedTtl });
-  const steps = createSteps({ ...scene, observer, note, random: seededRandom(seed, 'steps') });
+  const scene = { ...installation, world, parties, endpoints, scenario, findings, note, now: world.now, arePeers: hasPeers(scenario) };
+  const judge = createJudge(
+    truthOf(scene, () => steps.isDisturbed()),
+    findings,
+  );
+  const faults = createNodeFaults({ ...scene, judge });
+  const steps = createSteps({ ...scene, faults, people: createPeople({ ...scene, judge }), random: seededRandom(seed, 'steps') });
   const clients = createClients({ ...scene, services, random: seededRandom(seed, 'clients') });
-  const judge = createJudge(observer, overwatches, services, violated);
 
   let nextSecond = from + startMs * Math.max(1, Math.ceil((world.now() - from) / startMs));
-  /** `isDone`: of a step that is under way. The observer does not know the truth until then, so nothing is judged. */
+  /** `isDone`: of a step that is under way. The judge does not know the truth until then, so nothing is checked. */
   async function moveTo(time: number, isDone?: () => boolean): Promise<void> {
     for (; nextSecond <= Math.min(time, to); nextSecond += 1_000) {
       if (await world.scheduler.runUntil(nextSecond, isDone)) return;
@@ -102,8 +105,7 @@ export async function simulate({ scenario, configuration, seed, onSecond = () =>
     await world.scheduler.runUntil(time, isDone);
   }
 
-  const chance = endpoints.length === 0 ? [] : randomSteps(scenario, endpoints, seededRandom(seed, 'random steps'));
-  for (const { at, step, isBegin } of momentsOf([...scenario.steps, ...chance], scenario.duration)) {
+  for (const { at, step, isBegin } of momentsOf(scenario.steps, scenario.duration)) {
     await moveTo(from + at);
     note(steps.describe(step, isBegin));
     await settled(world, isBegin ? steps.begin(step) : steps.end(step), moveTo);
@@ -111,26 +113,30 @@ export async function simulate({ scenario, configuration, seed, onSecond = () =>
   }
   await moveTo(to);
   phase = 'end';
-
-  const ends = await settled(world, Promise.all(overwatches.map((overwatch) => overwatch.stop())));
-  for (const { log, state } of ends) {
-    const replayed = await stateAt(log, { at: state.at }, { isRunning: true });
-    if (digest(replayed) !== digest(state)) violated('replay-agrees', log.node, null, 'the state after a replay differs');
-  }
-  return { from, to, timeline, clients: clients.experiences, violations: [...violations.values()], logs: ends.map(({ log }) => log) };
+  faults.finish();
+  const logs = await finishOverwatches(world, overwatches, findings);
+  return { from, to, timeline, clients: clients.experiences, violations: findings.violations(), reached: findings.reached, logs };
 }
 
-/** Moves the time until the work has ended. */
-async function settled<T>(
-  world: World,
-  work: Promise<T>,
-  moveTo: (time: number, isDone: () => boolean) => Promise<unknown> = world.scheduler.runUntil,
-): Promise<T> {
+async function settled(world: World, work: Promise<void>, moveTo: (time: number, isDone: () => boolean) => Promise<void>): Promise<void> {
   let isDone = false;
   void Promise.allSettled([work]).then(() => (isDone = true));
-  await moveTo(world.now() + stepMsMax, () => isDone);
+  await moveTo(world.now() + workMsMax, () => isDone);
   assert(isDone, 'the nodes of a simulation respond');
   return work;
+}
+
+async function finishOverwatches(
+  world: World,
+  overwatches: readonly ScenarioOverwatch[],
+  findings: Findings,
+): Promise<readonly EventLog[]> {
+  const ends = await world.finish(Promise.all(overwatches.map((overwatch) => overwatch.finish())));
+  for (const { log, state } of ends) {
+    const replayed = await stateAt(log, { at: state.at }, { isRunning: true });
+    findings.resultsOf(log.node, null).check('replay-agrees', digest(replayed) !== digest(state) && 'the state after a replay differs');
+  }
+  return ends.map(({ log }) => log);
 }
 
 function* firstAnswers(overwatches: readonly ScenarioOverwatch[], services: readonly string[], at: number): Generator<AnswerChange> {
@@ -141,42 +147,6 @@ function* firstAnswers(overwatches: readonly ScenarioOverwatch[], services: read
         yield { at, overwatch, service, from: null, to: shown(answer), isRestart: false, cause: 'first health checks' };
     }
   }
-}
-
-interface Judge {
-  /** Checks the guarantees. */
-  check(): void;
-  /** Call it after each step. */
-  update(): void;
-}
-
-function createJudge(
-  observer: Observer,
-  overwatches: readonly ScenarioOverwatch[],
-  services: readonly string[],
-  violated: Violated,
-): Judge {
-  /** Answers that need no check before they change. */
-  const unchanging = new Map<string, ServiceAnswer>();
-  return {
-    check() {
-      for (const overwatch of overwatches) {
-        for (const service of services) {
-          const key = `${overwatch.name} ${service}`;
-          const answer = overwatch.answerOf(service);
-          if (answer === undefined || unchanging.get(key) === answer) continue;
-          const observed = observer.observe(overwatch, service);
-          if (observed === undefined) continue;
-          for (const { guarantee, reason } of violationsOf(observed)) violated(guarantee, overwatch.name, service, reason);
-          if (isSettled(observed)) unchanging.set(key, answer);
-        }
-      }
-    },
-    update() {
-      unchanging.clear();
-      observer.update();
-    },
-  };
 }
 
 interface StepMoment {

@@ -49,7 +49,7 @@ export interface Loss {
   readonly passing: readonly string[];
 }
 
-/** The slips that no node can tell from an intended change. docs/guarantees.md lists them. Any other loss is a fault. */
+/** The slips that no node can tell from an intended change. docs/reference/failures.md lists them. Any other loss is a fault. */
 export const remainingKinds: Readonly<Record<string, (loss: Loss) => boolean>> = {
   'a wrong but valid static address': ({ before, after, answer }) =>
     before.by === 'address' && after.by === 'address' && answer.every((address) => after.addresses.includes(address)),

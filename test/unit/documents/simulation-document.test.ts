@@ -1,25 +1,35 @@
-/** The documents about guarantees and simulations agree with the code. */
+/** The documents about laws and simulations agree with the code. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { guarantees } from '../../../src/cli/simulation/guarantees.ts';
+import { guarantees, laws } from '../../../src/cli/simulation/judge/laws.ts';
 import { shippedScenarios } from '../../../src/cli/simulation/read-scenario.ts';
 import { actionNames } from '../../../src/cli/simulation/scenario.ts';
 import { read } from '../../house/source.ts';
 
 const rowsOf = (path: string) => [...read(path).matchAll(/^\| (.*) \|$/gm)].map(([, row = '']) => row.split(' | '));
 
-test('guarantees.md lists every guarantee with its sentence, and cites each in a failure with its scenario', () => {
-  const rows = rowsOf('docs/guarantees.md');
-  const ids = guarantees.map(({ id }) => id);
-  const listed = rows.filter((row) => row.length === 2 && row[0]?.startsWith('`'));
+test('guarantees.md lists the laws', () => {
+  const listed = rowsOf('docs/guarantees.md').flatMap(([first = '']) => (/^\d [A-Z]/.test(first) ? first : []));
   assert.deepEqual(
     listed,
-    guarantees.map(({ id, sentence }) => [`\`${id}\``, sentence]),
+    laws.map((name, index) => `${index + 1} ${name}`),
   );
-  const failures = rows.filter((row) => row.length === 3 && row[2]?.includes('config/scenarios/'));
+});
+
+test('failures.md lists every guarantee with its law, and every scenario', () => {
+  const rows = rowsOf('docs/reference/failures.md');
+  const listed = rows.filter(([id, law = '']) => id?.startsWith('`') && /^\d$/.test(law));
+  assert.deepEqual(
+    listed.map(([id, law]) => `${id} ${law}`),
+    Object.entries(guarantees).map(([id, law]) => `\`${id}\` ${law}`),
+  );
+  const failures = rows.filter((row) => row[2]?.includes('config/scenarios/'));
   const cited = failures.flatMap(([, holds = '']) => [...holds.matchAll(/`([a-z]+-[a-z-]+)`/g)].map(([, id = '']) => id));
-  assert.deepEqual(new Set([...cited, 'replay-agrees']), new Set(ids));
-  const scenarios = failures.map(([, , link = '']) => /^\[([\w-]+)\]\(\.\.\/config\/scenarios\/\1\.yaml\)$/.exec(link)?.[1]);
+  assert.deepEqual(
+    cited.filter((id) => !(id in guarantees)),
+    [],
+  );
+  const scenarios = failures.map(([, , link = '']) => /^\[([\w-]+)\]\(\.\.\/\.\.\/config\/scenarios\/\1\.yaml\)$/.exec(link)?.[1]);
   assert.deepEqual(scenarios.toSorted(), shippedScenarios());
 });
 

@@ -33,6 +33,6 @@ test('asks again after a wrong address, but not after an error', async () => {
 });
 
 test('the manual lists the kinds that remain', () => {
-  const page = readFileSync(new URL('../../../docs/guarantees.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/reference/failures.md', import.meta.url), 'utf8');
   for (const kind of Object.keys(remainingKinds)) assert(page.includes(`| ${kind} |`), kind);
 });

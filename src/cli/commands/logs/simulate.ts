@@ -1,4 +1,4 @@
-/** `opengslb simulate`: runs a scenario on virtual time, shows what happened, and checks the guarantees. */
+/** `opengslb simulate`: runs a scenario on virtual time, shows what happened, and checks the laws. */
 
 import { type Command, InvalidArgumentError } from 'commander';
 import { durationText } from '../../../base/values/duration.ts';
@@ -8,20 +8,23 @@ import { writeChecked } from '../../../engine/log/read-back.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { readConfiguration } from '../../../inputs/configuration/read.ts';
 import type { Io } from '../../io.ts';
-import type { ClientExperience } from '../../simulation/clients.ts';
-import { guarantees, type Violation } from '../../simulation/guarantees.ts';
+import { laws } from '../../simulation/judge/laws.ts';
 import { unsimulatedSettings } from '../../simulation/node-configurations.ts';
 import { type ReadScenario, readScenario, shippedScenarios } from '../../simulation/read-scenario.ts';
-import { type SimulationReport, type StepEntry, simulate } from '../../simulation/simulation.ts';
-import { type MergedChange, mergeTimeline } from '../../simulation/timeline.ts';
-import { changedAnswerText, shownAnswerText } from '../../terminal/answer-text.ts';
+import { guaranteeCount, repeatText, reportText, violationText } from '../../simulation/report-text.ts';
+import { descriptionLengthMax, scenarioText } from '../../simulation/scenario.ts';
+import { randomScenario, type Trial } from '../../simulation/search/random-scenario.ts';
+import { type Failure, failureOf, shrink } from '../../simulation/search/shrink.ts';
+import { type SimulationReport, simulate } from '../../simulation/simulation.ts';
+import { mergeTimeline } from '../../simulation/timeline.ts';
+import type { WorldOptions } from '../../simulation/world/world.ts';
 import { style } from '../../terminal/colours.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withNewFile } from '../../terminal/new-file.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
-import { columns, plain, seconds } from '../../terminal/table.ts';
+import { columns } from '../../terminal/table.ts';
 
 interface SimulateOptions {
   readonly scenario?: string;
@@ -34,12 +37,13 @@ interface SimulateOptions {
   readonly json?: true;
 }
 
-export function simulateCommand(io: Io): Command {
+export function simulateCommand(io: Io, commandLine: WorldOptions['commandLine']): Command {
   return commandWith(
     'simulate',
     'Simulate failures on virtual time',
     'opengslb simulate --list',
     'opengslb simulate --scenario failing-server --seed 7',
+    'opengslb simulate --scenario random --seeds 3',
     'opengslb simulate --config config/minimal.yaml --scenario all-unhealthy',
   )
     .option('--scenario <file or name>', 'scenario file, or a scenario of --list')
@@ -50,7 +54,7 @@ export function simulateCommand(io: Io): Command {
     .option('--overwatch <name>', 'overwatch whose log is written', 'ow-1')
     .option('--list', 'list the scenarios of this package')
     .option('--json', 'output as JSON')
-    .action((options: SimulateOptions) => run(io, options));
+    .action((options: SimulateOptions) => run(io, options, commandLine));
 }
 
 function wholeNumber(text: string): number {
@@ -58,54 +62,72 @@ function wholeNumber(text: string): number {
   return Number(text);
 }
 
-async function run(io: Io, options: SimulateOptions): Promise<void> {
+async function run(io: Io, options: SimulateOptions, commandLine: WorldOptions['commandLine']): Promise<void> {
   if (options.list) return listScenarios(io, options.json);
   if (options.scenario === undefined)
     throw new CommandFailure('--scenario is missing', exitCodes.usage, 'name a file, or a scenario of opengslb simulate --list');
   const read = readScenario(options.scenario);
   const configuration = configurationOf(io, read, options);
-  if (options.seeds !== undefined) return runSeeds(io, read, configuration, options, options.seeds);
-  const { seed } = options;
+  const search = { io, options, read, commandLine, trialOf: (seed: number) => randomScenario(read.scenario, configuration, seed) };
+  if (options.seeds !== undefined) return runSeeds(search, options.seeds);
+  const trial = search.trialOf(options.seed);
   const line = progress(io);
-  const { duration } = read.scenario;
-  const report = await simulate({
-    scenario: read.scenario,
-    configuration,
-    seed,
-    onSecond: (at) => line.show(() => `simulating: ${durationText(at)} of ${durationText(duration)}`),
-  }).finally(line.clear);
+  const onSecond = (at: number): void => line.show(() => `simulating: ${durationText(at)} of ${durationText(trial.scenario.duration)}`);
+  const report = await simulate({ ...trial, commandLine, onSecond }).finally(line.clear);
   if (options.output !== undefined) await writeLog(io, options.output, logOf(report, options.overwatch));
   const repeat = repeatingCommand(options);
-  if (options.json) printJson(io, asJson(report, options, repeat));
-  else io.stdout.write(reportText(report, repeat));
+  if (!options.json) io.stdout.write(reportText(report, repeat));
+  const smallest = await smallestScenario(search, failureOf(trial, report));
+  if (options.json) printJson(io, { ...asJson(report, options, repeat), ...smallest });
   if (report.violations.length > 0) io.setExitCode(exitCodes.failed);
 }
 
-async function runSeeds(
-  io: Io,
-  { scenario }: ReadScenario,
-  configuration: Configuration,
-  options: SimulateOptions,
-  count: number,
-): Promise<void> {
+interface Search {
+  readonly io: Io;
+  readonly options: SimulateOptions;
+  readonly read: ReadScenario;
+  readonly commandLine: WorldOptions['commandLine'];
+  trialOf(seed: number): Trial;
+}
+
+async function runSeeds(search: Search, count: number): Promise<void> {
+  const { io, options, commandLine } = search;
   const line = progress(io);
-  const failed: { readonly seed: number; readonly violations: readonly Violation[]; readonly repeat: string }[] = [];
+  const failed: object[] = [];
   for (let seed = options.seed; seed < options.seed + count; seed += 1) {
     line.show(() => `simulating: seed ${seed}, ${failed.length} of ${seed - options.seed} with a violated guarantee`);
-    const { violations, from } = await simulate({ scenario, configuration, seed });
+    const trial = search.trialOf(seed);
+    const report = await simulate({ ...trial, commandLine });
+    const { violations, from } = report;
     if (violations.length === 0) continue;
     const repeat = repeatingCommand({ ...options, seed });
-    failed.push({ seed, violations, repeat });
     line.clear();
     if (!options.json) io.stdout.write(`${violations.map((each) => violationText(each, from)).join('\n')}\n${repeatText(repeat)}\n\n`);
+    // Shrinking takes as long as dozens of seeds. The command that repeats a later failure shrinks that one.
+    failed.push({ seed, violations, repeat, ...(failed.length === 0 && (await smallestScenario(search, failureOf(trial, report)))) });
   }
   line.clear();
   if (options.json) printJson(io, { seeds: count, failed });
-  else io.stdout.write(`${count - failed.length} of ${count} seeds keep all ${guarantees.length} guarantees\n`);
+  else io.stdout.write(`${count - failed.length} of ${count} seeds keep all ${guaranteeCount} guarantees\n`);
   if (failed.length > 0) io.setExitCode(exitCodes.failed);
 }
 
-const repeatText = (repeat: string) => `${style.dim('to repeat:')} ${plain(repeat)}`;
+/** Shrinks a failure of random steps, and prints the result. Returns the field for `--json`. */
+async function smallestScenario({ io, options, read, commandLine }: Search, failure: Failure | undefined): Promise<{ smallest?: string }> {
+  if (failure === undefined || read.scenario.random_steps === 0) return {};
+  const line = progress(io);
+  const { trial, violation, from } = await shrink(failure, (smaller) => {
+    line.show(() => `shrinking: ${smaller.scenario.steps.length} steps`);
+    return simulate({ ...smaller, commandLine });
+  }).finally(line.clear);
+  const { law, reason } = violation;
+  const description = `Law ${law}, ${laws[law - 1]}: ${reason}`.slice(0, descriptionLengthMax);
+  const configuration = typeof read.configuration === 'string' ? read.configuration : trial.scenario.configuration;
+  const repeat = repeatingCommand({ ...options, scenario: 'FILE', seed: trial.seed });
+  const smallest = `# ${repeat}\n${scenarioText({ ...trial.scenario, description, configuration })}`;
+  if (!options.json) io.stdout.write(`${style.strong('the smallest scenario:')} ${violationText(violation, from)}\n\n${smallest}\n`);
+  return { smallest };
+}
 
 function listScenarios(io: Io, json: true | undefined): void {
   const scenarios = shippedScenarios().map((name) => ({ name, description: readScenario(name).scenario.description }));
@@ -119,19 +141,20 @@ function listScenarios(io: Io, json: true | undefined): void {
     );
 }
 
-function configurationOf(io: Io, read: ReadScenario, { config = read.configurationPath }: SimulateOptions): Configuration {
-  if (config === undefined)
+/** Undefined: the seed selects one. */
+function configurationOf(io: Io, read: ReadScenario, options: SimulateOptions): Configuration | undefined {
+  const source = options.config ?? read.configuration;
+  if (source === undefined && read.scenario.installation === 'random') return undefined;
+  if (source === undefined)
     throw new CommandFailure(
       'the scenario brings no configuration',
       exitCodes.usage,
       'name one with --config, or with configuration: in the scenario',
     );
-  const { configuration, warnings } = readConfiguration(io, {
-    path: config,
-    mode: 'overwatch',
-    environment: io.env,
-    hostProblems: () => [],
-  });
+  const { configuration, warnings } =
+    typeof source === 'string'
+      ? readConfiguration(io, { path: source, mode: 'overwatch', environment: io.env, hostProblems: () => [] })
+      : { configuration: source, warnings: [] };
   read.validate(configuration);
   for (const text of [...read.warnings, ...warnings]) warn(io, text);
   const leftOut = unsimulatedSettings(configuration);
@@ -162,57 +185,4 @@ function asJson(report: SimulationReport, { seed }: SimulateOptions, repeat: str
   const { from, to, timeline, clients, violations, logs } = report;
   const events = Object.fromEntries(logs.map(({ node, end }) => [node, end.position]));
   return { seed, from, to, events, timeline: mergeTimeline(timeline), clients, violations, repeat };
-}
-
-const entriesMax = 200;
-
-function reportText(report: SimulationReport, repeat: string): string {
-  const { from, to, logs, clients, violations } = report;
-  const events = logs.reduce((sum, { end }) => sum + end.position, 0);
-  const timeline = mergeTimeline(report.timeline);
-  const shown = timeline.slice(0, entriesMax).map((entry) => entryText(entry, from));
-  const rest = timeline.length - shown.length;
-  return [
-    `${style.strong(`${durationText(to - from)} on ${logs.length} overwatch${logs.length === 1 ? '' : 'es'}`)}, ${events.toLocaleString('en')} events`,
-    '',
-    ...shown,
-    ...(rest > 0 ? [style.dim(`and ${rest} more; --json prints all`)] : []),
-    '',
-    columns(
-      ['clients of', 'requests', 'failed', 'without address', 'from', 'to'],
-      clients.map((one) => clientRow(one, from)),
-    ),
-    '',
-    ...violations.map((violation) => violationText(violation, from)),
-    violations.length === 0 ? style.good(`all ${guarantees.length} guarantees hold`) : repeatText(repeat),
-    '',
-  ].join('\n');
-}
-
-/** Hours, minutes, seconds and milliseconds since the beginning. */
-function clockText(ms: number): string {
-  return new Date(ms).toISOString().slice(11, 23);
-}
-
-function entryText(entry: MergedChange | StepEntry, from: number): string {
-  const time = clockText(entry.at - from);
-  if ('step' in entry) return `${time}  ${style.odd(plain(entry.step))}`;
-  const { service, cause, overwatches } = entry;
-  const names = overwatches.map(({ name, afterMs }) => (afterMs === 0 ? name : `${name} +${seconds(afterMs)}`)).join(', ');
-  const change = changedAnswerText(entry);
-  return `${time}  ${plain(service)}: ${entry.from === null ? style.strong(shownAnswerText(entry.to)) : change}\n${' '.repeat(14)}${style.dim(`${plain(cause)}; ${names}`)}`;
-}
-
-function clientRow(
-  { service, requests, failed, unresolved, firstFailure, lastFailure }: ClientExperience,
-  from: number,
-): readonly string[] {
-  const share = (count: number) => (count === 0 ? '0' : `${count} (${((100 * count) / requests).toFixed(1)} %)`);
-  const time = (at: number | null) => (at === null ? '' : clockText(at - from));
-  return [plain(service), String(requests), share(failed), share(unresolved), time(firstFailure), time(lastFailure)];
-}
-
-function violationText({ at, guarantee, overwatch, service, reason }: Violation, from: number): string {
-  const place = service === null ? overwatch : `${overwatch}, ${plain(service)}`;
-  return `${clockText(at - from)}  ${style.bad(guarantee)}: ${plain(reason)} (${place})`;
 }

@@ -10,7 +10,7 @@ import { type MachineParts, type ProcessParts, type SimulatedProcess, startProce
 import type { Scheduler } from './scheduler.ts';
 import { seededRandomness } from './seeded-randomness.ts';
 import type { Request, Response, Servers } from './servers.ts';
-import { simulatedDnsWorkers } from './simulated-dns-workers.ts';
+import { type DnsProbe, simulatedDnsWorkers } from './simulated-dns-workers.ts';
 import { type LogLocks, simulatedLogs } from './simulated-logs.ts';
 import { simulatedProbes } from './simulated-probes.ts';
 import { simulatedTime } from './simulated-time.ts';
@@ -67,6 +67,9 @@ export interface Machine extends MachineSettings {
   move(addresses: Machine['addresses']): void;
   /** Sets the system clock. It keeps its offset across a power loss. */
   stepClock(byMs: number): void;
+  readonly clockOffsetMs: () => number;
+  /** Of the last process that has served DNS. */
+  readonly dns: () => DnsProbe | undefined;
 }
 
 /** A command that takes longer is taken to hang. */
@@ -83,6 +86,7 @@ export function createMachine({ seed, scheduler, network, servers, commandLine }
   let starts = 0;
   let clockOffsetMs = 0;
   let isOn = true;
+  let dns: DnsProbe | undefined;
 
   function request(given: Request, isCheck = false): Response | undefined {
     // A configuration for a single machine has servers at loopback addresses, which all machines of a scenario share.
@@ -107,7 +111,7 @@ export function createMachine({ seed, scheduler, network, servers, commandLine }
         ...host,
         probes: simulatedProbes(lifetime, (server) => request(server, true)),
         addInvariant: checkingInvariants(lifetime, name),
-        startDnsWorkers: async () => simulatedDnsWorkers(host),
+        startDnsWorkers: async () => simulatedDnsWorkers(host, (probe) => (dns = probe)),
       }),
     };
   }
@@ -178,5 +182,7 @@ export function createMachine({ seed, scheduler, network, servers, commandLine }
     stepClock(byMs) {
       clockOffsetMs += byMs;
     },
+    clockOffsetMs: () => clockOffsetMs,
+    dns: () => dns,
   };
 }

@@ -1,7 +1,8 @@
 /** The DNS worker of a simulated overwatch. It reads the compiled table as a thread does, one datagram at a time. */
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { createTableVariantSelector } from '../../../dns/compiled/table-variant-selector.ts';
+import { controlOf, epochOf, generationOf } from '../../../dns/compiled/control.ts';
+import { createTableVariantSelector, type TableVariantSelector } from '../../../dns/compiled/table-variant-selector.ts';
 import { isUpdate } from '../../../dns/protocol/wire.ts';
 import type { DnsWorkers, OpenWorkers, WorkerParts } from '../../../dns/server/dns-workers.ts';
 import { answerFromTable, createQueryProcessor } from '../../../dns/server/query-processor.ts';
@@ -10,12 +11,24 @@ import type { TcpOptions } from '../../../dns/server/tcp.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { type ListenAddress, listenAddressesOf, listenError, plainAddress } from '../../../platform/listen.ts';
 
-export function simulatedDnsWorkers(host: Host): DnsWorkers {
-  return { count: 1, open: (parts) => openWorker(host, parts), close: async () => {} };
+/** Gives queries to the worker without the network, so that an observer can afford to see every answer. */
+export interface DnsProbe {
+  /** Rises with each update of the answer table. */
+  version(): number;
+  /** The responses for so many selections, which are spread evenly. The selections of other queries do not change. */
+  ask(packet: Buffer, client: string, selections: number): readonly Buffer[];
 }
 
-async function openWorker(host: Host, parts: WorkerParts): Promise<OpenWorkers> {
-  const answer = datagramAnswer(host, parts);
+/** Its multiples, modulo 1, leave the smallest gaps. */
+const goldenRatio = (Math.sqrt(5) - 1) / 2;
+
+export function simulatedDnsWorkers(host: Host, onOpen: (probe: DnsProbe) => void): DnsWorkers {
+  return { count: 1, open: (parts) => openWorker(host, parts, onOpen), close: async () => {} };
+}
+
+async function openWorker(host: Host, parts: WorkerParts, onOpen: (probe: DnsProbe) => void): Promise<OpenWorkers> {
+  const { answer, probe } = createResponder(host, parts);
+  onOpen(probe);
   const opened: Listening[] = [];
   const close = async (): Promise<void> => opened.splice(0).forEach((each) => void each.close());
   for (const address of parts.listen) {
@@ -57,16 +70,24 @@ async function listen({ network }: Host, { tcp }: WorkerParts, address: ListenAd
   };
 }
 
-function datagramAnswer({ randomness, time }: Host, { readers, updates, onError }: WorkerParts): TcpOptions['answer'] {
+interface Responder {
+  readonly answer: TcpOptions['answer'];
+  readonly probe: DnsProbe;
+}
+
+function createResponder({ randomness, time }: Host, { readers, updates, onError }: WorkerParts): Responder {
   const { control, workers } = readers.writer;
   const counts = readers.counts[0] as ReaderCounts;
+  const usual = createTableVariantSelector(randomness.number);
+  let selector: TableVariantSelector = usual;
   let hasUpdate = false;
+  const shared = controlOf(control, workers);
   const processor = createQueryProcessor({
     slot: { control, workers, worker: 0 },
     buffers: readers.updateFor(0).buffers,
     counts,
     transport: 'udp',
-    selector: createTableVariantSelector(randomness.number),
+    selector: { sequence: (slot) => selector.sequence(slot), random: (total) => selector.random(total) },
     tsig: updates && { keys: () => updates.keys(), nowSeconds: () => Math.floor(time.wall() / 1_000) },
     onError,
     receive() {
@@ -79,6 +100,20 @@ function datagramAnswer({ randomness, time }: Host, { readers, updates, onError 
     hasUpdate = true;
   });
   const answer = answerFromTable(processor, { isSampled: () => false, counts, onSample() {}, tap: undefined });
-  return (packet, client) =>
-    updates !== undefined && isUpdate(packet, packet.length) ? updates.respond(packet, client.address) : answer(packet, client);
+
+  function ask(packet: Buffer, address: string, selections: number): readonly Buffer[] {
+    const client = { address, port: 53, transport: 'udp' } as const;
+    const responses = Array.from({ length: selections }, (_, index) => {
+      selector = { sequence: () => index, random: (total) => Math.floor((((index + 0.5) * goldenRatio) % 1) * total) };
+      return answer(packet, client);
+    });
+    selector = usual;
+    return responses.filter((response) => Buffer.isBuffer(response));
+  }
+
+  return {
+    probe: { version: () => readers.writer.publication.number + epochOf(shared) + generationOf(shared), ask },
+    answer: (packet, client) =>
+      updates !== undefined && isUpdate(packet, packet.length) ? updates.respond(packet, client.address) : answer(packet, client),
+  };
 }

@@ -11,6 +11,9 @@ import { createServers } from './servers.ts';
 /** Every world begins at this time, so that a seed always leads to the same logs. */
 const beginning = Date.UTC(2026, 0, 1);
 
+/** Work that takes longer has met a fault of a node. */
+export const workMsMax = 300_000;
+
 export interface World extends WorldParts {
   readonly machines: readonly Machine[];
   /** The machine is on, and its disk is empty. */
@@ -18,6 +21,8 @@ export interface World extends WorldParts {
   /** True time. */
   readonly now: () => number;
   pass(ms: number): Promise<void>;
+  /** Lets time pass until the work has ended. */
+  finish<T>(work: Promise<T>): Promise<T>;
   /** Lets time pass until the condition holds after an event. Rejects if it does not in time. */
   until(holds: () => boolean, withinMs: number): Promise<void>;
 }
@@ -25,7 +30,7 @@ export interface World extends WorldParts {
 export interface WorldOptions {
   readonly seed: number;
   /** Default: the machines have no command line, and run only the code that is passed to them. */
-  readonly commandLine?: WorldParts['commandLine'];
+  readonly commandLine?: WorldParts['commandLine'] | undefined;
 }
 
 const noCommandLine = (): Promise<void> => Promise.reject(new Error('this world was created without a command line'));
@@ -41,6 +46,9 @@ export function createWorld({ seed, commandLine = noCommandLine }: WorldOptions)
     servers: createServers(seededRandom(seed, 'servers')),
   };
   const machines: Machine[] = [];
+  async function until(holds: () => boolean, withinMs: number): Promise<void> {
+    if (!(await scheduler.runUntil(now() + withinMs, holds))) throw new Error(`not within ${withinMs} simulated milliseconds: ${holds}`);
+  }
   return {
     ...parts,
     machines,
@@ -51,8 +59,12 @@ export function createWorld({ seed, commandLine = noCommandLine }: WorldOptions)
       return machine;
     },
     pass: async (ms) => void (await scheduler.runUntil(now() + ms)),
-    async until(holds, withinMs) {
-      if (!(await scheduler.runUntil(now() + withinMs, holds))) throw new Error(`not within ${withinMs} simulated milliseconds: ${holds}`);
+    until,
+    async finish(work) {
+      let hasEnded = false;
+      void Promise.allSettled([work]).then(() => (hasEnded = true));
+      await until(() => hasEnded, workMsMax);
+      return work;
     },
   };
 }

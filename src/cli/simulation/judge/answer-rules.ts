@@ -1,0 +1,114 @@
+/** The laws that one answer must keep at one moment: 1, 2 and 5, and 6 for overrides, drains and domains. */
+import type { Address } from './addresses.ts';
+import type { Results } from './laws.ts';
+import { addressIn, clientText, mayWaitForPrimary, type SeenName, secondsText, settingOf, takeoverMs, type View } from './names.ts';
+
+export interface Answer {
+  readonly name: SeenName;
+  readonly view: View;
+  /** The addresses that must be healthy by now, and that nothing takes out. */
+  readonly usable: readonly Address[];
+  /** The answered addresses that the judge knows. */
+  readonly answered: readonly Address[];
+  readonly results: Results;
+}
+
+export function answerFor(name: SeenName, view: View, results: Results): Answer {
+  const waitMs = mayWaitForPrimary(name) ? takeoverMs(name) : 0;
+  // A freeze holds a server out that was out when it began.
+  const usable = name.mayBeFrozen ? [] : view.allowed.filter(({ usableMs }) => usableMs >= waitMs);
+  return { name, view, usable, answered: view.answered.flatMap((text) => addressIn(name, text) ?? []), results };
+}
+
+export function checkAnswer(answer: Answer, defaultTtl: number): void {
+  checkAvailability(answer);
+  checkReturns(answer);
+  checkFailures(answer);
+  checkExclusions(answer);
+  checkDomain(answer, defaultTtl);
+  noteRareStates(answer);
+}
+
+const workedText = ({ address, passingMs }: Address): string => `${address} has passed its checks for ${secondsText(passingMs)}`;
+
+function checkAvailability({ view, usable: [working], results }: Answer): void {
+  if (working === undefined) return;
+  const reason = `no address${clientText(view)} (${view.responses.A.rcode}), although ${workedText(working)}`;
+  results.check('answer-while-available', view.answered.length === 0 && reason);
+}
+
+/** With the other algorithms, a healthy server need not be answered. */
+function checkReturns({ name, view, usable, answered, results }: Answer): void {
+  if (name.mayBeShifted || settingOf(name, ({ slow_start: ramp }) => ramp) !== '0s') return;
+  const algorithm = settingOf(name, (domain) => (domain.overflow === 'proportional' ? 'overflow' : domain.routing_algorithm));
+  const report = (missing: Address | undefined): void => {
+    const reason = missing && `${missing.address} is not answered${clientText(view)}, although ${workedText(missing)}`;
+    results.check(missing?.agent === undefined ? 'working-server-returns' : 'servers-return', reason);
+  };
+  if (algorithm === 'round-robin' || algorithm === 'weighted') {
+    const total = name.addresses.reduce((sum, { weight }) => sum + Math.max(weight, 100), 0);
+    const hasRegionWeights = [...name.used.keys()].some(({ kind, values }) => kind === 'region' && values.some(hasWeight));
+    const expected = hasRegionWeights ? [] : usable.filter(({ weight }) => weight * view.selections >= 3 * total);
+    if (expected.some(({ agent }) => agent !== undefined)) results.reach('servers-return');
+    if (expected.length > 0) report(expected.find((address) => !answered.includes(address)));
+  }
+  const order = settingOf(name, ({ regions, min_healthy_share: share = 0 }) => (share > 0 ? undefined : regions.join(' ')))?.split(' ');
+  if (algorithm !== 'failover' || mayWaitForPrimary(name) || order === undefined) return;
+  const rankOf = ({ regions }: Address): number => order.indexOf(regions[0] as string);
+  const isPreferred = (one: Address): boolean =>
+    one.family === 'A' && one.weight > 0 && answered.some((other) => other.isListed && rankOf(other) > rankOf(one) && other.family === 'A');
+  if (usable.length > 0) report(usable.find(isPreferred));
+}
+
+const hasWeight = (region: unknown): boolean => Object(region).weight !== undefined;
+
+/** An address of another family may only be out of reach from here, so it is compared within its family. */
+function checkFailures({ name, view, usable, answered, results }: Answer): void {
+  const confirmsMs = ({ intervalMs, timeoutMs }: Address): number => (mayWaitForPrimary(name) ? intervalMs + timeoutMs : 0);
+  const failed = view.possible.filter((each) => !each.mayBeUp && each.failingMs > each.leavesMs + confirmsMs(each));
+  for (const address of failed) {
+    const better = usable.find(({ family }) => family === address.family);
+    if (better === undefined) continue;
+    const reason = `${address.address} is answered${clientText(view)}, although it has failed for ${secondsText(address.failingMs)} and ${workedText(better)}`;
+    results.check('failed-server-leaves', answered.includes(address) && reason);
+  }
+}
+
+function checkExclusions({ name, view, usable, answered, results }: Answer): void {
+  for (const address of name.addresses) {
+    const { outBy, family } = address;
+    // A drain of the last servers leaves them in the answers.
+    if (outBy === undefined || (outBy !== 'down' && !usable.some((other) => other.family === family && other.weight > 0))) continue;
+    const how = { down: 'a person set it down', drain: 'a person drained it', agent: 'its agent drains it' }[outBy];
+    const reason = answered.includes(address) && `${address.address} is answered${clientText(view)}, although ${how}`;
+    results.check(outBy === 'agent' ? 'drain-arrives' : 'person-decides', reason);
+  }
+  const forbidden = answered.find((address) => address.isListed && !view.possible.includes(address));
+  if (view.isRestricted) results.check('person-decides', forbidden && `${forbidden.address} is answered${clientText(view)}`);
+}
+
+function checkDomain({ name, view, answered, results }: Answer, defaultTtl: number): void {
+  const { rcode } = view.responses.A;
+  if (name.domains.every(Boolean))
+    results.check('existing-name-is-not-denied', ['NXDOMAIN', 'REFUSED'].includes(rcode) && `the response is ${rcode}`);
+  const ttls = name.domains.map((domain) => domain && (domain.ttl ?? defaultTtl));
+  const ttl = view.responses.A.ttlSeconds ?? view.responses.AAAA.ttlSeconds;
+  const isByFile = [...name.used.keys()].every(({ kind, change }) => kind !== 'domain' || change.isFile);
+  const guarantee = isByFile ? 'last-file-holds' : 'later-change-wins';
+  if (ttl !== undefined && !ttls.includes(undefined))
+    results.check(guarantee, !ttls.includes(ttl) && `the TTL is ${ttl}, although the last change has ${ttls.join(' or ')}`);
+  // A removed server stays until its successors have passed a check.
+  const listed = name.addresses.filter(({ mayBeListed }) => mayBeListed);
+  if (listed.length === 0 || listed.some(({ passingMs, returnsMs }) => passingMs <= returnsMs)) return;
+  const removed = answered.find(({ mayBeListed }) => !mayBeListed);
+  results.check(guarantee, removed && `${removed.address} is answered, although it was removed`);
+}
+
+function noteRareStates({ view, usable, answered, results }: Answer): void {
+  if (view.isRestricted && view.answered.length === 0) results.reach('restricted clients without a server');
+  if (view.responses.A.hasCname) results.reach('fallback CNAME');
+  if (answered.length > 0 && answered.every(({ outBy }) => outBy === 'drain')) results.reach('only drained servers work');
+  const hasFailed = ({ family, failingMs, leavesMs }: Address): boolean =>
+    failingMs > leavesMs && usable.every((other) => other.family !== family);
+  if (usable.length > 0 && view.allowed.some(hasFailed)) results.reach('one address family fails');
+}

@@ -1,0 +1,174 @@
+/**
+ * The judge of the eight laws (`docs/guarantees.md`). It knows the truth of the world and what people asked for, and sees only what outsiders
+ * see: DNS responses, the output of commands, and webhooks. It imports nothing from `projections`, so it shares no mistake with them.
+ *
+ *     commands ──> ledger ─┐
+ *     world ─────> truth ──┼──> names ──> rules ──> findings
+ *     DNS ───> responses ──┘
+ */
+import { getOrCreate, groupBy } from '../../../base/maps.ts';
+import { createAdvice } from './advice-rules.ts';
+import { answerFor, checkAnswer } from './answer-rules.ts';
+import type { CommandLine } from './commands.ts';
+import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
+import type { Findings } from './laws.ts';
+import { createLedger, type Ledger } from './ledger.ts';
+import { createLights } from './light-rules.ts';
+import { askedName, observeName, type SeenName } from './names.ts';
+import { checkPrimary, newPrimaryMemory } from './primary-rules.ts';
+import { checkPublished, isZoneWritten } from './published-rules.ts';
+import { createRequests, type RunningCommand } from './requests.ts';
+import { type Ask, createAsker } from './responses.ts';
+import { type AppliedFile, editsOfConfiguration } from './subjects.ts';
+import { createLasting, createLinks, type Truth } from './truth.ts';
+import { checkKeys, checkRecords } from './zone-rules.ts';
+
+export interface Judge {
+  /** For changes that are no command line. */
+  readonly ledger: Ledger;
+  /** Checks the laws. Call it once a second. */
+  check(): void;
+  /** Call it after each step that changes the world. */
+  update(): void;
+  followCommand(overwatch: string, line: CommandLine, details: CommandDetails): RunningCommand;
+  receiveWebhook(body: string): void;
+  /** The overwatch has lost its events since then. 0: its whole log. */
+  loseEvents(overwatch: string, since: number): void;
+}
+
+export interface CommandDetails {
+  readonly file?: AppliedFile | undefined;
+  /** Whether a problem has printed the command. */
+  readonly isAdvised?: boolean;
+}
+
+/** What the judge remembers of one overwatch. */
+interface Watched {
+  readonly asker: ReturnType<typeof createAsker>;
+  readonly names: Map<string, SeenName>;
+  readonly memories: Map<string, ReturnType<typeof newMemory>>;
+  runningSince: number | undefined;
+}
+
+const newMemory = () => ({ fallback: newFallbackMemory(), primary: newPrimaryMemory() });
+const newWatched = (): Watched => ({ asker: createAsker(), names: new Map(), memories: new Map(), runningSince: undefined });
+
+/** An overwatch without a log fetches the data of a peer, waits for agents, and checks. */
+const recoveredWithinMs = 60_000;
+
+export function createJudge(truth: Truth, findings: Findings): Judge {
+  const { configuration, overwatches } = truth;
+  const links = createLinks(truth);
+  const lasting = createLasting(truth.now);
+  const ledger = createLedger(truth, links, editsOfConfiguration(configuration));
+  const requests = createRequests(truth, ledger);
+  const lights = createLights(truth, links, findings);
+  const advice = createAdvice(truth, findings);
+  const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched()]));
+  const recovering = new Set<string>();
+  /** DNS answers a name behind proxies with those. */
+  const services = (): readonly string[] =>
+    ledger
+      .subjects('domain')
+      .map(({ service }) => service)
+      .filter((service) => configuration.domains.find(({ name }) => name === service)?.behind === undefined);
+  let commands = 0;
+
+  function observe(): { readonly serving: ReadonlyMap<string, Ask>; readonly names: readonly SeenName[] } {
+    for (const overwatch of overwatches)
+      for (const node of [...overwatches, ...truth.agents.map(({ name }) => name)]) links(node, overwatch);
+    ledger.deliver();
+    const serving = new Map<string, Ask>();
+    const names: SeenName[] = [];
+    for (const [overwatch, own] of watched) {
+      const [probe, runningSince] = [truth.dnsOf(overwatch), truth.runningSince(overwatch)];
+      if (probe === undefined || runningSince === undefined) continue;
+      const ask = own.asker(probe);
+      if (isRecovering(overwatch, ask)) continue;
+      const hasStarted = runningSince !== own.runningSince;
+      own.runningSince = runningSince;
+      serving.set(overwatch, ask);
+      for (const service of services()) {
+        const before = own.names.get(service);
+        const elapsedMs = before === undefined || hasStarted ? 0 : truth.now() - before.now;
+        const context = { truth, ledger, links, reader: ledger.readerOf(overwatch), overwatch, service, elapsedMs, hasStarted };
+        const name = observeName(context, ask, before);
+        own.names.set(service, name);
+        names.push(name);
+      }
+    }
+    return { serving, names };
+  }
+
+  /** Until then it may say nothing, but must deny nothing. */
+  function isRecovering(overwatch: string, ask: Ask): boolean {
+    if (!recovering.has(overwatch)) return false;
+    for (const service of services()) {
+      if (!ledger.readerOf(overwatch).possible('domain', service, '').every(Boolean)) continue;
+      const { rcode } = ask(askedName(service), 'A', '198.19.0.1', 1);
+      findings
+        .resultsOf(overwatch, service)
+        .check('existing-name-is-not-denied', rcode === 'NXDOMAIN' && 'it has lost its log, and denies the name');
+    }
+    if (!overwatches.some((peer) => !recovering.has(peer) && links(peer, overwatch) > recoveredWithinMs)) return true;
+    findings.resultsOf(overwatch, null).reach('recovery from a lost log');
+    return !recovering.delete(overwatch);
+  }
+
+  function checkName(name: SeenName, others: readonly SeenName[], isWritten: boolean): void {
+    const results = findings.resultsOf(name.overwatch, name.service);
+    const { memories } = watched.get(name.overwatch) as Watched;
+    if (name.changedAt === name.now && truth.hasFullDisk(name.overwatch)) results.reach('change received with a full disk');
+    for (const [index, view] of name.views.entries()) {
+      const answer = answerFor(name, view, results);
+      const memory = getOrCreate(memories, `${name.service} ${view.client}`, newMemory);
+      checkAnswer(answer, configuration.dns.default_ttl);
+      checkFallback(answer, memory.fallback, { truth, links, lasting, others });
+      checkPrimary(answer, memory.primary);
+      if (isWritten && index === 0) checkPublished(answer, others, truth);
+    }
+  }
+
+  return {
+    ledger,
+    check() {
+      const { serving, names } = observe();
+      const isWritten = isZoneWritten(truth, names, lasting);
+      for (const all of groupBy(names, ({ service }) => [service]).values()) {
+        for (const name of all) {
+          const others = all.filter((other) => other !== name);
+          checkName(name, others, isWritten);
+        }
+      }
+      const context = { truth, ledger, links, lasting, findings, serving };
+      checkRecords(context);
+      checkKeys(context);
+      lights.check(names, commands);
+      advice.check(names);
+    },
+    update() {
+      observe();
+      advice.interrupt();
+      lights.interrupt();
+    },
+    followCommand(overwatch, line, { file, isAdvised = false }) {
+      commands += 1;
+      const followers = [requests.begin(overwatch, line, file), advice.follow(overwatch, line, isAdvised)];
+      return {
+        print(text) {
+          for (const each of followers) each.print(text);
+        },
+        end(exitCode) {
+          for (const each of followers) each.end(exitCode);
+        },
+      };
+    },
+    receiveWebhook: lights.receive,
+    loseEvents(overwatch, since) {
+      ledger.lose(overwatch, since);
+      watched.set(overwatch, newWatched());
+      if (since === 0) recovering.add(overwatch);
+      else findings.resultsOf(overwatch, null).reach('restart with a full disk');
+    },
+  };
+}

@@ -1,0 +1,109 @@
+/**
+ * The eight laws of `docs/guarantees.md`, and the guarantees by which the judge checks each. The names of guarantees are part of the output
+ * of `opengslb simulate`, so none may change.
+ */
+
+export const laws = [
+  'Available',
+  'Best evidence',
+  'Blindness changes nothing',
+  'One primary',
+  'No false denial',
+  'Nothing is lost',
+  'Lights are true',
+  'Advice is safe',
+] as const;
+
+/** The number of the law of each guarantee. */
+export const guarantees = {
+  'answer-while-available': 1,
+  'working-server-returns': 1,
+  'servers-return': 1,
+  'node-starts': 1,
+  'failed-server-leaves': 2,
+  'reported-failure-leaves': 2,
+  'new-server-waits': 2,
+  'published-records-follow': 2,
+  'blindness-keeps-answers': 3,
+  'restart-keeps-answers': 3,
+  'primary-stays': 4,
+  'primaries-agree': 4,
+  'existing-name-is-not-denied': 5,
+  'signing-key-is-published': 5,
+  'person-decides': 6,
+  'drain-arrives': 6,
+  'last-file-holds': 6,
+  'later-change-wins': 6,
+  'overwatches-agree': 6,
+  'replay-agrees': 6,
+  'outage-is-reported': 7,
+  'no-false-alarm': 7,
+  'safe-to-stop-is-true': 8,
+  'advice-does-no-harm': 8,
+} as const;
+
+export type GuaranteeId = keyof typeof guarantees;
+
+/** Rare situations. A long search must reach each, and each guarantee must apply at some time: otherwise its silence proves nothing. */
+export const rareStates = [
+  'blind for longer than stale.remove_after',
+  'blind with a failure that an agent reports',
+  'blind with a failure that a peer reports',
+  'blind under a freeze',
+  'restart while blind',
+  'restart with a full disk',
+  'recovery from a lost log',
+  'change received with a full disk',
+  'concurrent changes of one subject',
+  'standby returns before the primary',
+  'restricted clients without a server',
+  'one address family fails',
+  'only drained servers work',
+  'fallback CNAME',
+  'two keys in a zone',
+] as const;
+
+export type Reached = (typeof rareStates)[number] | GuaranteeId;
+
+export interface Violation {
+  /** True time. */
+  readonly at: number;
+  readonly law: number;
+  readonly guarantee: GuaranteeId;
+  readonly overwatch: string;
+  /** null: it concerns the node. */
+  readonly service: string | null;
+  readonly reason: string;
+}
+
+/** Where the rules about one overwatch and name put their results. */
+export interface Results {
+  /** The guarantee applies now. `breach`: what is wrong; undefined or false: it holds. */
+  check(guarantee: GuaranteeId, breach: string | undefined | false): void;
+  reach(state: Reached): void;
+}
+
+export interface Findings {
+  /** The first of each guarantee, overwatch and service. */
+  readonly violations: () => readonly Violation[];
+  readonly reached: ReadonlySet<Reached>;
+  resultsOf(overwatch: string, service: string | null): Results;
+}
+
+export function createFindings(now: () => number): Findings {
+  const violations = new Map<string, Violation>();
+  const reached = new Set<Reached>();
+  return {
+    violations: () => [...violations.values()],
+    reached,
+    resultsOf: (overwatch, service) => ({
+      reach: (state) => void reached.add(state),
+      check(guarantee, reason) {
+        reached.add(guarantee);
+        if (reason === undefined || reason === false) return;
+        const key = `${guarantee} ${overwatch} ${service}`;
+        if (!violations.has(key)) violations.set(key, { at: now(), law: guarantees[guarantee], guarantee, overwatch, service, reason });
+      },
+    }),
+  };
+}

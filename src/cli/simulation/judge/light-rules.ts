@@ -1,0 +1,224 @@
+/**
+ * Law 7, and the report that law 4 requires. A rule states what `opengslb status` must show once a situation has lasted. The judge then
+ * runs the command once, and counts its output only if the situation still lasts.
+ */
+import { z } from 'zod';
+import { durationMs } from '../../../base/values/duration.ts';
+import type { Address } from './addresses.ts';
+import type { Findings, GuaranteeId } from './laws.ts';
+import { addressIn, clientText, type SeenName, settlesMs, takeoverMs, type View } from './names.ts';
+import { isManual, placeOf } from './primary-rules.ts';
+import type { Links, Truth } from './truth.ts';
+
+const problem = z.object({ code: z.string(), severity: z.string(), subject: z.string(), text: z.string(), command: z.string().nullish() });
+export type ShownProblem = z.output<typeof problem>;
+
+/** Undefined: the output is no status. */
+export function problemsIn(stdout: string): readonly ShownProblem[] | undefined {
+  return stdout.startsWith('{') ? z.object({ problems: z.array(problem) }).safeParse(JSON.parse(stdout)).data?.problems : undefined;
+}
+
+const message = z.object({
+  overwatch: z.string(),
+  causes: z.array(z.object({ key: z.string(), status: z.string(), severity: z.string(), text: z.string() })),
+});
+
+interface Expectation {
+  /** Names the situation. */
+  readonly key: string;
+  readonly afterMs: number;
+  readonly guarantee: GuaranteeId;
+  readonly overwatch: string;
+  readonly service: string | null;
+  /** Returns what is wrong. */
+  breach(problems: readonly ShownProblem[]): string | undefined | false;
+}
+
+export interface Lights {
+  /** `names`: of all overwatches that run. `commands`: their number so far. */
+  check(names: readonly SeenName[], commands: number): void;
+  /** A step or a command begins, so a `status` that is running may show it. */
+  interrupt(): void;
+  /** The body of a webhook. */
+  receive(body: string): void;
+}
+
+/** Warnings that only repeat what people have done. */
+const aboutPeople = [
+  'health-frozen',
+  'shift-rolled-back',
+  'apply-conflict',
+  'service-emptied',
+  'change-suspended',
+  'shared-change-suspended',
+  'region-overloaded',
+];
+/** After a fault, these last by design: until a person acts, or for some minutes. */
+const afterFaults = ['primaries-differ', 'agent-rejected', 'checks-late'];
+const calmAfterMs = 150_000;
+const afterCommandMs = 20_000;
+const peerNoticedMs = 60_000;
+
+export function createLights(truth: Truth, links: Links, findings: Findings): Lights {
+  /** The situations that last, with their beginnings. Infinity: the judge has asked. */
+  let situations = new Map<string, { since: number }>();
+  let interruptions = 0;
+  const criticalAlerts = new Set<string>();
+  /** The last moments at which something was wrong, and at which clients may have failed or a freeze did not explain failing checks. */
+  const last = { disturbed: -Infinity, unannounced: truth.now() };
+  const isCalm = (): boolean => truth.now() - last.disturbed > calmAfterMs;
+
+  function* expectations(names: readonly SeenName[], commands: number): Generator<Expectation> {
+    for (const name of names) {
+      for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, criticalAlerts);
+      yield* differingPrimaries(name, names, links);
+    }
+    for (const overwatch of new Set(names.map((name) => name.overwatch))) {
+      if (isCalm()) yield calmOf(overwatch, commands, last.disturbed > -Infinity);
+      for (const peer of truth.overwatches) if (truth.hasFullDisk(peer) && links(peer, overwatch) >= 0) yield reachedPeer(overwatch, peer);
+    }
+  }
+
+  async function ask({ key, guarantee, overwatch, service, breach }: Expectation): Promise<void> {
+    const situation = situations.get(key);
+    const before = interruptions;
+    const { stdout, stderr } = await truth.status(overwatch);
+    if (situation !== undefined && interruptions !== before) return void (situation.since = truth.now());
+    if (situations.get(key) !== situation || truth.runningSince(overwatch) === undefined) return;
+    const problems = problemsIn(stdout);
+    findings.resultsOf(overwatch, service).check(guarantee, problems === undefined ? `status fails: ${stderr.trim()}` : breach(problems));
+  }
+
+  return {
+    check(names, commands) {
+      const now = truth.now();
+      const areAllRunning = truth.overwatches.every((overwatch) => truth.runningSince(overwatch) !== undefined);
+      if (truth.isDisturbed() || !areAllRunning || !names.every(isSound)) last.disturbed = now;
+      if (!areAllRunning || !names.every(isAnnounced)) last.unannounced = now;
+      const current = [...expectations(names, commands)];
+      situations = new Map(current.map(({ key }) => [key, situations.get(key) ?? { since: now }]));
+      for (const expectation of current) {
+        const situation = situations.get(expectation.key) as { since: number };
+        if (now - situation.since <= expectation.afterMs) continue;
+        situation.since = Infinity;
+        void ask(expectation);
+      }
+    },
+    interrupt() {
+      interruptions += 1;
+    },
+    receive(body) {
+      const { overwatch, causes } = message.parse(JSON.parse(body));
+      for (const { key, status, severity, text } of causes) {
+        const isCritical = status === 'firing' && severity === 'critical';
+        const isNew = isCritical && !criticalAlerts.has(key) && !afterFaults.some((code) => key.includes(code));
+        if (isCritical) criticalAlerts.add(key);
+        else criticalAlerts.delete(key);
+        const isPlanned = isCalm() || truth.now() - last.unannounced > notifiedWithinMs(truth);
+        if (isPlanned)
+          findings.resultsOf(overwatch, null).check('no-false-alarm', isNew && `no client fails, but a critical message says: ${text}`);
+      }
+    },
+  };
+}
+
+const answeredIn = (name: SeenName, view: View): readonly (Address | undefined)[] => view.answered.map((text) => addressIn(name, text));
+
+/** Every listed server works and is seen, and each client has one that nothing takes out. */
+function isSound({ domains, addresses, views }: SeenName): boolean {
+  if (!domains.some(Boolean)) return true;
+  const hasServer = ({ allowed }: View): boolean =>
+    allowed.some((each) => !each.mayBeOut && each.weight > 0 && (each.isListed || each.agent !== undefined) && each.mayBeListed);
+  return addresses.every(({ mayBeListed, sight }) => !mayBeListed || sight === 'works') && views.every(hasServer);
+}
+
+/** Only checks fail, under a freeze. */
+function isAnnounced(name: SeenName): boolean {
+  const works = (address: Address | undefined): boolean => address !== undefined && address.workingMs >= 0 && !address.mayBeOut;
+  const isServed = (view: View): boolean => view.answered.length > 0 && answeredIn(name, view).every(works);
+  return isSound(name) || (name.isFrozen && name.addresses.every(works) && name.views.every(isServed));
+}
+
+/** No server can serve the client, and this overwatch can know it. Under a freeze, failing checks prove nothing. */
+function isOutage(name: SeenName, { possible }: View): boolean {
+  const isLost = ({ mayBeListed, outBy, brokenMs }: Address): boolean => !mayBeListed || outBy === 'down' || brokenMs >= 0;
+  return name.domains.every(Boolean) && !name.mayBeFrozen && possible.every(isLost);
+}
+
+function notifiedWithinMs({ configuration: { overwatch }, overwatches }: Truth): number {
+  const groupWaitMs = durationMs(overwatch.notifications?.group_wait ?? overwatch.validation.check_interval);
+  return 3 * groupWaitMs + overwatches.length * durationMs(overwatch.notifications?.peer_wait ?? '10s') + 15_000;
+}
+
+function outageOf(truth: Truth, name: SeenName, view: View, criticalAlerts: ReadonlySet<string>): Expectation {
+  const { overwatch, service } = name;
+  const outage = `no server works${clientText(view)}`;
+  return {
+    key: `outage ${overwatch} ${service} ${view.client} ${truth.runningSince(overwatch)}`,
+    afterMs: settlesMs(name) + notifiedWithinMs(truth),
+    guarantee: 'outage-is-reported',
+    overwatch,
+    service,
+    breach(problems) {
+      if (!problems.some(({ severity }) => severity === 'critical')) return `${outage}, but status shows no critical problem`;
+      // Only a webhook with problems learns of a failed server that a person has set up.
+      if (view.possible.some(({ mayBeUp }) => mayBeUp) && !truth.configuration.webhooks.some((each) => each.problems)) return false;
+      return criticalAlerts.size === 0 && `${outage}, but no webhook has received a critical message`;
+    },
+  };
+}
+
+/** Places count only where they work: an overwatch that sees no server has no primary to defend. */
+function* differingPrimaries(name: SeenName, names: readonly SeenName[], links: Links): Generator<Expectation> {
+  const { overwatch, service } = name;
+  const workingPlace = (each: SeenName): string | undefined => {
+    const view = each.views[0] as View;
+    const isWorking = answeredIn(each, view).every((address) => address !== undefined && address.usableMs >= 0);
+    return isManual(each) && !each.mayBeShifted && isWorking ? placeOf(each, view) : undefined;
+  };
+  const own = workingPlace(name);
+  for (const other of own === undefined ? [] : names) {
+    const theirs = other.service === service && links(other.overwatch, overwatch) >= 0 ? workingPlace(other) : undefined;
+    if (theirs === undefined || theirs === own) continue;
+    const reason = `it answers ${own} and ${other.overwatch} answers ${theirs}, but status shows no critical problem`;
+    yield {
+      key: `primaries ${overwatch} ${other.overwatch} ${service} ${own} ${theirs}`,
+      afterMs: takeoverMs(name) + settlesMs(name),
+      guarantee: 'primaries-agree',
+      overwatch,
+      service,
+      breach: (problems) => !problems.some(({ severity }) => severity === 'critical') && reason,
+    };
+  }
+}
+
+function calmOf(overwatch: string, commands: number, wasDisturbed: boolean): Expectation {
+  const isAlarm = ({ code, severity }: ShownProblem): boolean => {
+    if (severity === 'notice' || (wasDisturbed && afterFaults.includes(code))) return false;
+    return severity === 'critical' || !(aboutPeople.includes(code) || code.startsWith('service-'));
+  };
+  return {
+    key: `calm ${overwatch} ${commands}`,
+    afterMs: afterCommandMs,
+    guarantee: 'no-false-alarm',
+    overwatch,
+    service: null,
+    breach(problems) {
+      const alarm = problems.find(isAlarm);
+      return alarm && `nothing fails, but status shows the ${alarm.severity} ${alarm.code}: ${alarm.subject}: ${alarm.text}`;
+    },
+  };
+}
+
+function reachedPeer(overwatch: string, peer: string): Expectation {
+  return {
+    key: `reached ${overwatch} ${peer}`,
+    afterMs: peerNoticedMs,
+    guarantee: 'no-false-alarm',
+    overwatch,
+    service: null,
+    breach: (problems) =>
+      problems.some(({ code, subject }) => code === 'peer-unreachable' && subject.includes(peer)) &&
+      `status calls ${peer} unreachable, although only its disk is full`,
+  };
+}

@@ -1,0 +1,157 @@
+/** One name on one overwatch at one moment: the truth about its addresses beside what each kind of client receives. The rules compare both. */
+import { BlockList, isIPv6 } from 'node:net';
+import type { Domain } from '../../../events/settings/domains.ts';
+import { type Address, type NameContext, observeAddresses } from './addresses.ts';
+import type { Entry, Ledger, Reader } from './ledger.ts';
+import type { Ask, Responses } from './responses.ts';
+
+export interface SeenName {
+  readonly now: number;
+  readonly overwatch: string;
+  readonly service: string;
+  /** Its possible values. */
+  readonly domains: readonly (Domain | undefined)[];
+  readonly addresses: readonly Address[];
+  readonly mayBeFrozen: boolean;
+  readonly isFrozen: boolean;
+  readonly mayBeShifted: boolean;
+  /** When something that people asked for has last changed for it, or may have. */
+  readonly changedAt: number;
+  /** The same without changes on this overwatch that said nothing about a primary. */
+  readonly commandedAt: number;
+  readonly isCommandPending: boolean;
+  /** The entries of the ledger on which it depends. */
+  readonly used: ReadonlyMap<Entry, boolean>;
+  readonly views: readonly View[];
+}
+
+/** What one client receives. */
+export interface View {
+  readonly client: string;
+  readonly isRestricted: boolean;
+  /** Those of `addresses` that it may certainly receive. */
+  readonly allowed: readonly Address[];
+  /** Those that it may perhaps receive. */
+  readonly possible: readonly Address[];
+  readonly responses: Readonly<Record<Address['family'], Responses>>;
+  /** Of both families. */
+  readonly answered: readonly string[];
+  readonly selections: number;
+}
+
+/** In the range for benchmarks (RFC 2544). With `sticky`, each network gets its own server. */
+const unmappedClients = ['198.19.0.1', '198.19.1.1', '198.19.2.1'] as const;
+const mappedClientsMax = 8;
+const selections = { min: 24, perAddress: 4, max: 256 } as const;
+
+/** A name below a wildcard. */
+export const askedName = (service: string): string => service.replace('*', 'simulated');
+
+export function observeName(context: Omit<NameContext, 'domains'>, ask: Ask, before: SeenName | undefined): SeenName {
+  const { truth, reader, overwatch, service } = context;
+  const now = truth.now();
+  const domains = reader.possible('domain', service, '');
+  const addresses = observeAddresses({ ...context, domains }, before?.addresses ?? []);
+  const freezes = ['', service].map((scope) => reader.possible('freeze', scope, ''));
+  const mayBeShifted = reader.possible('shift', service, '').some(Boolean);
+  reader.possible('primary', service, '');
+  const isSticky = domains.some((domain) => domain?.routing_algorithm === 'sticky');
+  const clients = [...unmappedClients.slice(0, isSticky ? undefined : 1), ...mappedClients(context.ledger)];
+  const views = clients.map((client) => viewOf(context, ask, addresses, client));
+  const moving = before === undefined ? [] : movingEntries(reader.used, before.used);
+  const isCommand = ({ change }: Entry): boolean => !change.isPending && !(change.isQuiet && change.origin === overwatch);
+  return {
+    now,
+    overwatch,
+    service,
+    domains,
+    addresses,
+    mayBeFrozen: freezes.some((values) => values.some(Boolean)),
+    isFrozen: freezes.some((values) => values.every(Boolean)),
+    mayBeShifted,
+    changedAt: before === undefined || moving.length > 0 ? now : before.changedAt,
+    commandedAt: moving.some(isCommand) ? now : (before?.commandedAt ?? 0),
+    isCommandPending: moving.some(({ change }) => change.isPending),
+    used: reader.used,
+    views,
+  };
+}
+
+/** Entries that are new or uncertain now, or were uncertain. One that only waits for a pending change is not. */
+function movingEntries(used: SeenName['used'], before: SeenName['used']): readonly Entry[] {
+  const moving = [...used].filter(([entry, isUncertain]) => isUncertain || before.get(entry) !== false).map(([entry]) => entry);
+  return moving.filter((entry) => entry.change.origin !== '' && !moving.some(({ replaces }) => replaces.has(entry)));
+}
+
+function mappedClients(ledger: Ledger): readonly string[] {
+  return ledger
+    .subjects('network')
+    .slice(0, mappedClientsMax)
+    .map(({ name }) => name.split('/')[0] as string);
+}
+
+function viewOf(context: Omit<NameContext, 'domains'>, ask: Ask, addresses: readonly Address[], client: string): View {
+  const restrictions = regionsOfClient(context, client).flatMap((region) =>
+    region === undefined ? [undefined] : context.reader.possible('region', '', region).map((value) => value?.allowed_regions),
+  );
+  const isAllowed = ({ regions }: Address, allowed: readonly string[] | undefined): boolean =>
+    allowed === undefined || regions.every((region) => allowed.includes(region));
+  const count = Math.min(selections.max, Math.max(selections.min, selections.perAddress * addresses.length));
+  const name = askedName(context.service);
+  const responses = { A: ask(name, 'A', client, count), AAAA: ask(name, 'AAAA', client, count) };
+  return {
+    client,
+    isRestricted: restrictions.some(Boolean),
+    allowed: addresses.filter((address) => restrictions.every((allowed) => isAllowed(address, allowed))),
+    possible: addresses.filter((address) => address.regions.length > 1 || restrictions.some((allowed) => isAllowed(address, allowed))),
+    responses,
+    answered: [...responses.A.data, ...responses.AAAA.data],
+    selections: count,
+  };
+}
+
+/** The longest mapped network decides, and else the default region. */
+function regionsOfClient({ truth, ledger, reader }: Pick<NameContext, 'truth' | 'ledger'> & { reader: Reader }, client: string) {
+  const networks = ledger.subjects('network').filter(({ name }) => contains(name, client));
+  const regions: (string | undefined)[] = [];
+  for (const { name } of networks.sort((one, other) => prefixOf(other.name) - prefixOf(one.name))) {
+    const values = reader.possible('network', '', name);
+    regions.push(...values.filter(Boolean));
+    if (values.every(Boolean)) return regions;
+  }
+  return [...regions, truth.configuration.overwatch.geolocation.default_region];
+}
+
+const prefixOf = (network: string): number => Number(network.split('/')[1]);
+
+function contains(network: string, address: string): boolean {
+  const [first = ''] = network.split('/');
+  if (first === address) return true;
+  if (isIPv6(first) !== isIPv6(address)) return false;
+  const family = isIPv6(address) ? 'ipv6' : 'ipv4';
+  const list = new BlockList();
+  list.addSubnet(first, prefixOf(network), family);
+  return list.check(address, family);
+}
+
+/** The value that a setting of the domain certainly has; undefined: it may have several, or the name may not exist. */
+export function settingOf<T>({ domains }: Pick<SeenName, 'domains'>, read: (domain: Domain) => T): T | undefined {
+  const values = new Set(domains.map((domain) => domain && read(domain)));
+  return values.size === 1 ? [...values][0] : undefined;
+}
+
+/** Whether a standby takes over only after a wait. */
+export const mayWaitForPrimary = ({ domains }: SeenName): boolean =>
+  domains.some((domain) => domain?.routing_algorithm === 'failover' && domain.failback !== 'auto');
+
+/** The longest time in which checks settle, in either direction. */
+export const settlesMs = ({ addresses }: SeenName): number => Math.max(0, ...addresses.map((each) => each.leavesMs + each.returnsMs));
+
+/** A takeover is final after a minute, or after as many checks as a recovery needs, and one more. */
+export const takeoverMs = ({ addresses }: SeenName): number =>
+  Math.max(0, ...addresses.map(({ returnsMs, intervalMs }) => Math.max(60_000, returnsMs + intervalMs) + intervalMs));
+
+export const addressIn = ({ addresses }: SeenName, text: string): Address | undefined => addresses.find(({ address }) => address === text);
+
+export const clientText = ({ client, isRestricted }: View): string => (isRestricted ? ` for the restricted client ${client}` : '');
+export const secondsText = (ms: number): string => `${Math.floor(ms / 1_000)} s`;

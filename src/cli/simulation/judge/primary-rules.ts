@@ -1,0 +1,50 @@
+/** Law 4: with `failback: manual`, clients move only because their server fails, or because a person asked for it or was told. */
+import type { Address } from './addresses.ts';
+import type { Answer } from './answer-rules.ts';
+import { clientText, type SeenName, secondsText, settingOf, settlesMs, takeoverMs, type View } from './names.ts';
+
+export interface PrimaryMemory {
+  /** Where clients were sent last, and the addresses that they received. */
+  last: { readonly place: string; readonly addresses: readonly string[] } | undefined;
+  /** When these addresses last failed a check, or may have. */
+  doubtedAt: number;
+}
+
+export const newPrimaryMemory = (): PrimaryMemory => ({ last: undefined, doubtedAt: 0 });
+
+export const isManual = (name: SeenName): boolean =>
+  settingOf(name, ({ routing_algorithm: algorithm, failback }) => algorithm === 'failover' && failback === 'manual') === true;
+
+/** IPv4 leads, if the client receives it. */
+function leadingAddresses(name: SeenName, { responses: { A, AAAA } }: View): readonly Address[] {
+  const texts = A.data.length > 0 ? A.data : AAAA.data;
+  return name.addresses.filter(({ address }) => texts.includes(address));
+}
+
+/** The address of the primary, or its region with `failover_between: regions`. Undefined: the client receives no address. */
+export function placeOf(name: SeenName, view: View): string | undefined {
+  const isRegion = settingOf(name, ({ failover_between: between }) => between) === 'regions';
+  const places = leadingAddresses(name, view).map(({ address, regions }) => (isRegion ? regions.join() : address));
+  return [...new Set(places)].join(' and ') || undefined;
+}
+
+export function checkPrimary({ name, view, results }: Answer, memory: PrimaryMemory): void {
+  const dependsOnOthers = settingOf(name, ({ min_healthy_share: share = 0 }) => share > 0) !== false;
+  if (!isManual(name) || name.mayBeShifted || dependsOnOthers) return void (memory.last = undefined);
+  const { last } = memory;
+  const lastAddresses = name.addresses.filter(({ address }) => last?.addresses.includes(address));
+  if (lastAddresses.some(({ sight, weight }) => sight !== 'works' || weight === 0) || name.mayBeFrozen) memory.doubtedAt = name.now;
+  const place = placeOf(name, view);
+  if (place === undefined || name.isCommandPending) return;
+  const addresses = leadingAddresses(name, view);
+  const [first, ...standbys] = name.addresses;
+  if (first?.sight === 'fails' && addresses.includes(first) && standbys.some(({ usableMs }) => usableMs >= 0))
+    results.reach('standby returns before the primary');
+  if (last !== undefined && name.now - Math.max(memory.doubtedAt, name.commandedAt) > takeoverMs(name) + settlesMs(name)) {
+    const workedMs = Math.min(...lastAddresses.map(({ workingMs }) => workingMs));
+    const reason = `clients${clientText(view)} move from ${last.place} to ${place} without a command, although ${last.place} has worked for ${secondsText(workedMs)}`;
+    results.check('primary-stays', place !== last.place && reason);
+  }
+  if (place !== last?.place) memory.doubtedAt = addresses.every(({ passingMs }) => passingMs > 0) ? 0 : name.now;
+  memory.last = { place, addresses: addresses.map(({ address }) => address) };
+}

@@ -1,0 +1,90 @@
+/**
+ * Enters commands into the ledger, by what they print:
+ *
+ *     the command                                 its change
+ *     prints the id of a change, or exits with 0  is acknowledged
+ *     exits with 1 or 2                           was rejected
+ *     ends in another way, or has not ended       may have applied
+ */
+import { durationMs } from '../../../base/values/duration.ts';
+import { type CommandLine, editsOfCommand, isAboutTraffic } from './commands.ts';
+import type { Change, Ledger } from './ledger.ts';
+import type { AppliedFile, Edit, Kind } from './subjects.ts';
+import type { Truth } from './truth.ts';
+
+export interface RunningCommand {
+  /** A line of one of its outputs. */
+  print(line: string): void;
+  end(exitCode: number): void;
+}
+
+export interface Requests {
+  begin(overwatch: string, line: CommandLine, file: AppliedFile | undefined): RunningCommand;
+}
+
+const undoneKinds: readonly Kind[] = ['domain', 'region', 'server', 'override', 'drain', 'freeze', 'shift', 'primary', 'record', 'network'];
+
+export function createRequests(truth: Truth, ledger: Ledger): Requests {
+  /** By the id of a change: the values that it has replaced on its overwatch. */
+  const undoings = new Map<string, readonly Edit[]>();
+
+  /** Each subject may get any value that it ever had. `withSetup`: also those that only the setup of the installation has set. */
+  function anyUndoing(withSetup: boolean): readonly Edit[] {
+    return undoneKinds
+      .flatMap((kind) => ledger.subjects(kind))
+      .filter((subject) => withSetup || ledger.entriesOf(subject).some(({ change }) => change.origin !== ''))
+      .map((subject) => ({ ...subject, values: [undefined, ...ledger.entriesOf(subject).flatMap(({ values }) => values)] }));
+  }
+
+  /** What expires may or may not return. */
+  function undoingOf(overwatch: string, edits: readonly Edit[]): readonly Edit[] {
+    return edits.map(({ kind, service, name }) => {
+      const reader = ledger.readerOf(overwatch);
+      const values = reader.possible(kind, service, name);
+      const mayExpire = [...reader.used.keys()].some(({ expiresAt }) => expiresAt !== undefined);
+      if (kind === 'primary') return { kind, service, name, values: [undefined] };
+      return { kind, service, name, values: mayExpire ? [...values, undefined] : values };
+    });
+  }
+
+  function begin(overwatch: string, line: CommandLine, file: AppliedFile | undefined): RunningCommand {
+    const isUndo = line.name === 'undo';
+    const edits = isUndo ? anyUndoing(false) : editsOfCommand(line, { truth, ledger, reader: ledger.readerOf(overwatch), file });
+    let undoing = undoingOf(overwatch, edits);
+    let change: Change = ledger.begin(overwatch, edits, line.name === 'apply');
+    let mentionsPrimary = false;
+
+    function narrowUndo(undone: readonly Edit[]): void {
+      ledger.withdraw(change);
+      undoing = undoingOf(overwatch, undone);
+      change = ledger.begin(overwatch, undone);
+    }
+
+    function acknowledge(): void {
+      ledger.acknowledge(change, durationMs(line.options.over ?? '0s'));
+      change.isQuiet = !mentionsPrimary && !isAboutTraffic(line) && !isUndo;
+    }
+
+    return {
+      print(text) {
+        if (/primary/i.test(text)) mentionsPrimary = true;
+        if (mentionsPrimary) change.isQuiet = false;
+        if (!change.isPending) return;
+        const undone = /^undo of (\w+)/.exec(text)?.[1];
+        if (undone !== undefined) narrowUndo(undoings.get(undone) ?? anyUndoing(true));
+        const id = /^change (\w+):/.exec(text)?.[1];
+        if (id === undefined) return;
+        undoings.set(id, undoing);
+        acknowledge();
+      },
+      end(exitCode) {
+        if (!change.isPending) return;
+        if (exitCode === 0) acknowledge();
+        else if (exitCode <= 2) ledger.withdraw(change);
+        else change.isPending = false;
+      },
+    };
+  }
+
+  return { begin };
+}

@@ -1,0 +1,57 @@
+/** The DNS responses of an overwatch. They follow from its answer table and the selection alone (I7), so the judge asks again only after an update. */
+import { DNSSEC_OK, encode, type Packet, type RecordType } from 'dns-packet';
+import { getOrCreate } from '../../../base/maps.ts';
+import { decodeQueryResult } from '../../../dns/resolution/query-server.ts';
+import type { DnsProbe } from '../world/simulated-dns-workers.ts';
+
+/** What the responses to one question contain, over all selections. */
+export interface Responses {
+  /** Of the first response. */
+  readonly rcode: string;
+  /** The data of the records of the type, sorted. Of a DNSKEY record, its key tag. */
+  readonly data: readonly string[];
+  readonly ttlSeconds: number | undefined;
+  readonly hasCname: boolean;
+  /** The tags of the keys that have signed them. */
+  readonly signers: readonly string[];
+}
+
+export type Ask = (name: string, type: RecordType, client: string, selections: number) => Responses;
+
+export function createAsker(): (probe: DnsProbe) => Ask {
+  let known: { readonly probe: DnsProbe; readonly version: number; readonly responses: Map<string, Responses> } | undefined;
+  return (probe) => {
+    if (known?.probe !== probe || known.version !== probe.version()) known = { probe, version: probe.version(), responses: new Map() };
+    const { responses } = known;
+    return (name, type, client, selections) =>
+      getOrCreate(responses, `${name} ${type} ${client} ${selections}`, () =>
+        summarize(type, probe.ask(queryFor(name, type), client, selections)),
+      );
+  };
+}
+
+function queryFor(name: string, type: RecordType): Buffer {
+  const opt = { type: 'OPT', name: '.', udpPayloadSize: 4_096, flags: DNSSEC_OK };
+  return encode({ type: 'query', id: 1, questions: [{ name, type }], additionals: [opt] } as Packet);
+}
+
+function summarize(type: RecordType, packets: readonly Buffer[]): Responses {
+  const distinct = [...new Map(packets.map((packet) => [packet.toString('latin1'), packet])).values()];
+  const responses = distinct.map(decodeQueryResult).flatMap((result) => ('failure' in result ? [] : [result]));
+  const records = responses.flatMap(({ answers }) => answers);
+  const own = records.filter((record) => record.type === type);
+  const texts = own.map((record) => (record.type === 'DNSKEY' ? tagOfKey(record.data) : String('data' in record && record.data)));
+  return {
+    rcode: responses[0]?.rcode ?? 'no response',
+    data: [...new Set(texts)].sort(),
+    ttlSeconds: own.flatMap((record) => ('ttl' in record ? [record.ttl] : []))[0],
+    hasCname: records.some((record) => record.type === 'CNAME'),
+    signers: [...new Set(records.flatMap((record) => (record.type === 'RRSIG' ? [String(record.data.keyTag)] : [])))],
+  };
+}
+
+/** RFC 4034, appendix B. */
+function tagOfKey({ flags, algorithm, key }: { readonly flags: number; readonly algorithm: number; readonly key: Buffer }): string {
+  const sum = key.reduce((total, byte, index) => total + (index % 2 === 0 ? byte << 8 : byte), flags + (3 << 8) + algorithm);
+  return String((sum + (sum >> 16)) & 0xffff);
+}

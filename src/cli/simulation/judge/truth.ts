@@ -1,0 +1,67 @@
+/** All that the judge knows besides commands and their output: the truth of the world, and what outsiders receive. It has no state of a node. */
+import type { Configuration } from '../../../events/settings/configuration.ts';
+import type { Scenario } from '../scenario.ts';
+import type { CommandResult } from '../world/machine.ts';
+import type { Condition, Endpoint } from '../world/servers.ts';
+import type { DnsProbe } from '../world/simulated-dns-workers.ts';
+
+export interface Truth {
+  readonly now: () => number;
+  /** At the beginning, with the settings that all overwatches have. */
+  readonly configuration: Configuration;
+  readonly overwatches: readonly string[];
+  readonly agents: Scenario['agents'];
+  readonly arePeers: boolean;
+  /** When the node has finished its start, or its pause has ended. Undefined: it does not run. */
+  runningSince(node: string): number | undefined;
+  /** Whether both have a process, and the network passes their messages. A paused process receives them later. */
+  areConnected(node: string, overwatch: string): boolean;
+  hasFullDisk(overwatch: string): boolean;
+  hasRightClock(node: string): boolean;
+  /** For each observer that reaches the server. */
+  conditionOf(server: Endpoint, timeoutMs: number): Condition;
+  /** Whether the checks of the node get through to the server. */
+  reaches(node: string, server: Endpoint): boolean;
+  /** Whether a fault of the world lasts. What people do is none. */
+  isDisturbed(): boolean;
+  /** Undefined: it does not serve DNS. */
+  dnsOf(overwatch: string): DnsProbe | undefined;
+  /** Runs `opengslb status --json` on the host of the overwatch. Never settles if the host loses power. */
+  status(overwatch: string): Promise<CommandResult>;
+  /** The zone of another provider. Undefined: nothing is published. */
+  readonly published: Published | undefined;
+}
+
+export interface Published {
+  roleOf(overwatch: string): 'writer' | 'blocked' | 'standby';
+  addressesOf(name: string): readonly string[];
+}
+
+/** For how long a condition has been true without a break; -1: it is false. It must be asked after each change. */
+export type Lasting = (key: string, isTrue: boolean) => number;
+
+export function createLasting(now: () => number): Lasting {
+  const beginnings = new Map<string, number>();
+  return (key, isTrue) => {
+    if (!isTrue) beginnings.delete(key);
+    else if (!beginnings.has(key)) beginnings.set(key, now());
+    return isTrue ? now() - (beginnings.get(key) as number) : -1;
+  };
+}
+
+/** For how long two nodes have both run and reached each other; -1: they do not. Overwatches do so only as peers. */
+export type Links = (node: string, overwatch: string) => number;
+
+export function createLinks(truth: Truth): Links {
+  const lasting = createLasting(truth.now);
+  return (node, overwatch) => {
+    const started = Math.max(truth.runningSince(node) ?? Infinity, truth.runningSince(overwatch) ?? Infinity);
+    const ms = lasting(`${node} ${overwatch}`, started !== Infinity && truth.areConnected(node, overwatch));
+    return ms < 0 ? ms : Math.min(ms, truth.now() - started);
+  };
+}
+
+/** Agents try again after at most 30 s, and a lost member is noticed after some seconds. */
+export const agentReconnectsMs = 45_000;
+/** Peers compare their intent every 3 s. */
+export const sharedWithinMs = 10_000;

@@ -1,0 +1,90 @@
+/** Laws 5 and 6 for what is no load-balanced name: static records, and the keys of zones. */
+import type { RecordType } from 'dns-packet';
+import type { Findings } from './laws.ts';
+import type { Ledger } from './ledger.ts';
+import type { Ask } from './responses.ts';
+import type { Lasting, Links, Truth } from './truth.ts';
+
+export interface ZoneContext {
+  readonly truth: Truth;
+  readonly ledger: Ledger;
+  readonly links: Links;
+  readonly lasting: Lasting;
+  readonly findings: Findings;
+  /** The overwatches that serve, and have their data. */
+  readonly serving: ReadonlyMap<string, Ask>;
+}
+
+const client = '198.19.0.1';
+/** Enough for a change to pass over a third overwatch. */
+const agreeWithinMs = 30_000;
+
+export function checkRecords(context: ZoneContext): void {
+  const { ledger, findings, serving } = context;
+  for (const subject of ledger.subjects('record')) {
+    const [name = '', type = ''] = subject.name.split(' ');
+    if (!['A', 'AAAA', 'CNAME', 'TXT'].includes(type)) continue;
+    const served = (ask: Ask): string => ask(name, type as RecordType, client, 1).data.join(' ');
+    const isConcurrent = ledger
+      .entriesOf(subject)
+      .some(({ change, replaces }) =>
+        [...replaces].some((each) => !each.change.mayBeOn.has(change.origin) && each.change.mustBeOn.size > 0),
+      );
+    for (const [overwatch, ask] of serving) {
+      const results = findings.resultsOf(overwatch, name);
+      const values = ledger.readerOf(overwatch).possible('record', '', subject.name);
+      const data = served(ask);
+      if (isConcurrent) results.reach('concurrent changes of one subject');
+      // The configuration or a wildcard may have the name too, so any data is right without a change.
+      const isRight =
+        values.includes(data) || (values.includes(undefined) && !ledger.entriesOf(subject).some((each) => each.values.includes(data)));
+      const reason = `the ${type} record is ${data || 'missing'}, although the last change has ${values.map((value) => value ?? 'removed it').join(' or ')}`;
+      results.check('later-change-wins', !isRight && reason);
+    }
+    checkAgreement(context, name, `the ${type} record`, served);
+  }
+}
+
+/** A resolver may get the keys from one overwatch, and a signature from another. */
+export function checkKeys(context: ZoneContext): void {
+  const { truth, findings, serving, links } = context;
+  if (!truth.arePeers) return;
+  for (const { name: zone } of truth.configuration.dns.zones) {
+    const keysOf = (ask: Ask): readonly string[] => ask(zone, 'DNSKEY', client, 1).data;
+    for (const [overwatch, ask] of serving) {
+      const results = findings.resultsOf(overwatch, zone);
+      if (keysOf(ask).length > 1) results.reach('two keys in a zone');
+      const { signers } = ask(zone, 'SOA', client, 1);
+      for (const [other, askOther] of serving) {
+        const keys = keysOf(askOther);
+        if (signers.length === 0 || keys.length === 0 || (other !== overwatch && links(other, overwatch) < 0)) continue;
+        const isBogus = !signers.some((tag) => keys.includes(tag));
+        results.check(
+          'signing-key-is-published',
+          isBogus && `it signs with the key ${signers.join(', ')}, which ${other} does not publish`,
+        );
+      }
+    }
+    checkAgreement(context, zone, 'the set of keys', (ask) => keysOf(ask).join(' '));
+  }
+}
+
+function checkAgreement(
+  { serving, links, lasting, findings, truth }: ZoneContext,
+  name: string,
+  what: string,
+  read: (ask: Ask) => string,
+): void {
+  for (const one of truth.overwatches) {
+    for (const other of truth.overwatches.filter((each) => each > one)) {
+      const [own, theirs] = [one, other].map((overwatch) => serving.get(overwatch)).map((ask) => ask && read(ask));
+      const canAgree = own !== undefined && theirs !== undefined && links(one, other) >= 0 && ![one, other].some(truth.hasFullDisk);
+      const forMs = lasting(
+        `${one} ${other} ${name} ${what} ${own} ${theirs}`,
+        canAgree && own !== theirs && links(one, other) > agreeWithinMs,
+      );
+      const reason = `${what} is ${own || 'missing'}, and ${theirs || 'missing'} on ${other}, although they reach each other`;
+      if (canAgree) findings.resultsOf(one, name).check('overwatches-agree', forMs > agreeWithinMs && reason);
+    }
+  }
+}

@@ -1,0 +1,148 @@
+/** What people do in a scenario. They use the command line on the host of an overwatch, and the judge reads their commands and its output. */
+import { type Command, isRejection } from '../../commands/command.ts';
+import { appliedFileOf, withSlip, writeAppliedFile } from './applied-file.ts';
+import type { Installation } from './installation.ts';
+import { commandWords, readCommandLine } from './judge/commands.ts';
+import type { CommandDetails, Judge } from './judge/judge.ts';
+import { problemsIn } from './judge/light-rules.ts';
+import { type AppliedFile, type Edit, edit } from './judge/subjects.ts';
+import { allServers, type Step } from './scenario.ts';
+import type { ScenarioOverwatch } from './scenario-overwatch.ts';
+import type { CommandResult, Machine } from './world/machine.ts';
+import { mistypedPath, type ServiceEndpoint } from './world/servers.ts';
+
+/** Ends what a step began. */
+export type End = () => void | Promise<void>;
+
+export interface PeopleOptions extends Installation {
+  readonly now: () => number;
+  readonly judge: Judge;
+  /** Adds a line to the timeline. */
+  readonly note: (text: string) => void;
+}
+
+export interface People {
+  run(step: NonNullable<Step['run']>): End;
+  slip(step: NonNullable<Step['slip']>): End;
+  apply(step: NonNullable<Step['apply']>): undefined;
+  followAdvice(overwatch: string): undefined;
+  override(step: NonNullable<Step['override']>, servers: readonly ServiceEndpoint[]): Promise<End>;
+  mistypeCheck(region: string): Promise<End>;
+  drainOnHost(agent: string): Promise<End>;
+}
+
+/** Never settles if the machine is off, or loses power. */
+export function commandResult(machine: Machine, args: readonly string[]): Promise<CommandResult> {
+  return new Promise((resolve) => {
+    const child = machine.isOn() ? machine.spawn(args) : undefined;
+    child?.lifetime.onEnd((ending) => {
+      if (ending === 'exit') resolve({ code: child.exitCode as number, stdout: child.stdout, stderr: child.stderr });
+    });
+  });
+}
+
+export function createPeople({ now, overwatches, agents, configuration, judge, note }: PeopleOptions): People {
+  const { ledger } = judge;
+  const overwatchOf = (name: string): ScenarioOverwatch => overwatches.find((overwatch) => overwatch.name === name) as ScenarioOverwatch;
+  const file = appliedFileOf(configuration);
+
+  /** The command runs beside later steps. `failure`: for the timeline. */
+  function start(on: string, args: readonly string[], details: CommandDetails = {}, failure?: string): void {
+    const { machine, runningSince } = overwatchOf(on);
+    const line = readCommandLine(args);
+    if (runningSince() === undefined || line === undefined) return void note(failure ?? `${on} does not run, so the command is not sent`);
+    const followed = judge.followCommand(on, line, details);
+    const child = machine.spawn(args);
+    child.onLine(followed.print);
+    child.lifetime.onEnd(() => {
+      const code = child.exitCode as number;
+      followed.end(code);
+      const reason = /^opengslb: (.*)/m.exec(child.stderr)?.[1];
+      if (code !== 0) note(failure ?? `${on}: "${line.name}" exits with ${code}${reason === undefined ? '' : `: ${reason}`}`);
+    });
+  }
+
+  function applyFile(on: string, applied: AppliedFile, flags: readonly string[], failure?: string): void {
+    const { machine, runningSince } = overwatchOf(on);
+    const path = runningSince() === undefined ? '' : writeAppliedFile(machine, applied);
+    start(on, ['apply', path, ...flags, '--reason', 'applied by the scenario'], { file: applied }, failure);
+  }
+
+  async function followAdvice(on: string): Promise<void> {
+    const { stdout } = await commandResult(overwatchOf(on).machine, ['status', '--json']);
+    const advised = (problemsIn(stdout) ?? []).map(({ command }) => commandWords(command ?? '').slice(1));
+    const args = advised.find((words) => !['explain', 'status', undefined].includes(readCommandLine(words)?.name));
+    if (args === undefined) return;
+    note(`${on}: an operator runs the advice of status: ${args.join(' ')}`);
+    start(on, args, { isAdvised: true });
+  }
+
+  /** Overwatches need not be peers, so the command goes to each of them. Resolves to the rejections. */
+  async function executeEverywhere(command: Command, by: string, edits: readonly Edit[]): Promise<readonly string[]> {
+    const rejections: string[] = [];
+    for (const overwatch of overwatches) {
+      const change = ledger.begin(overwatch.name, edits);
+      const outcome = await overwatch.execute(command, { kind: 'human', name: by });
+      if (outcome === undefined || isRejection(outcome)) ledger.withdraw(change);
+      else ledger.acknowledge(change);
+      if (outcome !== undefined && isRejection(outcome)) rejections.push(`${overwatch.name} rejects the change: ${outcome.rejected}`);
+    }
+    return rejections;
+  }
+
+  async function changeRegions(region: string, change: Extract<Command, { kind: 'changeAtRunTime' }>['change']): Promise<void> {
+    for (const name of region === allServers ? configuration.regions.map((each) => each.name) : [region]) {
+      const rejections = await executeEverywhere(
+        { kind: 'changeAtRunTime', subject: 'region', name, change, force: false },
+        'operator',
+        [],
+      );
+      if (change.action === 'update') rejections.forEach(note);
+    }
+  }
+
+  async function setDrained(name: string, isDrained: boolean): Promise<void> {
+    const agent = agents.find((each) => each.name === name);
+    if (agent?.runningSince() === undefined) return;
+    const change = ledger.begin(name, [edit('agent-drain', '', name, isDrained || undefined)]);
+    await agent.setDrained(isDrained);
+    ledger.acknowledge(change);
+  }
+
+  return {
+    run({ on, command, at_end: atEnd }) {
+      start(on, commandWords(command));
+      return () => (atEnd === undefined ? undefined : start(on, commandWords(atEnd)));
+    },
+    slip(slip) {
+      applyFile(slip.on, withSlip(file, slip), ['--prune', ...(slip.force ? ['--force'] : [])]);
+      return () => applyFile(slip.revert_on ?? slip.on, file, ['--prune', '--force']);
+    },
+    apply({ node, ttl }) {
+      const domains = file.domains.map((domain) => ({ ...domain, ttl }));
+      applyFile(node, { domains, regions: [] }, ['--force'], `${node} does not accept the file`);
+    },
+    followAdvice: (on) => void followAdvice(on),
+    async override({ action, by, reason, expires_in: expires }, servers) {
+      const rest = { authority: 'human', force: true } as const;
+      for (const { service, address, port } of servers) {
+        const command = { kind: 'setOverride', service, address, port, action, reason, expiresInMs: expires ?? null, ...rest } as const;
+        await executeEverywhere(command, by, [{ ...edit('override', service, address, action), expiresAt: expires && now() + expires }]);
+      }
+      return async () => {
+        for (const { service, address, port } of servers) {
+          const command = { kind: 'clearOverride', service, address, port, reason: null, ...rest } as const;
+          await executeEverywhere(command, by, [edit('override', service, address, undefined)]);
+        }
+      };
+    },
+    async mistypeCheck(region) {
+      await changeRegions(region, { action: 'update', settings: { health_check: { path: mistypedPath } } });
+      return () => changeRegions(region, { action: 'reset' });
+    },
+    async drainOnHost(agent) {
+      await setDrained(agent, true);
+      return () => setDrained(agent, false);
+    },
+  };
+}

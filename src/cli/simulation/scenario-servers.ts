@@ -1,0 +1,26 @@
+/** The servers of a scenario, and the words by which its steps name them. */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+import { allServers, anyServer, otherServers, type Scenario } from './scenario.ts';
+import type { Endpoint, ServiceEndpoint } from './world/servers.ts';
+
+/** The servers that a step names. `any`: the seed's selection. */
+export function serversOfStep<E extends Endpoint>(text: string, endpoints: readonly E[], any: Endpoint | undefined): readonly E[] {
+  if (text === allServers) return endpoints;
+  const isAny = ({ address, port }: Endpoint) => address === any?.address && port === any.port;
+  if (text === anyServer) return endpoints.filter(isAny);
+  if (text === otherServers) return endpoints.filter((endpoint) => !isAny(endpoint));
+  return endpoints.filter(({ address, port }) => text === address || text === endpointText(address, port));
+}
+
+/** The servers of all services: those of the configuration, those that agents add, and the spare ones. */
+export function simulatedEndpointsOf(
+  { regions }: Configuration,
+  { agents, spare_servers: spare }: Pick<Scenario, 'agents' | 'spare_servers'>,
+): readonly ServiceEndpoint[] {
+  const ofRegions = regions.flatMap(({ servers }) => servers);
+  // The addresses of DNS names are not known here.
+  const configured = ofRegions.flatMap(({ service, address, port }) => (address === undefined ? [] : [{ service, address, port }]));
+  const all = [...configured, ...agents.flatMap(({ backends }) => backends), ...spare];
+  return [...new Map(all.map((endpoint) => [`${endpoint.service} ${endpointText(endpoint.address, endpoint.port)}`, endpoint])).values()];
+}

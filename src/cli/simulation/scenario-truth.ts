@@ -1,0 +1,59 @@
+/** Connects the judge to the simulated world: the truth of machines, network and servers, and the receiver of webhooks. */
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import type { Installation } from './installation.ts';
+import type { Truth } from './judge/truth.ts';
+import { ports } from './node-configurations.ts';
+import type { ScenarioNode } from './node-process.ts';
+import { type Parties, receiverParty } from './parties.ts';
+import { commandResult } from './people.ts';
+import type { Scenario } from './scenario.ts';
+import type { World } from './world/world.ts';
+
+export interface Scene extends Installation {
+  readonly world: World;
+  readonly scenario: Scenario;
+  readonly arePeers: boolean;
+}
+
+export function truthOf({ world, scenario, overwatches, agents, zone, configuration, arePeers }: Scene, isDisturbed: () => boolean): Truth {
+  const { network, servers } = world;
+  const nodes = new Map([...overwatches, ...agents].map((node) => [node.name, node]));
+  const nodeOf = (name: string): ScenarioNode => nodes.get(name) as ScenarioNode;
+  const isAgent = (name: string): boolean => agents.some((agent) => agent.name === name);
+  const hosts = new Map(agents.map(({ machine }) => [machine.addresses[0], machine]));
+  return {
+    now: world.now,
+    configuration,
+    overwatches: overwatches.map(({ name }) => name),
+    agents: scenario.agents,
+    arePeers,
+    isDisturbed,
+    published: zone,
+    runningSince: (node) => nodeOf(node).runningSince(),
+    areConnected(node, overwatch) {
+      if (node === overwatch || !nodeOf(node).hasProcess() || !nodeOf(overwatch).hasProcess()) return false;
+      return isAgent(node) ? network.isOpen(node, overwatch, 'gossip') : arePeers && network.isOpen(node, overwatch, 'peers');
+    },
+    hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.fullSince() !== undefined),
+    hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
+    conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),
+    reaches: (node, server) => network.reachesServer(node, server, 'checks'),
+    dnsOf: (overwatch) => nodeOf(overwatch).machine.dns(),
+    status: (overwatch) => commandResult(nodeOf(overwatch).machine, ['status', '--json']),
+  };
+}
+
+export function startWebhookReceiver(world: World, parties: Parties, onBody: (body: string) => void): void {
+  const host = parties.addressOf(receiverParty);
+  world.addMachine({ name: receiverParty, addresses: [host] }).start(async (io) => {
+    const server = createServer(async (request, response) => {
+      // The sender may lose power in the middle of a request.
+      const body = await text(request).catch(() => undefined);
+      if (body !== undefined) onBody(body);
+      response.end();
+    });
+    io.network.adopt(server, 'webhook').listen({ host, port: ports.webhook });
+    await new Promise(() => {});
+  });
+}

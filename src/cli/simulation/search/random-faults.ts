@@ -1,0 +1,55 @@
+/** The kinds of faults that a search can select. */
+import { dayMs, hourMs } from '../../../base/values/duration.ts';
+import { anyAddress, anyOverwatch, type RandomScene, type StepKind, second, twoOverwatches } from './scene.ts';
+
+const anyNode = ({ oneOf, overwatches, agents }: RandomScene): string => oneOf([...overwatches, ...overwatches, ...agents]);
+const someOverwatches = (scene: RandomScene): string => (scene.chance(0.3) ? 'overwatches' : anyOverwatch(scene));
+const withAgents = ({ agents }: RandomScene): string[] => (agents.length === 0 ? ['servers'] : ['servers', 'agents']);
+
+export const faultKinds = {
+  'a server fails': (scene) => [{ down: anyAddress(scene) }],
+  'all servers fail, and return one by one': ({ servers, upTo, forMs }) =>
+    servers.map(({ address }) => ({ down: address, for: forMs + upTo(50) * second })),
+  'a server is unsteady': (scene) => {
+    const { oneOf, upTo } = scene;
+    const server = scene.chance(0.15) ? 'all' : anyAddress(scene);
+    const flapping = { server, every: (2 + upTo(60)) * second };
+    return [
+      oneOf([{ slow: { server, by: oneOf([500, 6 * second]) } }, { failing: { server, share: oneOf([0.1, 0.5, 1]) } }, { flapping }]),
+    ];
+  },
+  'a firewall blocks checks': (scene) => [{ block: { from: someOverwatches(scene), to: ['servers'], only: 'checks' } }],
+  'a firewall blocks checks and agents': (scene) => [{ block: { from: someOverwatches(scene), to: withAgents(scene) } }],
+  'an overwatch does not reach one server': (scene) => [{ block: { from: anyOverwatch(scene), to: [anyAddress(scene)], only: 'checks' } }],
+  'agents are cut off': (scene) => {
+    const { agents, oneOf, perhaps } = scene;
+    const to = [oneOf(['agents', ...agents])];
+    return agents.length === 0 ? [] : [{ block: { from: someOverwatches(scene), to, only: 'gossip', ...perhaps(0.3, { one_way: true }) } }];
+  },
+  'overwatches are separated': (scene) => {
+    const [one, other] = twoOverwatches(scene) ?? [];
+    if (one === undefined || other === undefined) return [];
+    return [{ block: { from: one, to: scene.oneOf([[other], ['overwatches'], ['overwatches', ...withAgents(scene)]]) } }];
+  },
+  'a node restarts': (scene) => {
+    const node = anyNode(scene);
+    return [{ ...scene.oneOf([{ crash: node }, { stop: node }, { power_cut: node }]), ...scene.perhaps(0.5, { for: 3 * second }) }];
+  },
+  'a node hangs': (scene) => [{ pause: anyNode(scene) }],
+  'a disk is full': (scene) => [{ disk_full: anyOverwatch(scene) }],
+  'a log is lost': (scene) => (scene.overwatches.length === 1 ? [] : [{ log_lost: scene.overwatches.at(-1), for: 5 * second }]),
+  'a clock is wrong': (scene) => {
+    const node = anyOverwatch(scene);
+    const by = scene.oneOf([-2 * hourMs, -90 * second, 90 * second, 2 * hourMs, 10 * dayMs, 10 * dayMs]);
+    const step = { clock_step: { node, by }, for: Math.min(scene.forMs, 45 * second) };
+    return scene.chance(0.7) ? [step, { at: second, power_cut: node, for: 2 * second }] : [step];
+  },
+  'a writer of published records is delayed': (scene) => {
+    const node = anyOverwatch(scene);
+    return scene.scenario.publish === undefined
+      ? []
+      : [scene.oneOf([{ late_updates: node }, { block: { from: node, to: ['lease-store'] } }])];
+  },
+} satisfies Record<string, StepKind>;
+
+export type FaultKind = keyof typeof faultKinds;

@@ -1,0 +1,129 @@
+/**
+ * The installation that a seed selects. Each feature is off in most of them, so that the others meet often, and most are small, so that
+ * many fit into an hour. All names share a few hosts.
+ */
+import type { Scenario } from '../scenario.ts';
+import type { Choices } from './choices.ts';
+import type { Theme } from './themes.ts';
+
+export type RandomInstallation = Pick<Scenario, 'installation' | 'overwatches' | 'agents' | 'spare_servers' | 'publish'> & {
+  readonly configuration: Record<string, unknown>;
+};
+
+interface Host {
+  readonly region: string;
+  readonly address: string;
+  /** Undefined: it has none. */
+  readonly ipv6: string | undefined;
+  readonly agent: string | undefined;
+}
+
+const zone = 'gslb.example.com';
+const port = 80;
+const webhooks = [{ name: 'operators', url: 'https://hooks.example.com/', problems: true }];
+/** The clients of the first region. */
+const clientNetwork = '10.200.0.0/16';
+
+export function randomInstallation(choices: Choices, theme: Theme): RandomInstallation {
+  const { oneOf, chance, perhaps } = choices;
+  const isInit = chance(0.4);
+  const regionNames = ['eu', 'us', 'ap'].slice(0, oneOf([1, 2, 2, 2, 3]));
+  const hosts = randomHosts(choices, regionNames, oneOf(theme.agentShares));
+  const isMapped = regionNames.length > 1 && chance(0.3);
+  const names = [oneOf(['app', '*.apps']), 'db', 'api'].slice(0, oneOf([1, 2, 2, 2, 2, 3])).map((label) => `${label}.${zone}`);
+  const domains = names.map((name) => randomDomain(choices, name, regionNames, isMapped));
+  const isWeighted = chance(0.25);
+  const serversOf = ({ address, ipv6, agent }: Host) =>
+    (agent === undefined ? [address, ...(ipv6 === undefined ? [] : [ipv6])] : []).flatMap((each) =>
+      names.map((service) => ({ service, address: each, ...(isWeighted && { weight: oneOf([0, 50, 100, 100, 200]) }) })),
+    );
+  const check = { interval: oneOf(['3s', '5s', '5s', '10s']), timeout: oneOf(['1s', '2s']) };
+  const sizes = oneOf([...Array(6).fill(() => ({})), (index: number) => ({ weight: 70 - 20 * index }), () => ({ capacity: '150%' })]);
+  const regions = regionNames.map((name, index) => ({
+    name,
+    health_check: { ...check, path: '/health', ...perhaps(0.2, { interval: '8s', failure_threshold: oneOf([1, 2, 4]) }) },
+    servers: hosts.filter(({ region }) => region === name).flatMap(serversOf),
+    ...sizes(index),
+    ...(isMapped && index === 0 && perhaps(0.3, { nearest: regionNames.slice(-1) })),
+    ...(isMapped && index === 0 && perhaps(0.6, { allowed_regions: regionNames.slice(0, -1) })),
+  }));
+  const overwatch = {
+    ...perhaps(0.85, { stale: { remove_after: '30s', ...perhaps(0.2, { threshold: '20s' }) } }),
+    ...(isMapped && {
+      geolocation: { custom_mappings: [{ cidr: clientNetwork, region: 'eu' }], ...(!isInit && perhaps(0.3, { default_region: 'us' })) },
+    }),
+    ...perhaps(0.5, { dnssec: { dnskey_ttl: '5s' } }),
+    notifications: { group_wait: '8s', ...perhaps(0.2, { peer_wait: '15s' }) },
+  };
+  return {
+    installation: isInit ? 'init' : 'file',
+    overwatches: oneOf(theme.overwatches),
+    configuration: {
+      regions,
+      domains,
+      ...perhaps(0.3, { webhooks }),
+      ...(isInit ? { dns: { zones: [zone] }, overwatch } : ownSettings(choices, overwatch)),
+    },
+    agents: hosts.flatMap(({ agent: name, region, address }) =>
+      name === undefined ? [] : { name, region, backends: names.map((service) => ({ service, address, port })) },
+    ),
+    spare_servers: names.map((service) => ({ service, address: '10.0.9.1', port })),
+    ...(!isInit && perhaps(0.1, { publish: { zone: 'example.com', conditional_updates: true } })),
+  };
+}
+
+function randomHosts({ oneOf, chance }: Choices, regions: readonly string[], agentShare: number): readonly Host[] {
+  const ipv6Share = oneOf([0, 0, 0, 0, 0.5, 1]);
+  return regions.flatMap((region, index) =>
+    Array.from({ length: regions.length === 1 ? oneOf([2, 3]) : oneOf([1, 1, 2]) }, (_, number) => ({
+      region,
+      address: `10.0.${index + 1}.${number + 1}`,
+      ipv6: chance(ipv6Share) ? `fd00:${index + 1}::${number + 1}` : undefined,
+      agent: chance(agentShare) ? `web-${region}-${number + 1}` : undefined,
+    })),
+  );
+}
+
+function randomDomain({ oneOf, perhaps }: Choices, name: string, regions: readonly string[], isMapped: boolean): object {
+  const failover = () => ({
+    routing_algorithm: 'failover',
+    ...oneOf([{}, { failback: 'manual' }, { failback: 'manual' }, { failback: 'manual' }, { failback: 'delay', failback_delay: '1m' }]),
+    ...perhaps(0.2, { failover_between: 'regions', ...oneOf([{}, {}, { min_healthy_share: 0.6 }, { overflow: 'proportional' }]) }),
+  });
+  const spread = () => ({
+    routing_algorithm: oneOf([
+      'round-robin',
+      'round-robin',
+      'weighted',
+      'sticky',
+      'latency',
+      ...(isMapped ? ['geolocation', 'learned_latency'] : []),
+    ]),
+    ...perhaps(0.3, { answers: oneOf([2, 'all']) }),
+    ...perhaps(0.1, { slow_start: '30s' }),
+  });
+  return {
+    name,
+    regions,
+    ttl: oneOf([5, 10, 30]),
+    ...(name.startsWith('db') ? failover : oneOf([failover, spread, spread, spread, spread]))(),
+    ...perhaps(0.2, { when_all_unhealthy: oneOf(['servfail', 'nodata', 'all', 'last_healthy']) }),
+    ...oneOf([{}, {}, {}, {}, {}, {}, {}, { fallback_cname: 'status.example.net' }, { address_families: 'independent' }]),
+    ...perhaps(0.1, { aliases: [name.replace(/^[^.]+/, '$&-alias').replace('*-alias.', 'alias-')] }),
+  };
+}
+
+/** A file of its own has each of the settings that `init` writes, or not. */
+function ownSettings({ perhaps, chance }: Choices, overwatch: object): object {
+  const nameservers = [{ name: `ns.${zone}`, address: '198.18.0.1' }];
+  return {
+    dns: { zones: [{ name: zone, nameservers }], return_last_healthy: chance(0.8), ...perhaps(0.5, { return_drained: false }) },
+    overwatch: { ...overwatch, ...perhaps(0.3, { validation: { retry_interval: '2s', recheck_region_after: 3, success_threshold: 1 } }) },
+    guards: {
+      prove_checks: chance(0.5),
+      protect_changes: chance(0.5),
+      protect_zones: chance(0.5),
+      ...perhaps(0.1, { min_healthy_servers: 2 }),
+    },
+  };
+}

@@ -1,0 +1,89 @@
+/**
+ * Replaces the random parts of a scenario by what a seed selects. A seed uses only a few kinds of steps, so that each of them occurs
+ * several times and meets the others (Groce and others, "Swarm Testing", 2012).
+ */
+import { type Configuration, configuration as configurationSchema } from '../../../events/settings/configuration.ts';
+import { isFault, overwatchNames, type Scenario, type Step } from '../scenario.ts';
+import { simulatedEndpointsOf } from '../scenario-servers.ts';
+import { seededRandom } from '../world/seeded-random.ts';
+import { type Choices, choicesFrom } from './choices.ts';
+import { faultKinds } from './random-faults.ts';
+import { randomInstallation } from './random-installation.ts';
+import { requestKinds } from './random-requests.ts';
+import { type RandomScene, type StepKind, second } from './scene.ts';
+import { type Theme, themes } from './themes.ts';
+
+/** A scenario without random parts, and its configuration. */
+export interface Trial {
+  readonly scenario: Scenario;
+  readonly configuration: Configuration;
+  readonly seed: number;
+}
+
+/** No step begins before the first health checks have settled. */
+const marginMs = 40 * second;
+/** All steps end before this part, so that it shows whether everything recovers. */
+const quietMs = 180 * second;
+const themeKindChance = 0.85;
+const lengthsMs = [5, 20, 45, 90, 120, 180, 300].map((seconds) => seconds * second);
+
+/** `given`: undefined only with `installation: random`. */
+export function randomScenario(written: Scenario, given: Configuration | undefined, seed: number): Trial {
+  const choices = choicesFrom(seededRandom(seed, 'search'));
+  const theme = choices.oneOf(Object.values(themes));
+  const selected = given === undefined ? randomInstallation(choices, theme) : undefined;
+  const configuration = given ?? configurationSchema.parse(selected?.configuration);
+  const installation = written.installation === 'random' ? 'file' : written.installation;
+  const scenario: Scenario = { ...written, installation, ...selected, random_steps: 0 };
+  if (written.random_steps === 0) return { scenario, configuration, seed };
+  const steps = [...scenario.steps, ...randomSteps(scenario, configuration, written.random_steps, { ...choices, theme })];
+  return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
+}
+
+function randomSteps(
+  scenario: Scenario,
+  configuration: Configuration,
+  count: number,
+  { theme, ...choices }: Choices & { readonly theme: Theme },
+): readonly Step[] {
+  const { oneOf, upTo } = choices;
+  const endpoints = simulatedEndpointsOf(configuration, { ...scenario, spare_servers: [] });
+  const domains = configuration.domains.filter(({ name }) => endpoints.some(({ service }) => service === name));
+  if (domains.length === 0) return [];
+  const focus = oneOf(domains);
+  const suspect = oneOf(overwatchNames(scenario));
+  const sceneOf = (forMs: number): RandomScene => {
+    const domain = choices.chance(0.7) ? focus : oneOf(domains);
+    const nodes = { suspect, overwatches: overwatchNames(scenario), agents: scenario.agents.map(({ name }) => name) };
+    return {
+      ...choices,
+      ...nodes,
+      scenario,
+      configuration,
+      domain,
+      forMs,
+      servers: endpoints.filter(({ service }) => service === domain.name),
+    };
+  };
+  const all: Readonly<Record<string, StepKind>> = { ...faultKinds, ...requestKinds };
+  const isPossible = (kind: StepKind | undefined): kind is StepKind => kind !== undefined && kind(sceneOf(second)).length > 0;
+  const some = (table: Readonly<Record<string, StepKind>>, number: number): readonly StepKind[] =>
+    Array.from({ length: number }, () => oneOf(Object.values(table).filter(isPossible)));
+  const ofTheme = theme.kinds.map((name) => all[name]).filter((kind) => isPossible(kind) && choices.chance(themeKindChance)) as StepKind[];
+  const others = ofTheme.length === 0 ? [0, 2, 3, 3] : [0, 1];
+  const kinds = [...ofTheme, ...some(faultKinds, oneOf(others)), ...some(requestKinds, Math.max(1 - ofTheme.length, oneOf(others)))];
+  const latest = Math.max(marginMs + second, scenario.duration - quietMs);
+  // With fewer steps, each has more time to show its effect.
+  const groups = Array.from({ length: count - upTo(count / 2) }, (_, index) => {
+    const from = marginMs + second * upTo((latest - marginMs) / second);
+    const forMs = Math.min(oneOf(lengthsMs), latest - from);
+    const group = (kinds[index] ?? oneOf(kinds))(sceneOf(forMs));
+    return group.map(({ at = 0, for: length = forMs, ...action }) => withEnd({ at: from + at, ...action }, length));
+  });
+  return groups.flat().sort((one, other) => one.at - other.at);
+}
+
+function withEnd({ at, ...action }: Step, forMs: number): Step {
+  const step = { at, ...action };
+  return isFault(step) || (action.drain ?? action.slip ?? action.run?.at_end) !== undefined ? { at, for: forMs, ...action } : step;
+}

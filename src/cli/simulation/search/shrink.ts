@@ -1,0 +1,56 @@
+/** Makes a trial that breaks a law as small as it can: it removes parts for as long as the same guarantee is still violated. */
+import type { GuaranteeId, Violation } from '../judge/laws.ts';
+import { overwatchNames, type Scenario } from '../scenario.ts';
+import type { SimulationReport } from '../simulation.ts';
+import type { Trial } from './random-scenario.ts';
+
+export interface Failure {
+  readonly trial: Trial;
+  readonly violation: Violation;
+  /** The beginning of the simulation. */
+  readonly from: number;
+}
+
+/** A trial takes seconds. */
+const attemptsMax = 60;
+/** A smaller trial may break the law a little later. */
+const slackMs = 30_000;
+
+export async function shrink(found: Failure, run: (trial: Trial) => Promise<SimulationReport>): Promise<Failure> {
+  let smallest = found;
+  let attempts = 0;
+
+  async function stillFails(changes: Partial<Scenario>): Promise<boolean> {
+    attempts += 1;
+    if (attempts > attemptsMax) return false;
+    const trial = { ...smallest.trial, scenario: { ...untilViolation(smallest), ...changes } };
+    const failure = failureOf(trial, await run(trial), found.violation.guarantee);
+    if (failure !== undefined) smallest = failure;
+    return failure !== undefined;
+  }
+
+  /** As in delta debugging: first large parts, then single steps. */
+  async function removeSteps(size: number): Promise<void> {
+    for (let index = 0; index < untilViolation(smallest).steps.length; )
+      if (!(await stillFails({ steps: untilViolation(smallest).steps.toSpliced(index, size) }))) index += size;
+    if (size > 1) await removeSteps(Math.floor(size / 2));
+  }
+
+  await removeSteps(Math.max(1, Math.floor(untilViolation(found).steps.length / 3)));
+  const isNamed = (node: string): boolean => JSON.stringify(smallest.trial.scenario.steps).includes(node);
+  for (const [count, last] of [...overwatchNames(found.trial.scenario).entries()].slice(1).reverse())
+    if (isNamed(last) || !(await stillFails({ overwatches: count }))) break;
+  return smallest;
+}
+
+/** `guarantee`: undefined: any. */
+export function failureOf(trial: Trial, { violations, from }: SimulationReport, guarantee?: GuaranteeId): Failure | undefined {
+  const violation = violations.find((each) => each.guarantee === (guarantee ?? each.guarantee));
+  return violation && { trial, violation, from };
+}
+
+function untilViolation({ trial: { scenario }, violation, from }: Failure): Scenario {
+  const at = violation.at - from;
+  const duration = Math.min(scenario.duration, 1_000 * Math.ceil(at / 1_000) + slackMs);
+  return { ...scenario, duration, steps: scenario.steps.filter((step) => step.at <= at) };
+}

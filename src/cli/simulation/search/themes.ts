@@ -1,0 +1,47 @@
+/**
+ * Kinds of steps that bear on the same laws. A seed takes most of its kinds from one theme, because a fault often needs three of them at
+ * once, which a choice among all kinds rarely gives. One or two other kinds join them, so that themes meet too.
+ */
+import type { FaultKind } from './random-faults.ts';
+import type { RequestKind } from './random-requests.ts';
+
+export interface Theme {
+  readonly kinds: readonly (FaultKind | RequestKind)[];
+  /** Choices for the installation: the number of overwatches, and the share of the hosts that have an agent. */
+  readonly overwatches: readonly number[];
+  readonly agentShares: readonly number[];
+}
+
+export const themes: Readonly<Record<string, Theme>> = {
+  blindness: {
+    kinds: ['a firewall blocks checks', 'a server fails'],
+    overwatches: [1, 2, 2, 3],
+    agentShares: [0, 0, 0.5, 1],
+  },
+  silence: {
+    kinds: ['a firewall blocks checks and agents', 'agents are cut off', 'a node restarts'],
+    overwatches: [1, 1, 2],
+    agentShares: [0.5, 1, 1, 1],
+  },
+  primaries: {
+    kinds: ['all servers fail, and return one by one', 'slip', 'failover'],
+    overwatches: [1, 1, 2, 2],
+    agentShares: [0, 0, 0, 1],
+  },
+  order: {
+    kinds: ['a clock is wrong', 'two people change one subject', 'overwatches are separated'],
+    overwatches: [2, 2, 2, 3],
+    agentShares: [0],
+  },
+  keys: {
+    kinds: ['keys', 'a node restarts', 'a disk is full', 'a log is lost', 'records'],
+    overwatches: [2, 2, 3],
+    agentShares: [0, 0, 0, 0.5],
+  },
+  maintenance: {
+    kinds: ['drain', 'evacuation', 'drain on a host', 'override', 'freeze', 'advice', 'a server fails'],
+    overwatches: [1, 2, 2, 3],
+    agentShares: [0, 0.5, 1],
+  },
+  none: { kinds: [], overwatches: [1, 2, 2, 3], agentShares: [0, 0, 0.5, 1] },
+};

@@ -1,0 +1,79 @@
+/** The steps of a scenario in words. */
+import { assertNever } from '../../base/assert-never.ts';
+import { durationText } from '../../base/values/duration.ts';
+import { actionOf, type Step } from './scenario.ts';
+import { mistypedPath } from './world/servers.ts';
+
+/** The beginning or the end of a step, as one line of the timeline. `server`: the text for the servers that it names. */
+export function describeStep(step: Step, isBegin: boolean, serverText: (name: string) => string): string {
+  const text = (begin: string, end: string) => (isBegin ? begin : end);
+  const name = actionOf(step);
+  switch (name) {
+    case 'down': {
+      const server = serverText(step.down as string);
+      return text(`${server}: down`, `${server}: up again`);
+    }
+    case 'slow': {
+      const { server, by } = step.slow as NonNullable<Step['slow']>;
+      return `${serverText(server)}: ${text(`slower by ${durationText(by)}`, 'as fast as before')}`;
+    }
+    case 'failing': {
+      const { server, share } = step.failing as NonNullable<Step['failing']>;
+      return `${serverText(server)}: ${text(`${Math.round(100 * share)} % of the requests fail`, 'no request fails')}`;
+    }
+    case 'flapping': {
+      const { server, every } = step.flapping as NonNullable<Step['flapping']>;
+      return `${serverText(server)}: ${text(`down and up in turn, every ${durationText(every)}`, 'up again')}`;
+    }
+    case 'partition': {
+      const [one, other] = step.partition as NonNullable<Step['partition']>;
+      return text(`partition between ${one} and ${other}`, `${one} and ${other} are connected again`);
+    }
+    case 'block': {
+      const { from, to, only = 'all traffic', one_way: isOneWay } = step.block as NonNullable<Step['block']>;
+      const link = `${only} ${isOneWay ? 'from' : 'between'} ${from} ${isOneWay ? 'to' : 'and'} ${to.join(', ')}`;
+      return text(`a firewall blocks ${link}`, `the firewall passes ${link} again`);
+    }
+    case 'crash':
+      return `${step.crash}: ${text('crashes', 'starts again')}`;
+    case 'stop':
+      return `${step.stop}: ${text('is stopped', 'starts again')}`;
+    case 'power_cut':
+      return `${step.power_cut}: ${text('loses power', 'boots')}`;
+    case 'pause':
+      return `${step.pause}: ${text('is paused', 'continues')}`;
+    case 'log_lost':
+      return `${step.log_lost}: ${text('crashes, and loses its log', 'starts again')}`;
+    case 'disk_full':
+      return `${step.disk_full}: ${text('disk full', 'disk has space again')}`;
+    case 'clock_step': {
+      const { node, by } = step.clock_step as NonNullable<Step['clock_step']>;
+      return `${node}: system clock set ${durationText(Math.abs(by))} ${by > 0 === isBegin ? 'ahead' : 'back'}`;
+    }
+    case 'drain':
+      return `${step.drain}: ${text('drains its backends', 'ends the drain')}`;
+    case 'late_updates':
+      return `${step.late_updates}: ${text('updates of published records are delayed', 'delayed updates arrive')}`;
+    case 'mistyped_check':
+      return `checks of ${step.mistyped_check}: ${text(`path mistyped as ${mistypedPath}`, 'path corrected')}`;
+    case 'override': {
+      const { server, action, by, reason } = step.override as NonNullable<Step['override']>;
+      return `${serverText(server)}: ${text(`${by} overrides to ${action}: ${reason}`, `${by} clears the override`)}`;
+    }
+    case 'apply':
+      return `${step.apply?.node}: ${text(`a file with the TTL ${step.apply?.ttl} is applied`, 'the file stays applied')}`;
+    case 'run': {
+      const { on, command, at_end: atEnd } = step.run as NonNullable<Step['run']>;
+      return `${on}: ${text(`opengslb ${command}`, atEnd === undefined ? 'the change stays' : `opengslb ${atEnd}`)}`;
+    }
+    case 'slip': {
+      const { on, revert_on: reverter = on, replace, without } = step.slip as NonNullable<Step['slip']>;
+      const slips = [replace && ` with ${replace[1]} instead of ${replace[0]}`, without && ` without ${without}`];
+      return text(`${on}: the file is applied${slips.join('')}`, `${reverter}: the right file is applied`);
+    }
+    case 'follow_advice':
+      return `${step.follow_advice}: ${text('an operator runs status', 'the operator leaves')}`;
+    default:
+      return assertNever(name);
+  }
+}

@@ -1,0 +1,83 @@
+/** The judge notices a product that is broken on purpose: its DNS stops changing or lies, its state changes by itself, or its messages are lost. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runCommandLine } from '../../src/cli/command-line.ts';
+import { scenario as schema } from '../../src/cli/simulation/scenario.ts';
+import type { ScenarioOverwatch } from '../../src/cli/simulation/scenario-overwatch.ts';
+import { simulate } from '../../src/cli/simulation/simulation.ts';
+import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
+
+const service = 'app.example.com';
+const configuration = configurationSchema.parse({
+  overwatch: { validation: { check_interval: '3s', check_timeout: '1s' } },
+  dns: { return_last_healthy: true, return_drained: false, zones: [{ name: 'example.com', nameservers: [{ name: 'ns.example.net' }] }] },
+  regions: [{ name: 'eu', servers: ['10.0.0.1', '10.0.0.2'].map((address) => ({ service, address })) }],
+  domains: [{ name: service, regions: ['eu'], ttl: 5 }],
+});
+const agents = [{ name: 'web-1', region: 'eu', backends: [{ service, address: '10.0.0.3', port: 80 }] }];
+
+type Sabotage = (overwatch: ScenarioOverwatch) => void;
+
+function changeDns({ machine }: ScenarioOverwatch, change: (responses: readonly Buffer[], question: string) => readonly Buffer[]): void {
+  const real = machine.dns();
+  const probe = { version: real.version, ask: (packet, ...rest) => change(real.ask(packet, ...rest), packet.toString('hex')) };
+  Object.assign(machine, { dns: () => probe });
+}
+
+/** From then on, each question gets the responses that it got first. */
+const freeze: Sabotage = (overwatch) => {
+  const first = new Map<string, readonly Buffer[]>();
+  changeDns(overwatch, (responses, question) => first.get(question) ?? first.set(question, responses).get(question));
+};
+
+const withRcode =
+  (rcode: number): Sabotage =>
+  (overwatch) =>
+    changeDns(overwatch, () => [Buffer.from([0, 1, 0x84, rcode, 0, 0, 0, 0, 0, 0, 0, 0])]);
+
+const withOneAddress: Sabotage = (overwatch) => changeDns(overwatch, (responses) => responses.slice(0, 1));
+
+/** The state changes without an event. */
+const corrupt: Sabotage = ({ state }) => Object.assign(state().health.get(service).get('10.0.0.2:80'), { status: 'unhealthy' });
+
+const withCommand =
+  (change: (args: readonly string[]) => readonly string[]): Sabotage =>
+  ({ machine }) => {
+    const { spawn } = machine;
+    Object.assign(machine, { spawn: (args) => spawn(change(args)) });
+  };
+
+const run = (at: string, command: string) => ({ at, run: { on: 'ow-1', command } });
+const blind = { at: '40s', block: { from: 'ow-1', to: ['servers'], only: 'checks' } };
+const down = { at: '10s', for: '30s', down: '10.0.0.1' };
+
+const cases: readonly (readonly [guarantee: string, scenario: object, atSeconds: number, sabotage: Sabotage])[] = [
+  ['answer-while-available', {}, 30, withRcode(2)],
+  ['working-server-returns', { steps: [down] }, 30, freeze],
+  ['servers-return', { agents, steps: [{ ...down, down: '10.0.0.3' }] }, 30, freeze],
+  ['failed-server-leaves', { steps: [down] }, 5, freeze],
+  ['blindness-keeps-answers', { steps: [blind] }, 60, withOneAddress],
+  ['existing-name-is-not-denied', {}, 30, withRcode(3)],
+  ['person-decides', { steps: [run('20s', `overrides set ${service} 10.0.0.1 down --reason test`)] }, 5, freeze],
+  ['drain-arrives', { agents, steps: [{ at: '20s', drain: 'web-1' }] }, 10, freeze],
+  ['last-file-holds', { steps: [{ at: '20s', apply: { node: 'ow-1', ttl: 9 } }] }, 5, freeze],
+  ['later-change-wins', { steps: ['1', '2'].map((last) => run(`${last}0s`, `records set www.example.com A 10.0.8.${last}`)) }, 15, freeze],
+  ['restart-keeps-answers', { steps: [run('20s', `drain 10.0.0.1 --reason test`), { at: '22s', for: '5s', crash: 'ow-1' }] }, 20, corrupt],
+  ['replay-agrees', {}, 90, corrupt],
+  ['safe-to-stop-is-true', { steps: [run('20s', 'drain 10.0.0.1 --reason test --wait')] }, 5, freeze],
+  ['outage-is-reported', { steps: [{ at: '10s', down: 'all' }] }, 5, withCommand(() => ['version', '--json'])],
+];
+
+for (const [guarantee, written, atSeconds, sabotage] of cases) {
+  test(`${guarantee} holds for the product, and is violated by a broken one`, async () => {
+    const scenario = schema.parse({ overwatches: 1, duration: '90s', ...written });
+    const options = { scenario, configuration, seed: 1, commandLine: runCommandLine };
+    assert.deepEqual((await simulate(options)).violations, []);
+    const onSecond = (afterMs: number, [overwatch]: readonly ScenarioOverwatch[]) => afterMs === 1_000 * atSeconds && sabotage(overwatch);
+    const { violations } = await simulate({ ...options, onSecond });
+    assert(
+      violations.some((violation) => violation.guarantee === guarantee),
+      JSON.stringify(violations),
+    );
+  });
+}

@@ -1,0 +1,52 @@
+/** The search for broken laws: the scenarios that once broke one, a fixed set of seeds, and the shrinking of a failure. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { describe, test } from 'node:test';
+import { parse } from 'yaml';
+import { runCommandLine } from '../../src/cli/command-line.ts';
+import { readScenario } from '../../src/cli/simulation/read-scenario.ts';
+import { scenarioText, scenario as schema } from '../../src/cli/simulation/scenario.ts';
+import { randomScenario } from '../../src/cli/simulation/search/random-scenario.ts';
+import { failureOf, shrink } from '../../src/cli/simulation/search/shrink.ts';
+import { simulate } from '../../src/cli/simulation/simulation.ts';
+import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
+import { read } from '../house/source.ts';
+
+const run = (trial) => simulate({ ...trial, commandLine: runCommandLine });
+const { scenario: random } = readScenario('random');
+const folder = 'test/simulation/kept';
+
+describe('kept scenarios break no law', () => {
+  for (const file of readdirSync(folder)) {
+    test(file, async () => {
+      const { scenario, configuration, validate } = readScenario(`${folder}/${file}`);
+      validate(configuration);
+      const seed = Number(/--seed (\d+)/.exec(read(`${folder}/${file}`))?.[1]);
+      assert.deepEqual((await run({ scenario, configuration, seed })).violations, []);
+    });
+  }
+});
+
+describe('random scenarios break no law', () => {
+  for (const seed of [1, 2, 3, 4])
+    test(`seed ${seed}`, async () => assert.deepEqual((await run(randomScenario(random, undefined, seed))).violations, []));
+});
+
+test('a printed scenario is the scenario', () => {
+  for (let seed = 0; seed < 100; seed += 1) {
+    const { scenario } = randomScenario(random, undefined, seed);
+    assert.deepEqual(schema.parse(parse(scenarioText(scenario))), JSON.parse(JSON.stringify(scenario)), `seed ${seed}`);
+  }
+});
+
+test('a failure shrinks to its step and one overwatch', async () => {
+  const servers = ['10.0.0.1', '10.0.0.2'].map((address) => ({ service: 'app.example.com', address }));
+  const regions = [{ name: 'eu', health_check: { interval: '3s' }, servers }];
+  const configuration = configurationSchema.parse({ regions, domains: [{ name: 'app.example.com', regions: ['eu'] }] });
+  // Without `guards.prove_checks`, nothing protects against this slip.
+  const cause = { at: '20s', mistyped_check: 'eu' };
+  const steps = [{ at: '5s', for: '2s', down: 'any' }, { at: '10s', for: '2s', crash: 'ow-2' }, cause, { at: '50s', down: 'all' }];
+  const trial = { scenario: schema.parse({ duration: '1m', steps }), configuration, seed: 1 };
+  const { scenario } = (await shrink(failureOf(trial, await run(trial)), run)).trial;
+  assert.deepEqual([scenario.overwatches, scenario.steps], [1, schema.parse({ steps: [cause] }).steps]);
+});

@@ -1,0 +1,55 @@
+/** The search for broken laws: `opengslb simulate --scenario random` for seed after seed, with one process for each core. */
+import assert from 'node:assert/strict';
+import { type ChildProcess, fork } from 'node:child_process';
+import { availableParallelism } from 'node:os';
+import { guarantees, rareStates } from '../../../src/cli/simulation/judge/laws.ts';
+
+/** Fewer seeds need not reach every state. */
+const longRunSeeds = 500;
+
+/** A node that throws or breaks an invariant ends its process, which counts as a failure of the seed. */
+function nextResult(worker: ChildProcess): Promise<{ violations: string[]; reached: string[] }> {
+  return new Promise((resolve) => {
+    const ended = (code: number) => resolve({ violations: [`the simulation ended with the exit code ${code}`], reached: [] });
+    worker.once('exit', ended).once('message', (result) => {
+      worker.off('exit', ended);
+      resolve(Object(result));
+    });
+  });
+}
+
+async function startWorker(): Promise<ChildProcess> {
+  const worker = fork(new URL('./worker.ts', import.meta.url));
+  await nextResult(worker);
+  assert(worker.connected, 'a process of the search starts');
+  return worker;
+}
+
+export async function searchLaws({ firstSeed, seeds, seconds, onStep }) {
+  const until = Date.now() + 1_000 * seconds;
+  const counts = Object.fromEntries([...rareStates, ...Object.keys(guarantees)].map((state) => [state, 0]));
+  const failed: number[] = [];
+  let played = 0;
+
+  async function work(): Promise<void> {
+    let worker = await startWorker();
+    while (played < seeds && Date.now() < until) {
+      const seed = firstSeed + played++;
+      if (played % 100 === 0) onStep(`${played} seeds, of which ${failed.length} failed`);
+      worker.send(seed);
+      const { violations, reached } = await nextResult(worker);
+      for (const state of reached) counts[state] += 1;
+      if (violations.length > 0) failed.push(seed);
+      if (violations.length > 0) onStep(`opengslb simulate --scenario random --seed ${seed}\n${violations.join('\n')}`);
+      if (worker.exitCode !== null || worker.signalCode !== null) worker = await startWorker();
+    }
+    worker.kill();
+  }
+
+  await Promise.all(Array.from({ length: availableParallelism() }, work));
+  onStep(`seeds that reached each state, of ${played}: ${JSON.stringify(counts)}`);
+  assert.deepEqual(failed, [], 'seeds that break a law');
+  const missed = Object.keys(counts).filter((state) => counts[state] === 0);
+  if (played >= longRunSeeds) assert.deepEqual(missed, [], 'states that no seed has reached');
+  return { seeds: played };
+}

@@ -1,0 +1,105 @@
+/** A house rule: the search for broken laws uses every command, setting and action, unless it is listed here with a reason. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Command } from 'commander';
+import { settingsOf } from '../../../../scripts/configuration-reference.ts';
+import { machineIo } from '../../../../src/cli/machine-io.ts';
+import { program } from '../../../../src/cli/program.ts';
+import { commandWords, readCommandLine } from '../../../../src/cli/simulation/judge/commands.ts';
+import { readScenario } from '../../../../src/cli/simulation/read-scenario.ts';
+import { actionNames, actionOf } from '../../../../src/cli/simulation/scenario.ts';
+import { randomScenario } from '../../../../src/cli/simulation/search/random-scenario.ts';
+import { configurationProblems } from '../../../../src/commands/settings/validate.ts';
+import { configuration } from '../../../../src/events/settings/configuration.ts';
+
+/** Each entry is a whole command, or a group with all its commands if it ends with a star. */
+const commandsLeftOut = {
+  'changes nothing on a node': `status, explain, traffic, readiness, changes, state, diff, events *, publishers *, notify, shift list,
+    freeze list, peers list, tokens list, agent status, config validate, config migrate, config export, zones list, zones check, agents list,
+    agents show, overrides list, servers list, domains list, domains show, domains decay, regions list, regions show, records list, acme list,
+    geo list, geo test, geo latencies, dnssec ds, dnssec keys, dnssec status, dnssec identity, gossip-key generate, gossip-key list, backup,
+    bundle, replay, log *, simulate, context *, completion, version`,
+  'sets up the installation, or is a step of its own':
+    'init, join, invite agent, overwatch, agent, agent move-state, apply, drain on, drain off',
+  'is another name of drain or undrain': 'regions drain, regions undrain, agents cordon, agents uncordon',
+  'needs an outside that the world lacks': 'monitor *, monitors *, agent kubernetes, invite cluster, deploy, service *, demo *',
+  'needs a file, which the nodes of a scenario do not have': 'config reload',
+  'has a procedure of several hosts, which a test of test/simulation follows': `restore, peers remove, peers begin-alone,
+    peers accept-differences, agents revoke, agents forget, agents replace-token, gossip-key install, gossip-key use, gossip-key remove,
+    dnssec remove`,
+  'restores what the judge cannot tell from a file that was applied': 'domains reset, regions reset',
+};
+
+/** Each entry is a setting with all that is below it. */
+const settingsLeftOut = {
+  'is of another program': 'mode, agent, monitor',
+  'decides no answer': `compatibility, logging, metrics, log, dns.workers, dns.query_log, dns.dnstap, dns.cookies, dns.rate_limit, dns.apex_ttl,
+    overwatch.validation.send_secrets_to, overwatch.validation.tls_resumption, regions[].servers[].host`,
+  'is written by the simulation for its machines': `api, etcd, publishers, webhooks, dns.listen_address, overwatch.identity, overwatch.peers,
+    overwatch.peer_address, overwatch.nameserver_address, overwatch.agent_tokens, overwatch.gossip, overwatch.data_dir, overwatch.lease,
+    overwatch.server_networks, overwatch.dnssec.bootstrap, overwatch.dnssec.key_sync, regions[].servers[].port`,
+  'needs an outside that the world lacks': `postgres, tailscale, dns.acme_keys, overwatch.leader, overwatch.delegation, overwatch.resolvers,
+    overwatch.validation.vantage_points, overwatch.latency_learning, overwatch.dnssec.parents, overwatch.dnssec.parent_interval,
+    regions[].servers[].dns_name, regions[].servers[].answer, domains[].discover, domains[].behind`,
+  'needs a location database': `overwatch.geolocation.database_path, overwatch.geolocation.ipv6_database_path, regions[].countries,
+    overwatch.geolocation.asn_database_path, overwatch.geolocation.use_coordinates, regions[].continents, regions[].subdivisions,
+    regions[].asns, regions[].coordinates`,
+  'has the effect of a setting or command that the search uses': `dns.default_ttl, dns.address_families, dns.zones[].records,
+    overwatch.validation.check_interval, overwatch.validation.check_timeout, overwatch.validation.failure_threshold,
+    regions[].servers[].health_check, overwatch.dnssec.rotate_every, overwatch.geolocation.custom_mappings[].comment`,
+  'switches off what the laws rest on': `overwatch.validation.enabled, overwatch.validation.wait_for_first_check, overwatch.dnssec.enabled,
+    overwatch.dnssec.security_acknowledgment, overwatch.geolocation.ecs_enabled`,
+  'matters only for larger installations or longer runs': `overwatch.validation.max_concurrent, overwatch.agents, overwatch.dnssec.algorithm,
+    overwatch.dnssec.ds_requires_peers, overwatch.notifications.resolve_wait, guards.max_shift, domains[].latency_config`,
+};
+
+const entriesOf = (table: object): string[] => Object.values(table).flatMap((list) => list.split(/,\s+/));
+
+const { scenario: random } = readScenario('random');
+const trials = Array.from({ length: 600 }, (_, seed) => randomScenario(random, undefined, seed));
+const steps = trials.flatMap(({ scenario }) => scenario.steps);
+
+function commandsBelow(command: Command, path: readonly string[]): string[] {
+  const runs = Reflect.get(command, '_actionHandler') !== null && path.length > 0;
+  return [...(runs ? [path.join(' ')] : []), ...command.commands.flatMap((inner) => commandsBelow(inner, [...path, inner.name()]))];
+}
+
+function pathsIn(value: unknown, path: string): string[] {
+  if (Array.isArray(value)) return [path, ...value.flatMap((item) => pathsIn(item, `${path}[]`))];
+  if (typeof value !== 'object' || value === null) return [path];
+  return [path, ...Object.entries(value).flatMap(([key, inner]) => pathsIn(inner, path === '' ? key : `${path}.${key}`))];
+}
+
+function compare(all: readonly string[], used: ReadonlySet<string | undefined>, entries: readonly string[], covers) {
+  const unknown = all.filter((name) => !used.has(name) && !entries.some((entry) => covers(entry, name)));
+  const outdated = entries.filter((entry) => !all.some((name) => covers(entry, name) && !used.has(name)));
+  assert.deepEqual({ unknown, outdated }, { unknown: [], outdated: [] });
+}
+
+test('the search runs every command', async () => {
+  const lines = steps.flatMap(({ run }) => [run?.command, run?.at_end].flatMap((line) => line ?? []));
+  const used = new Set(lines.map((line) => readCommandLine(commandWords(line))?.name));
+  assert(!used.has(undefined), 'the judge knows every command of the search');
+  const covers = (entry: string, name: string) => name === entry || (entry.endsWith('*') && name.split(' ')[0] === entry.split(' ')[0]);
+  compare(commandsBelow(await program(machineIo), []), used, entriesOf(commandsLeftOut), covers);
+});
+
+test('the search varies every setting', () => {
+  const used = new Set(trials.flatMap(({ scenario }) => pathsIn(scenario.configuration, '')));
+  const all = settingsOf(configuration, new Map()).map(({ path }) => path);
+  const covers = (entry: string, name: string) => name === entry || name.startsWith(`${entry}.`) || name.startsWith(`${entry}[`);
+  compare(all, used, entriesOf(settingsLeftOut), covers);
+});
+
+test('the search uses every action but those that the command line replaces', () => {
+  const used = new Set(steps.map(actionOf));
+  assert.deepEqual(
+    actionNames.filter((name) => !used.has(name)),
+    ['partition', 'mistyped_check', 'override', 'apply'],
+  );
+});
+
+test('every random configuration is valid', () => {
+  const errors = trials.flatMap((trial) => configurationProblems(trial.configuration).filter(({ severity }) => severity !== 'warning'));
+  assert.deepEqual(errors, []);
+});
