@@ -53,7 +53,7 @@ function checkReturns({ name, view, usable, answered, results }: Answer): void {
     if (expected.length > 0) report(expected.find((address) => !answered.includes(address)));
   }
   const order = settingOf(name, ({ regions, min_healthy_share: share = 0 }) => (share > 0 ? undefined : regions.join(' ')))?.split(' ');
-  if (algorithm !== 'failover' || mayWaitForPrimary(name) || order === undefined) return;
+  if (algorithm !== 'failover' || settingOf(name, ({ failback }) => failback) !== 'auto' || order === undefined) return;
   const rankOf = ({ regions }: Address): number => order.indexOf(regions[0] as string);
   const isPreferred = (one: Address): boolean =>
     one.family === 'A' && one.weight > 0 && answered.some((other) => other.isListed && rankOf(other) > rankOf(one) && other.family === 'A');

@@ -64,8 +64,8 @@ export function createLights(truth: Truth, links: Links, findings: Findings): Li
   let situations = new Map<string, { since: number }>();
   let interruptions = 0;
   const criticalAlerts = new Set<string>();
-  /** The last moments at which something was wrong, and at which clients may have failed or a freeze did not explain failing checks. */
-  const last = { disturbed: -Infinity, unannounced: truth.now() };
+  /** The last moments at which something was wrong, and at which an overwatch had reason to believe that clients fail. */
+  const last = { disturbed: -Infinity, harmed: truth.now() };
   const isCalm = (): boolean => truth.now() - last.disturbed > calmAfterMs;
 
   function* expectations(names: readonly SeenName[], commands: number): Generator<Expectation> {
@@ -74,6 +74,9 @@ export function createLights(truth: Truth, links: Links, findings: Findings): Li
       yield* differingPrimaries(name, names, links);
     }
     for (const overwatch of new Set(names.map((name) => name.overwatch))) {
+      const own = names.filter((name) => name.overwatch === overwatch);
+      const settleMs = Math.max(...own.map(settlesMs));
+      if (!own.every(isSound) && truth.now() - last.harmed > settleMs) yield harmlessOf(overwatch, settleMs);
       if (isCalm()) yield calmOf(overwatch, commands, last.disturbed > -Infinity);
       for (const peer of truth.overwatches) if (truth.hasFullDisk(peer) && links(peer, overwatch) >= 0) yield reachedPeer(overwatch, peer);
     }
@@ -92,9 +95,9 @@ export function createLights(truth: Truth, links: Links, findings: Findings): Li
   return {
     check(names, commands) {
       const now = truth.now();
-      const areAllRunning = truth.overwatches.every((overwatch) => truth.runningSince(overwatch) !== undefined);
+      const areAllRunning = new Set(names.map(({ overwatch }) => overwatch)).size === truth.overwatches.length;
       if (truth.isDisturbed() || !areAllRunning || !names.every(isSound)) last.disturbed = now;
-      if (!areAllRunning || !names.every(isAnnounced)) last.unannounced = now;
+      if (!areAllRunning || !names.every((name) => isHarmless(name, names, links))) last.harmed = now;
       const current = [...expectations(names, commands)];
       situations = new Map(current.map(({ key }) => [key, situations.get(key) ?? { since: now }]));
       for (const expectation of current) {
@@ -114,7 +117,7 @@ export function createLights(truth: Truth, links: Links, findings: Findings): Li
         const isNew = isCritical && !criticalAlerts.has(key) && !afterFaults.some((code) => key.includes(code));
         if (isCritical) criticalAlerts.add(key);
         else criticalAlerts.delete(key);
-        const isPlanned = isCalm() || truth.now() - last.unannounced > notifiedWithinMs(truth);
+        const isPlanned = isCalm() || truth.now() - last.harmed > notifiedWithinMs(truth);
         if (isPlanned)
           findings.resultsOf(overwatch, null).check('no-false-alarm', isNew && `no client fails, but a critical message says: ${text}`);
       }
@@ -132,11 +135,15 @@ function isSound({ domains, addresses, views }: SeenName): boolean {
   return addresses.every(({ mayBeListed, sight }) => !mayBeListed || sight === 'works') && views.every(hasServer);
 }
 
-/** Only checks fail, under a freeze. */
-function isAnnounced(name: SeenName): boolean {
+/** Only checks fail, and the overwatch can know that: a freeze has announced it, or a peer reaches the servers. */
+function isHarmless(name: SeenName, names: readonly SeenName[], links: Links): boolean {
   const works = (address: Address | undefined): boolean => address !== undefined && address.workingMs >= 0 && !address.mayBeOut;
   const isServed = (view: View): boolean => view.answered.length > 0 && answeredIn(name, view).every(works);
-  return isSound(name) || (name.isFrozen && name.addresses.every(works) && name.views.every(isServed));
+  const isWitness = (other: SeenName): boolean =>
+    other.service === name.service &&
+    links(other.overwatch, name.overwatch) >= 0 &&
+    other.addresses.every(({ passingMs }) => passingMs >= 0);
+  return isSound(name) || (name.addresses.every(works) && name.views.every(isServed) && (name.isFrozen || names.some(isWitness)));
 }
 
 /** No server can serve the client, and this overwatch can know it. Under a freeze, failing checks prove nothing. */
@@ -206,6 +213,20 @@ function calmOf(overwatch: string, commands: number, wasDisturbed: boolean): Exp
     breach(problems) {
       const alarm = problems.find(isAlarm);
       return alarm && `nothing fails, but status shows the ${alarm.severity} ${alarm.code}: ${alarm.subject}: ${alarm.text}`;
+    },
+  };
+}
+
+function harmlessOf(overwatch: string, afterMs: number): Expectation {
+  return {
+    key: `harmless ${overwatch}`,
+    afterMs,
+    guarantee: 'no-false-alarm',
+    overwatch,
+    service: null,
+    breach(problems) {
+      const alarm = problems.find(({ code, severity }) => severity === 'critical' && !afterFaults.includes(code));
+      return alarm && `only its checks fail, but status shows the critical ${alarm.code}: ${alarm.subject}: ${alarm.text}`;
     },
   };
 }

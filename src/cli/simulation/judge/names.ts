@@ -142,7 +142,7 @@ export function settingOf<T>({ domains }: Pick<SeenName, 'domains'>, read: (doma
 
 /** Whether a standby takes over only after a wait. */
 export const mayWaitForPrimary = ({ domains }: SeenName): boolean =>
-  domains.some((domain) => domain?.routing_algorithm === 'failover' && domain.failback !== 'auto');
+  domains.some((domain) => domain?.routing_algorithm === 'failover' && domain.failback === 'manual');
 
 /** The longest time in which checks settle, in either direction. */
 export const settlesMs = ({ addresses }: SeenName): number => Math.max(0, ...addresses.map((each) => each.leavesMs + each.returnsMs));
