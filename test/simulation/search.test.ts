@@ -7,7 +7,7 @@ import { runCommandLine } from '../../src/cli/command-line.ts';
 import { readScenario } from '../../src/cli/simulation/read-scenario.ts';
 import { scenarioText, scenario as schema } from '../../src/cli/simulation/scenario.ts';
 import { randomScenario } from '../../src/cli/simulation/search/random-scenario.ts';
-import { failureOf, shrink } from '../../src/cli/simulation/search/shrink.ts';
+import { firstFailureIn, shrink } from '../../src/cli/simulation/search/shrink.ts';
 import { simulate } from '../../src/cli/simulation/simulation.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { read } from '../house/source.ts';
@@ -47,6 +47,6 @@ test('a failure shrinks to its step and one overwatch', async () => {
   const cause = { at: '20s', mistyped_check: 'eu' };
   const steps = [{ at: '5s', for: '2s', down: 'any' }, { at: '10s', for: '2s', crash: 'ow-2' }, cause, { at: '50s', down: 'all' }];
   const trial = { scenario: schema.parse({ duration: '1m', steps }), configuration, seed: 1 };
-  const { scenario } = (await shrink(failureOf(trial, await run(trial)), run)).trial;
+  const { scenario } = (await shrink(firstFailureIn(trial, await run(trial)), run)).trial;
   assert.deepEqual([scenario.overwatches, scenario.steps], [1, schema.parse({ steps: [cause] }).steps]);
 });

@@ -14,7 +14,7 @@ import { type ReadScenario, readScenario, shippedScenarios } from '../../simulat
 import { guaranteeCount, repeatText, reportText, violationText } from '../../simulation/report-text.ts';
 import { descriptionLengthMax, scenarioText } from '../../simulation/scenario.ts';
 import { randomScenario, type Trial } from '../../simulation/search/random-scenario.ts';
-import { type Failure, failureOf, shrink } from '../../simulation/search/shrink.ts';
+import { type Failure, firstFailureIn, shrink } from '../../simulation/search/shrink.ts';
 import { type SimulationReport, simulate } from '../../simulation/simulation.ts';
 import { mergeTimeline } from '../../simulation/timeline.ts';
 import type { WorldOptions } from '../../simulation/world/world.ts';
@@ -77,7 +77,7 @@ async function run(io: Io, options: SimulateOptions, commandLine: WorldOptions['
   if (options.output !== undefined) await writeLog(io, options.output, logOf(report, options.overwatch));
   const repeat = repeatingCommand(options);
   if (!options.json) io.stdout.write(reportText(report, repeat));
-  const smallest = await smallestScenario(search, failureOf(trial, report));
+  const smallest = await smallestScenario(search, firstFailureIn(trial, report));
   if (options.json) printJson(io, { ...asJson(report, options, repeat), ...smallest });
   if (report.violations.length > 0) io.setExitCode(exitCodes.failed);
 }
@@ -104,7 +104,7 @@ async function runSeeds(search: Search, count: number): Promise<void> {
     line.clear();
     if (!options.json) io.stdout.write(`${violations.map((each) => violationText(each, from)).join('\n')}\n${repeatText(repeat)}\n\n`);
     // Shrinking takes as long as dozens of seeds. The command that repeats a later failure shrinks that one.
-    failed.push({ seed, violations, repeat, ...(failed.length === 0 && (await smallestScenario(search, failureOf(trial, report)))) });
+    failed.push({ seed, violations, repeat, ...(failed.length === 0 && (await smallestScenario(search, firstFailureIn(trial, report)))) });
   }
   line.clear();
   if (options.json) printJson(io, { seeds: count, failed });

@@ -175,7 +175,7 @@ function exclusionOf(
   const isOut = (action: string | undefined): boolean => action === 'down' || action === 'drain';
   const mayBeUp = overrides.includes('up');
   const mayBeOut = overrides.some(isOut) || [...own, ...ofGroups, ofAgent].some((values) => values.some(Boolean));
-  // An `up` override beats a cordon. An address in several possible regions is in none for certain.
+  // An `up` override wins over a cordon. An address in several possible regions is in none for certain.
   const isDrained = [...own, ...(mayBeUp || groups.length > 2 ? [] : ofGroups)].some((values) => values.every(Boolean));
   if (overrides.every((action) => action === 'down')) return { mayBeOut, mayBeUp, outBy: 'down' };
   if (overrides.every(isOut) || isDrained) return { mayBeOut, mayBeUp, outBy: 'drain' };

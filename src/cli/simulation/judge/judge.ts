@@ -17,10 +17,10 @@ import { createLights } from './light-rules.ts';
 import { askedName, observeName, type SeenName } from './names.ts';
 import { checkPrimary, newPrimaryMemory } from './primary-rules.ts';
 import { checkPublished, isZoneWritten } from './published-rules.ts';
-import { createRequests, type RunningCommand } from './requests.ts';
+import { followRequests, type RunningCommand } from './requests.ts';
 import { type Ask, createAsker } from './responses.ts';
 import { type AppliedFile, editsOfConfiguration } from './subjects.ts';
-import { createLasting, createLinks, type Truth } from './truth.ts';
+import { createLasting, type Truth, watchLinks } from './truth.ts';
 import { checkKeys, checkRecords } from './zone-rules.ts';
 
 export interface Judge {
@@ -58,10 +58,10 @@ const recoveredWithinMs = 60_000;
 
 export function createJudge(truth: Truth, findings: Findings): Judge {
   const { configuration, overwatches } = truth;
-  const links = createLinks(truth);
+  const links = watchLinks(truth);
   const lasting = createLasting(truth.now);
   const ledger = createLedger(truth, links, editsOfConfiguration(configuration));
-  const requests = createRequests(truth, ledger);
+  const requests = followRequests(truth, ledger);
   const lights = createLights(truth, links, findings);
   const advice = createAdvice(truth, findings);
   const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched()]));

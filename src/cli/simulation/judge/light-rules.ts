@@ -7,7 +7,7 @@ import { durationMs } from '../../../base/values/duration.ts';
 import type { Address } from './addresses.ts';
 import type { Findings, GuaranteeId } from './laws.ts';
 import { addressIn, clientText, type SeenName, settlesMs, takeoverMs, type View } from './names.ts';
-import { isManual, placeOf } from './primary-rules.ts';
+import { answeredPlace, hasManualFailback } from './primary-rules.ts';
 import type { Links, Truth } from './truth.ts';
 
 const problem = z.object({ code: z.string(), severity: z.string(), subject: z.string(), text: z.string(), command: z.string().nullish() });
@@ -137,7 +137,8 @@ function isSound({ domains, addresses, views }: SeenName): boolean {
 
 /** Only checks fail, and the overwatch can know that: a freeze has announced it, or a peer reaches the servers. */
 function isHarmless(name: SeenName, names: readonly SeenName[], links: Links): boolean {
-  const works = (address: Address | undefined): boolean => address !== undefined && address.workingMs >= 0 && !address.mayBeOut;
+  const works = (address: Address | undefined): boolean =>
+    address !== undefined && address.workingMs >= 0 && address.weight > 0 && !address.mayBeOut;
   const isServed = (view: View): boolean => view.answered.length > 0 && answeredIn(name, view).every(works);
   const isWitness = (other: SeenName): boolean =>
     other.service === name.service &&
@@ -181,7 +182,7 @@ function* differingPrimaries(name: SeenName, names: readonly SeenName[], links: 
   const workingPlace = (each: SeenName): string | undefined => {
     const view = each.views[0] as View;
     const isWorking = answeredIn(each, view).every((address) => address !== undefined && address.usableMs >= 0);
-    return isManual(each) && !each.mayBeShifted && isWorking ? placeOf(each, view) : undefined;
+    return hasManualFailback(each) && !each.mayBeShifted && isWorking ? answeredPlace(each, view) : undefined;
   };
   const own = workingPlace(name);
   for (const other of own === undefined ? [] : names) {

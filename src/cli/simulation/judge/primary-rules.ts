@@ -12,7 +12,7 @@ export interface PrimaryMemory {
 
 export const newPrimaryMemory = (): PrimaryMemory => ({ last: undefined, doubtedAt: 0 });
 
-export const isManual = (name: SeenName): boolean =>
+export const hasManualFailback = (name: SeenName): boolean =>
   settingOf(name, ({ routing_algorithm: algorithm, failback }) => algorithm === 'failover' && failback === 'manual') === true;
 
 /** IPv4 leads, if the client receives it. */
@@ -22,7 +22,7 @@ function leadingAddresses(name: SeenName, { responses: { A, AAAA } }: View): rea
 }
 
 /** The address of the primary, or its region with `failover_between: regions`. Undefined: the client receives no address. */
-export function placeOf(name: SeenName, view: View): string | undefined {
+export function answeredPlace(name: SeenName, view: View): string | undefined {
   const isRegion = settingOf(name, ({ failover_between: between }) => between) === 'regions';
   const places = leadingAddresses(name, view).map(({ address, regions }) => (isRegion ? regions.join() : address));
   return [...new Set(places)].join(' and ') || undefined;
@@ -30,11 +30,11 @@ export function placeOf(name: SeenName, view: View): string | undefined {
 
 export function checkPrimary({ name, view, results }: Answer, memory: PrimaryMemory): void {
   const dependsOnOthers = settingOf(name, ({ min_healthy_share: share = 0 }) => share > 0) !== false;
-  if (!isManual(name) || name.mayBeShifted || dependsOnOthers) return void (memory.last = undefined);
+  if (!hasManualFailback(name) || name.mayBeShifted || dependsOnOthers) return void (memory.last = undefined);
   const { last } = memory;
   const lastAddresses = name.addresses.filter(({ address }) => last?.addresses.includes(address));
   if (lastAddresses.some(({ sight, weight }) => sight !== 'works' || weight === 0) || name.mayBeFrozen) memory.doubtedAt = name.now;
-  const place = placeOf(name, view);
+  const place = answeredPlace(name, view);
   if (place === undefined || name.isCommandPending) return;
   const addresses = leadingAddresses(name, view);
   const [first, ...standbys] = name.addresses;

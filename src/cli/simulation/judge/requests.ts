@@ -24,7 +24,7 @@ export interface Requests {
 
 const undoneKinds: readonly Kind[] = ['domain', 'region', 'server', 'override', 'drain', 'freeze', 'shift', 'primary', 'record', 'network'];
 
-export function createRequests(truth: Truth, ledger: Ledger): Requests {
+export function followRequests(truth: Truth, ledger: Ledger): Requests {
   /** By the id of a change: the values that it has replaced on its overwatch. */
   const undoings = new Map<string, readonly Edit[]>();
 

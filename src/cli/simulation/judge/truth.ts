@@ -52,7 +52,7 @@ export function createLasting(now: () => number): Lasting {
 /** For how long two nodes have both run and reached each other; -1: they do not. Overwatches do so only as peers. */
 export type Links = (node: string, overwatch: string) => number;
 
-export function createLinks(truth: Truth): Links {
+export function watchLinks(truth: Truth): Links {
   const lasting = createLasting(truth.now);
   return (node, overwatch) => {
     const started = Math.max(truth.runningSince(node) ?? Infinity, truth.runningSince(overwatch) ?? Infinity);

@@ -24,7 +24,7 @@ export async function shrink(found: Failure, run: (trial: Trial) => Promise<Simu
     attempts += 1;
     if (attempts > attemptsMax) return false;
     const trial = { ...smallest.trial, scenario: { ...untilViolation(smallest), ...changes } };
-    const failure = failureOf(trial, await run(trial), found.violation.guarantee);
+    const failure = firstFailureIn(trial, await run(trial), found.violation.guarantee);
     if (failure !== undefined) smallest = failure;
     return failure !== undefined;
   }
@@ -44,7 +44,7 @@ export async function shrink(found: Failure, run: (trial: Trial) => Promise<Simu
 }
 
 /** `guarantee`: undefined: any. */
-export function failureOf(trial: Trial, { violations, from }: SimulationReport, guarantee?: GuaranteeId): Failure | undefined {
+export function firstFailureIn(trial: Trial, { violations, from }: SimulationReport, guarantee?: GuaranteeId): Failure | undefined {
   const violation = violations.find((each) => each.guarantee === (guarantee ?? each.guarantee));
   return violation && { trial, violation, from };
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLedger } from '../../../../src/cli/simulation/judge/ledger.ts';
 import { edit } from '../../../../src/cli/simulation/judge/subjects.ts';
-import { createLinks } from '../../../../src/cli/simulation/judge/truth.ts';
+import { watchLinks } from '../../../../src/cli/simulation/judge/truth.ts';
 
 function twoOverwatches() {
   const world = { now: 1, isCut: false, wrongClock: '' };
@@ -15,7 +15,7 @@ function twoOverwatches() {
     hasFullDisk: () => false,
     hasRightClock: (node) => node !== world.wrongClock,
   };
-  const links = createLinks(truth);
+  const links = watchLinks(truth);
   const ledger = createLedger(truth, links, [edit('record', '', 'www', 'first')]);
   function pass(seconds: number): void {
     for (let second = 0; second < seconds; second += 1) {
