@@ -1,6 +1,7 @@
 /** An overwatch without sockets, with invited Kubernetes clusters whose reports a test writes. */
 
-import type { Command, ReceiveNames } from '../../src/commands/command.ts';
+import type { ReceiveNames } from '../../src/commands/agents/agent-commands.ts';
+import type { Command } from '../../src/commands/command.ts';
 import type { ClusterName } from '../../src/events/agents/clusters.ts';
 import type { ClusterTerms } from '../../src/projections/agents/cluster-terms.ts';
 import { clusterTokenName } from '../../src/projections/agents/cluster-token.ts';

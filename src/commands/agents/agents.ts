@@ -33,18 +33,9 @@ import { type AnswerChange, preview } from '../../projections/preview.ts';
 import { type EffectiveStatus, effectiveStatusOf, isUpWithoutAgent } from '../../projections/servers/effective-status.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import type {
-  AgentLeft,
-  Decision,
-  ForgetAgent,
-  PinAgent,
-  Rejection,
-  RemoveAgent,
-  ReplaceAgentToken,
-  RevokeAgent,
-  RotateAgent,
-} from '../command.ts';
+import type { Decision, Rejection } from '../command.ts';
 import { domainsRemoved } from '../configuration/discovered-domains.ts';
+import type { AgentLeft, ForgetAgent, PinAgent, RemoveAgent, ReplaceAgentToken, RevokeAgent, RotateAgent } from './agent-commands.ts';
 import { withoutAgent } from './claims.ts';
 import { endedInvitation } from './cluster-invitations.ts';
 import { isReplaceable } from './server-owner.ts';

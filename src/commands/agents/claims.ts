@@ -32,10 +32,11 @@ import { hasProven, tokenNameOf } from '../../projections/configuration/wildcard
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversIn } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import type { Decision, ReceiveClaims } from '../command.ts';
+import type { Decision } from '../command.ts';
 import { newDomains, wildcardFor } from '../configuration/discovered-domains.ts';
 import { serverNetworkProblem } from '../servers/server-networks.ts';
 import { attributes, serversMax } from '../servers/servers.ts';
+import type { ReceiveClaims } from './agent-commands.ts';
 import { labelChanges } from './container-labels.ts';
 import { newRestarts } from './container-restarts.ts';
 import { mayWithdraw } from './server-owner.ts';

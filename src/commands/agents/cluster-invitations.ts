@@ -8,8 +8,9 @@ import { trusted } from '../../projections/agents/trust.ts';
 import { copyOfIntent, mergeInto, nextTime, versionOf } from '../../projections/intent/intent.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import type { State } from '../../projections/state.ts';
-import type { InviteCluster, Rejection } from '../command.ts';
+import type { Rejection } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
+import type { InviteCluster } from './agent-commands.ts';
 import { placementsOf } from './cluster-placements.ts';
 
 const cannotInvite = (error: string, remedy: string): Rejection => ({ rejected: 'cannot-invite', error, remedy });

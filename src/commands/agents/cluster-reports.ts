@@ -15,8 +15,9 @@ import { objectKinds } from '../../base/values/vocabulary.ts';
 import { type ClusterName, clusterLimits } from '../../events/agents/clusters.ts';
 import { isClusterAgent } from '../../projections/agents/cluster-terms.ts';
 import { trusted } from '../../projections/agents/trust.ts';
-import type { Decision, ReceiveNames } from '../command.ts';
+import type { Decision } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
+import type { ReceiveNames } from './agent-commands.ts';
 import { unknownAgent } from './agents.ts';
 import { reconcileNames } from './cluster-servers.ts';
 

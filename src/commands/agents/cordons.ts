@@ -10,7 +10,8 @@
 import { clusterTermsOf } from '../../projections/agents/cluster-terms.ts';
 import { trusted } from '../../projections/agents/trust.ts';
 import type { State } from '../../projections/state.ts';
-import type { CordonAgent, Decision, UncordonAgent } from '../command.ts';
+import type { Decision } from '../command.ts';
+import type { CordonAgent, UncordonAgent } from './agent-commands.ts';
 import { unknownAgent } from './agents.ts';
 
 export function cordonAgent({ agent, reason }: CordonAgent, state: State): Decision<'agent.cordoned'> {

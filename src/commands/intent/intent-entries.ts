@@ -30,7 +30,7 @@ import { removeGeoMapping, setGeoMapping } from '../clients/geo-mappings.ts';
 import type { ChangeAtRunTime, Decision, Rejection } from '../command.ts';
 import { changeAtRunTime, type RuntimeChangeEvent } from '../configuration/runtime-changes.ts';
 import { recordGossipKey } from '../keys/gossip-keys.ts';
-import { removalEntries } from '../keys/key-removals.ts';
+import { keyRemovalEntries } from '../keys/key-removals.ts';
 import { abortRotation, removeZoneKeys } from '../keys/zone-keys.ts';
 import { clearOverride, setOverride } from '../overrides/overrides.ts';
 import { deregisterServer, registerServer, updateServer } from '../servers/servers.ts';
@@ -103,8 +103,8 @@ export const sharedRules = {
   uncordonAgent: withEntries(uncordonAgent, { 'agent.uncordoned': ({ data }, state) => [cordonEntry(data.agent, null, state)] }),
   revokeAgent: withEntries(revokeAgent, { 'agent.revoked': revocationEntries, 'server.updated': derived, 'server.deregistered': derived }),
   recordGossipKey: withEntries(recordGossipKey, { 'gossip_key.rotated': ({ data }, _state, { secret }) => gossipKeyEntries(data, secret) }),
-  abortRotation: withEntries(abortRotation, { 'key.removed': removalEntries }),
-  removeZoneKeys: withEntries(removeZoneKeys, { 'key.removed': removalEntries }),
+  abortRotation: withEntries(abortRotation, { 'key.removed': keyRemovalEntries }),
+  removeZoneKeys: withEntries(removeZoneKeys, { 'key.removed': keyRemovalEntries }),
   setGeoMapping: withEntries(setGeoMapping, { 'geo_mapping.set': networkEntries }),
   removeGeoMapping: withEntries(removeGeoMapping, { 'geo_mapping.removed': networkEntries }),
 };

@@ -9,7 +9,7 @@ import type { NewEvent, NewEventOf } from '../../events/event.ts';
 import { dnskeyKeptSeconds, recordsKeptSeconds } from '../../projections/answers/record-ttls.ts';
 import { membersOf } from '../../projections/intent/peers.ts';
 import { activeKeyOf, isSigned, keysOf, retiringKeyOf, successorOf, type ZoneKey } from '../../projections/keys/key-rotation.ts';
-import { hasRemovedKey, removalOf } from '../../projections/keys/removed-keys.ts';
+import { hasRemovedKey, recordedRemovalOf } from '../../projections/keys/removed-keys.ts';
 import type { State } from '../../projections/state.ts';
 import type { Decision, Rejection } from '../command.ts';
 import type {
@@ -207,7 +207,7 @@ export function importKey(command: ImportKey, state: State): Decision {
   if (existing !== undefined && existing.publicKey !== offered.publicKey) return tagTaken(zone, keyTag);
   if (replaces && signs) return replacement(offered, keys, state);
   if (existing !== undefined) return takesOver && existing === successorOf(keys) ? [activation(offered, state)] : [];
-  if (!signs && removalOf(state.intent, offered)?.stages.includes(stage)) return [];
+  if (!signs && recordedRemovalOf(state.intent, offered)?.stages.includes(stage)) return [];
   if (keys.length === 0 && !signs) return noKey(zone);
   if (keys.length === 0) return [firstImport(offered)];
 

@@ -28,8 +28,9 @@ import {
   unservedMax,
 } from '../../cluster/identity/agent-messages.ts';
 import { noNonce } from '../../cluster/identity/proofs.ts';
+import type { ReceiveClaims } from '../../commands/agents/agent-commands.ts';
 import { claimRejectionOf, hasToken, heartbeatNeedsCommand, receiveClaims } from '../../commands/agents/claims.ts';
-import { type Command, isRejection, type ReceiveClaims } from '../../commands/command.ts';
+import { type Command, isRejection } from '../../commands/command.ts';
 import { unusableAddressProblem } from '../../commands/settings/unusable-addresses.ts';
 import type { Outcome } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';

@@ -30,7 +30,7 @@ export function keyOfRemoval(name: string): NamedKey {
 }
 
 /** `at`: when the operator removed it. */
-export function removalOf(
+export function recordedRemovalOf(
   intent: Intent,
   key: NamedKey & { readonly publicKey: string },
 ): (KeyRemoval & { readonly at: number }) | undefined {

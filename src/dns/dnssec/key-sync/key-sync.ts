@@ -74,7 +74,7 @@ export interface KeySync {
 }
 
 export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
-  const { engine, clock, random, keys, channel, node, logger, yieldsTo } = parts;
+  const { engine, clock, random, keys, channel, logger, yieldsTo } = parts;
   const { state } = engine;
   const peerStates = new WeakMap<Peer, PeerState>();
   let round: Promise<SyncResult> | undefined;
@@ -100,34 +100,21 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
   };
   const signedZones = () => [...(state.configuration?.zones ?? [])].filter((zone) => isSigned(state, zone));
 
-  /** Reports unrelated keys only if both stay. */
-  async function importOrReplace(options: ImportOptions, listed: readonly ListedZone[]): Promise<number> {
-    const rejected: Parameters<ImportOptions['onRejected']>[] = [];
-    let imported = await importKeys({ ...options, onRejected: (...rejection) => void rejected.push(rejection) }, listed);
-    for (const [offer, rejection] of rejected) {
-      const zone = listed.find((each) => each.zone === offer.zone) as ListedZone;
-      if (offer.signs && (await yieldsTo?.(zone))) {
-        imported += await replaceKeys(options, zone);
-        logger.warn({ zone: offer.zone, keyTag: offer.keyTag, peer: options.from }, 'zone key replaced by that of a peer');
-      } else {
-        hasConflict ||= yieldsTo !== undefined;
-        options.onRejected(offer, rejection);
-      }
-    }
-    return imported;
-  }
-
   /** Requests the keys of all zones from a peer and imports what is needed; returns the number of imported keys. */
   async function syncWith(peer: Peer): Promise<number> {
     const requested = signedZones();
     if (requested.length === 0) return 0;
     const client = createKeySyncClient(peer, settings().timeoutMs);
     const report = stateOf(peer).onRejectedKey(engine.observe);
+    const onRejected: ImportOptions['onRejected'] = (offer, rejection) => {
+      hasConflict ||= yieldsTo !== undefined;
+      report(offer, rejection);
+    };
     const zones = new Map<string, ListedZone>();
     let imported = 0;
     for (const names of chunksOf(requested, keySyncLimits.zonesPerRequest)) {
       const listed = await client.zones(names);
-      imported += await importOrReplace({ engine, keys, client, from: peer.url, onRejected: report }, listed);
+      imported += await importOrReplace({ engine, keys, client, from: peer.url, onRejected }, listed, parts);
       for (const one of listed) if (keysOf(state, one.zone).length > 1) zones.set(one.zone, one);
     }
     stateOf(peer).answered(clock.now(), zones);
@@ -198,16 +185,7 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
     else if (changesKeys(event) && keysOf(state, event.data.zone).length > 1) void announcements.send();
   }
 
-  channel.serve(announceKeys, async (_message, peer) => {
-    if (!(await fetchKeys(peer))) throw new PeerError(`${node} cannot fetch the keys`);
-    return {};
-  });
-  channel.serve(listKeys, ({ zones }) => listingOf(state, keys, zones, node, clock.now()));
-  channel.serve(fetchPrivateKeys, ({ keys: requested }, { url }) => {
-    const answer = privateKeysOf(keys, requested);
-    logger.info({ peer: url, keys: answer.keys.length }, 'sent private keys to peer');
-    return answer;
-  });
+  servePeers(parts, fetchKeys);
   keys.setRotationGuard((key, step) => {
     const all = peers();
     return channel.fingerprint() === null && membersOf(state).length > 0
@@ -243,6 +221,35 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
       await round;
     },
   };
+}
+
+function servePeers({ engine: { state }, clock, keys, channel, node, logger }: KeySyncParts, fetchKeys: KeySync['fetchKeys']): void {
+  channel.serve(announceKeys, async (_message, peer) => {
+    if (!(await fetchKeys(peer))) throw new PeerError(`${node} cannot fetch the keys`);
+    return {};
+  });
+  channel.serve(listKeys, ({ zones }) => listingOf(state, keys, zones, node, clock.now()));
+  channel.serve(fetchPrivateKeys, ({ keys: requested }, { url }) => {
+    const answer = privateKeysOf(keys, requested);
+    logger.info({ peer: url, keys: answer.keys.length }, 'sent private keys to peer');
+    return answer;
+  });
+}
+
+/** Reports unrelated keys only if both stay. */
+async function importOrReplace(options: ImportOptions, listed: readonly ListedZone[], { yieldsTo, logger }: KeySyncParts): Promise<number> {
+  const rejected: Parameters<ImportOptions['onRejected']>[] = [];
+  let imported = await importKeys({ ...options, onRejected: (...rejection) => void rejected.push(rejection) }, listed);
+  for (const [offer, rejection] of rejected) {
+    const zone = listed.find((each) => each.zone === offer.zone) as ListedZone;
+    if (offer.signs && (await yieldsTo?.(zone))) {
+      imported += await replaceKeys(options, zone);
+      logger.warn({ zone: offer.zone, keyTag: offer.keyTag, peer: options.from }, 'zone key replaced by that of a peer');
+    } else {
+      options.onRejected(offer, rejection);
+    }
+  }
+  return imported;
 }
 
 function isNew(state: State, { fingerprint, successes, failures }: PeerState): boolean {

@@ -15,7 +15,7 @@ import { durationMs } from '../../../base/values/duration.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import type { Invitation } from '../../../cluster/peers/invitations.ts';
 import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
-import type { InviteCluster } from '../../../commands/command.ts';
+import type { InviteCluster } from '../../../commands/agents/agent-commands.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { inviterUrl, regionsFor, seatOf } from '../../../commands/intent/join-rules.ts';
 import { memberIn } from '../../../commands/intent/member-entries.ts';

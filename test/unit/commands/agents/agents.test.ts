@@ -1,7 +1,8 @@
 /** Enrollment, rotation, revocation and removal of agents: one row for each row of the truth tables of `agents.ts`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Command, PinAgent } from '../../../../src/commands/command.ts';
+import type { PinAgent } from '../../../../src/commands/agents/agent-commands.ts';
+import type { Command } from '../../../../src/commands/command.ts';
 import { decide } from '../../../../src/commands/decide.ts';
 import type { NewEvent, NewEventOf } from '../../../../src/events/event.ts';
 import { agentsMax, type Pin } from '../../../../src/projections/agents/trust.ts';

@@ -1,8 +1,8 @@
 /** The events that follow from the claims of an agent: one row for each row of the truth table of `claims.ts`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { ReceiveClaims } from '../../../../src/commands/agents/agent-commands.ts';
 import { heartbeatNeedsCommand } from '../../../../src/commands/agents/claims.ts';
-import type { ReceiveClaims } from '../../../../src/commands/command.ts';
 import { decide } from '../../../../src/commands/decide.ts';
 import { serversMax } from '../../../../src/commands/servers/servers.ts';
 import type { Heartbeat } from '../../../../src/events/agents/heartbeats.ts';
