@@ -121,7 +121,7 @@ function abortCommand(io: Io): Command {
 }
 
 function removeCommand(io: Io): Command {
-  const description = 'Delete the keys of a zone on all overwatches';
+  const description = 'Delete the keys of a zone on all nodes';
   return withReason(commandWith('remove', description, 'opengslb dnssec remove old.example --reason "sold"')).action(
     (zone: string, flags: ReasonFlags) =>
       applyToNodes(io, flags, {
