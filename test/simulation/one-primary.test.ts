@@ -5,7 +5,7 @@ import { createOverwatches } from './overwatches.ts';
 
 const db = 'db.example.com';
 const [eu, us, typo] = ['10.0.9.1', '10.0.9.2', '10.0.9.3'];
-const { world, hosts, dig, attempt, run, json, write, init, join, fail, until, untilDig } = createOverwatches(eu, us);
+const { world, hosts, dig, attempt, run, write, init, join, fail, untilDig } = createOverwatches(eu, us);
 
 function apply(primary: string, flags = '', ofStandby = '10s') {
   const regions = Object.entries({ eu: primary, us }).map(([name, address]) => ({
@@ -65,20 +65,18 @@ test('servers remove names the move of the primary', async () => {
     const { stderr } = await attempt('ns1', `servers remove ${db} ${us}:80 ${flags}`);
     assert.match(stderr, /moves from 10\.0\.9\.2 to 10\.0\.9\.1, .*"opengslb failover db\.example\.com --to 10\.0\.9\.2"/);
   }
-  await apply(eu);
+  assert.equal((await apply(eu, '--force --reason back')).code, 0);
 });
 
-test('an overwatch with a full disk and its peer agree on a choice, or both report a critical problem', async () => {
+test('an overwatch with a full disk follows the choice of its peer', async () => {
   await join('ns2');
   await untilDig('ns2', db, eu);
   const free = hosts.ns2.disk.fill();
   await world.pass(12_000);
   await run('ns1', `failover ${db} --to us`);
   await world.pass(20_000);
-  for (const host of (await dig('ns2', db)) === us ? [] : (['ns1', 'ns2'] as const)) {
-    const problem = (await json(host, 'status')).problems.find(({ code }) => code === 'primaries-differ');
-    assert.deepEqual([problem?.severity, problem?.command], ['critical', `opengslb explain ${db} --all`]);
-  }
+  assert.deepEqual([await dig('ns1', db), await dig('ns2', db)], [us, us]);
   free();
-  await until('the choice', async () => (await dig('ns2', db)) === us);
+  await world.pass(40_000);
+  assert.deepEqual([await dig('ns1', db), await dig('ns2', db)], [us, us]);
 });
