@@ -142,9 +142,11 @@ describe('the configuration of a user', () => {
 });
 
 test('a mistyped check removes all servers without guards.prove_checks', async () => {
-  const unguarded = { ...configuration, guards: { ...configuration.guards, prove_checks: false } };
-  const { violations } = await simulate({ scenario: readScenario('mistyped-check').scenario, configuration: unguarded, seed: 1 });
-  assert.ok(violations.some(({ guarantee }) => guarantee === 'working-server-returns'));
+  const domains = configuration.domains.map((domain) => ({ ...domain, when_all_unhealthy: 'servfail' }));
+  const unguarded = { ...configuration, domains, guards: { ...configuration.guards, prove_checks: false } };
+  const scenario = schema.parse({ duration: '2m', overwatches: 1, steps: [{ at: '10s', mistyped_check: 'all' }] });
+  const { violations } = await simulate({ scenario, configuration: unguarded, seed: 1 });
+  assert.ok(violations.some(({ guarantee }) => guarantee === 'answer-while-available'));
 });
 
 describe('the servers that were healthy last', () => {

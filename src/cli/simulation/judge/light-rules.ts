@@ -43,18 +43,10 @@ export interface Lights {
   receive(body: string): void;
 }
 
-/** Warnings that only repeat what people have done. */
-const aboutPeople = [
-  'health-frozen',
-  'shift-rolled-back',
-  'apply-conflict',
-  'service-emptied',
-  'change-suspended',
-  'shared-change-suspended',
-  'region-overloaded',
-];
-/** After a fault, these last by design: until a person acts, or for some minutes. */
-const afterFaults = ['primaries-differ', 'agent-rejected', 'checks-late'];
+/** Warnings that claim a fault of a server, a node or the network. Others may be about the configuration, or about what people did. */
+const claimsFault = /^(servers-failed|peer-|node-|agent-stale|zone-|log-|lease-|publisher-|webhook-|problems-)/;
+/** After a fault, it lasts until a person acts. */
+const afterFaults = ['primaries-differ'];
 const calmAfterMs = 150_000;
 const afterCommandMs = 20_000;
 const peerNoticedMs = 60_000;
@@ -203,7 +195,7 @@ function* differingPrimaries(name: SeenName, names: readonly SeenName[], links: 
 function calmOf(overwatch: string, commands: number, wasDisturbed: boolean): Expectation {
   const isAlarm = ({ code, severity }: ShownProblem): boolean => {
     if (severity === 'notice' || (wasDisturbed && afterFaults.includes(code))) return false;
-    return severity === 'critical' || !(aboutPeople.includes(code) || code.startsWith('service-'));
+    return severity === 'critical' || claimsFault.test(code);
   };
   return {
     key: `calm ${overwatch} ${commands}`,
