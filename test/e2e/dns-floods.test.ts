@@ -194,6 +194,8 @@ describe('other clients get every answer during a flood', { skip: process.platfo
       const sent = () => Atomics.load(cells, floodCell.sent);
       const wanted = flood === 'connections' ? 1_000 : packetsWanted;
       const isDone = () => sent() >= wanted && Object.values(honest.figures).every(({ answered }) => answered >= answersWanted);
+      // A failed test would otherwise flood the machine until the limit of its file.
+      t.after(() => Promise.allSettled([thread.terminate(), honest.stop()]));
       await until('enough datagrams are sent and answered', () => isDone(), { withinMs: 60_000 });
       Atomics.store(cells, floodCell.stop, 1);
       await ended;
