@@ -135,7 +135,10 @@ async function runProcess({ module }, results) {
   createInterface({ input: child.stdout }).on('line', (line) => {
     if (addLine(results, line)) console.log(line);
   });
+  // On Node 24, `--test-timeout` limits each test, and no longer the process of a file.
+  const overdue = setTimeout(() => killGroup(child), fileMinutes * 60_000 + 10_000);
   const code = await ended;
+  clearTimeout(overdue);
   running.delete(child);
   // Tests of a file that was ended could not stop their processes.
   if (code !== 0) killGroup(child);
