@@ -62,7 +62,17 @@ const cases: readonly (readonly [guarantee: string, scenario: object, atSeconds:
   ['drain-arrives', { agents, steps: [{ at: '20s', drain: 'web-1' }] }, 10, freeze],
   ['last-file-holds', { steps: [{ at: '20s', apply: { node: 'ow-1', ttl: 9 } }] }, 5, freeze],
   ['later-change-wins', { steps: ['1', '2'].map((last) => run(`${last}0s`, `records set www.example.com A 10.0.8.${last}`)) }, 15, freeze],
-  ['restart-keeps-answers', { steps: [run('10s', 'drain 10.0.0.1 --reason test'), { at: '12s', for: '5s', crash: 'ow-1' }] }, 10, corrupt],
+  [
+    'restart-keeps-answers',
+    {
+      steps: [
+        { at: '10s', override: { server: '10.0.0.1', action: 'up' } },
+        { at: '11s', for: '5s', crash: 'ow-1' },
+      ],
+    },
+    10,
+    corrupt,
+  ],
   ['replay-agrees', {}, 90, corrupt],
   ['safe-to-stop-is-true', { steps: [run('20s', 'drain 10.0.0.1 --reason test --wait')] }, 5, freeze],
   ['outage-is-reported', { steps: [{ at: '10s', down: 'all' }] }, 5, withCommand(() => ['version', '--json'])],
