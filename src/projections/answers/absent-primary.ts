@@ -7,9 +7,12 @@
  *     the same                                                 is new, and agents added it               wait: the primary may follow
  *     none yet, and the region of the wildcard has no server   is new                                    wait
  *     none yet, and an IPv4 server is not checked yet          is new, and none has IPv4                 wait
+ *     none yet                                                 is new, and agents added it               wait briefly: others may follow
  *     any of these                                             any other, or the wait is over            `primary.ts` selects one
  */
 
+import { isOlderThan } from '../../base/compatibility/versions.ts';
+import { addressBits } from '../../base/network-bits.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { viewKey } from '../clients/client-views.ts';
 import { derivedFrom } from '../configuration/discovered-domains.ts';
@@ -19,6 +22,9 @@ import type { Family } from './address-family.ts';
 import type { Candidate } from './candidate-tiers.ts';
 import { isUnchecked, isUsable } from './primary-choice.ts';
 import { takeoverMsOf } from './takeover.ts';
+
+/** Agents that start together reach the overwatches in different orders, but within this time. */
+const arrivalMs = 3_000;
 
 export type PrimaryMemory = Pick<FailoverMemory, 'primary' | 'takeoverSince'>;
 
@@ -80,8 +86,32 @@ export function waitForAbsent(
   const [{ server }] = first.servers;
   const awaitsIpv4 = first.family === 'AAAA' && candidates.some((each) => each.family === 'A' && isUnchecked(each));
   const mayFollow = named.length > 0 ? server.source === 'agent' : awaitsIpv4 || regionOfWildcard(state, group) !== undefined;
-  if (!mayFollow || !isUndecided(state, group, memory)) return undefined;
+  const awaitsAgents = isOfAgent(first) && ignoresArrival(state);
+  if (!(mayFollow || awaitsAgents) || !isUndecided(state, group, memory)) return undefined;
   const [takeoverSince = state.at] = families.flatMap((family) => memory.takeoverSince[family] ?? []);
-  const dueAt = takeoverSince + takeoverMsOf(state, server);
+  const dueAt = takeoverSince + (mayFollow ? takeoverMsOf(state, server) : arrivalMs);
   return dueAt > state.at ? { takeoverSince, dueAt } : undefined;
+}
+
+/** After the wait for a first primary, the servers that agents added follow the others of their region, in the order of their addresses. */
+export function inFirstOrder(state: State, group: PrimaryGroup, { primary, takeoverSince }: PrimaryMemory): PrimaryGroup {
+  const { domain, families, candidates } = group;
+  const isFirst = families.every((family) => primary[family] === null) && families.some((family) => takeoverSince[family] !== null);
+  if (!isFirst || !ignoresArrival(state)) return group;
+  const placed = candidates.map((candidate) => ({
+    candidate,
+    region: domain.regions.indexOf(candidate.servers[0].server.region),
+    address: isOfAgent(candidate) ? addressBits(candidate.address).value : -1n,
+  }));
+  placed.sort((one, other) => one.region - other.region || Number(one.address - other.address));
+  return { ...group, candidates: placed.map(({ candidate }) => candidate) };
+}
+
+function isOfAgent({ servers: [{ server }] }: Candidate): boolean {
+  return server.source === 'agent';
+}
+
+/** Releases before 0.4 took the first server that was healthy, and a replay of their logs must not give a name another primary. */
+function ignoresArrival({ version }: State): boolean {
+  return version !== undefined && /^\d/.test(version) && !isOlderThan(version, '0.4');
 }

@@ -13,7 +13,7 @@ import { regionsWithIpv4 } from '../routing/available-regions.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
-import { type PrimaryGroup, type PrimaryMemory, waitForAbsent, withInheritedPrimary } from './absent-primary.ts';
+import { inFirstOrder, type PrimaryGroup, type PrimaryMemory, waitForAbsent, withInheritedPrimary } from './absent-primary.ts';
 import { type Family, families, otherFamily } from './address-family.ts';
 import type { Candidate } from './candidate-tiers.ts';
 import { areFamiliesIndependent } from './family-groups.ts';
@@ -52,7 +52,7 @@ export function determinePrimaries(
     if (!hasOnePrimary(domain)) return determineGroup(state, group, before ?? noMemory);
     const memory = withInheritedPrimary(state, group, before ?? noMemory);
     const wait = waitForAbsent(state, group, memory);
-    if (wait === undefined) return determineGroup(state, group, memory);
+    if (wait === undefined) return determineGroup(state, inFirstOrder(state, group, memory), memory);
     return { A: { primary: memory.primary.A, ...wait }, AAAA: { primary: memory.primary.AAAA, ...wait } };
   };
   const areIndependent = areFamiliesIndependent((state.configuration as ActiveConfiguration).configuration, domain);

@@ -98,6 +98,30 @@ describe('at a first start', () => {
     assert.deepEqual(published([name({}, [a, ...inUs(b, b6)])], at(10, ...up(b6, b)), at(20, ...up(a))), [a]));
 });
 
+describe('the first primary among servers that agents add', () => {
+  const started = (version: string) => at(1, { type: 'node.started', data: { version, configuration: '0'.repeat(64) } });
+  const added = (now: number, address: string, region = 'eu') => at(now, registered(address, { source: 'agent', region }), ...up(address));
+  const empty = [name({ regions: ['eu', 'us'] }), at(0, deregistered(a), deregistered(b))];
+  const first = (...moments: given.Moment[]) => published([...empty, started('0.4.0')], ...moments, at(200_000));
+  const [nine, ten] = ['192.0.2.9', '192.0.2.10'];
+
+  it('is in the first region, whichever arrives first', () => {
+    assert.deepEqual(first(added(10, b, 'us'), added(2_900, a)), ['', a]);
+    assert.deepEqual(first(added(10, a), added(20, b, 'us')), ['', a]);
+  });
+  it('has the lowest address of its region', () => {
+    assert.deepEqual(first(added(10, ten), added(20, nine)), ['', nine]);
+    assert.deepEqual(first(added(10, nine), added(20, ten)), ['', nine]);
+  });
+  it('is not answered before its check, and is awaited', () =>
+    assert.deepEqual(first(added(10, ten), at(20, registered(nine, { source: 'agent' })), at(9_000, ...up(nine))), ['', nine]));
+  it('stays when an earlier server arrives after the wait', () => assert.deepEqual(first(added(10, b, 'us'), added(3_100, a)), ['', b]));
+  it('stays the one that an earlier release selected', () => {
+    const upgraded = { ...started('0.4.0'), at: at(9_000).at };
+    assert.deepEqual(published([...empty, started('0.3.0')], added(10, b, 'us'), added(20, a), upgraded, at(200_000)), ['', b]);
+  });
+});
+
 describe('a primary with an agent', () => {
   const beat = (agent: string, sequence: number) => given.received(given.heartbeat(sequence, { agent }));
   const agents = [
