@@ -8,6 +8,7 @@ import type { z } from 'zod';
 import { type Command, type CommandEnvelope, isRejection, type Rejection, type Sender } from '../commands/command.ts';
 import { zoneWarnings } from '../commands/configuration/zone-warnings.ts';
 import { movedPrimaries, type NotedPrimaries, notePrimaries } from '../commands/primaries/moved-primaries.ts';
+import { agentWarnings } from '../commands/servers/agent-warnings.ts';
 import { shiftWarnings } from '../commands/traffic-moves/shift-warnings.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
@@ -64,6 +65,7 @@ export async function executeChange(
   await sharing.caughtUp;
   const before = { ...engine.state };
   const primaries = primariesBefore(envelope.command, engine);
+  const ofAgent = agentWarnings(envelope.command, engine.state);
   const reason = reasonText.safeParse(Object(request.body).reason ?? Object(request.query).reason).data;
   const outcome = await executeCommand(engine, { ...envelope, origin: sharing.origin, ...(reason !== undefined && { reason }) });
   const recorded = changesIn(outcome.events.at(-1)).find(
@@ -77,7 +79,7 @@ export async function executeChange(
   const change = recorded && {
     id: recorded.id,
     overwatches: [...(await sharing.confirm(recorded))],
-    ...encodeZoneWarnings([...shiftWarnings(outcome.events, engine.state), ...warnings]),
+    ...encodeZoneWarnings([...ofAgent, ...shiftWarnings(outcome.events, engine.state), ...warnings]),
     ...moved,
     ...(trial && { trial: [...trial] }),
   };
@@ -127,7 +129,11 @@ export async function executeBoundedDryRun(
   const readiness = (await previewReadiness?.(outcome.newEvents)) ?? [];
   const dryRun = {
     events: outcome.newEvents.map(({ type, data, cause }) => ({ type, data, ...(cause !== undefined && { cause }) })),
-    ...encodeZoneWarnings([...shiftWarnings(outcome.newEvents, engine.state), ...warnings]),
+    ...encodeZoneWarnings([
+      ...agentWarnings(envelope.command, engine.state),
+      ...shiftWarnings(outcome.newEvents, engine.state),
+      ...warnings,
+    ]),
     ...encodeMovedPrimaries(movedPrimaries(primariesBefore(envelope.command, engine), engine.state, outcome.newEvents)),
     changes: changes.map(encodeChange),
     ...(shift !== undefined && {

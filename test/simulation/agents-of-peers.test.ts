@@ -84,6 +84,17 @@ test('tests the address of an agent again that enrolled from another source', as
   await answers('ns1', 'web1', foreign);
 });
 
+test('warns that an agent restores a server that it added', async () => {
+  const warningOf = async (verb: string, host: HostName, flags: string) =>
+    (await attempt('ns1', `servers ${verb} ${service} ${addresses[host]}:80 ${flags} --api http://127.0.0.1:8080`)).stderr;
+  for (const flags of ['--dry-run', '']) {
+    assert.match(await warningOf('set', 'web1', `--weight 7 ${flags}`), /agent web1 added .* restores the weight; .*opengslb drain/);
+    assert.match(await warningOf('remove', 'web1', flags), /agent web1 added .* restores the server/);
+  }
+  assert.equal(await warningOf('set', foreign, '--weight 7 --dry-run'), '');
+  await answers('ns1', 'web1', foreign);
+});
+
 test('fails a cordon that leaves a server with a rejected claim in DNS', async () => {
   const { code, stderr } = await attempt('ns1', 'agents cordon web1 --reason test');
   assert.equal(code, 1);

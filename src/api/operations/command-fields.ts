@@ -50,6 +50,7 @@ export const zoneWarningFields = {
           'ended-shift',
           'lost-family',
           'two-primaries',
+          'agent-server',
         ]),
         name: z.string(),
         message: z.string(),
@@ -58,7 +59,7 @@ export const zoneWarningFields = {
       }),
     )
     .optional()
-    .describe('Effects on zones and shifts that may be unintended: the first 50, gravest first. Omitted: there are none.'),
+    .describe('Effects on zones, shifts and servers that may be unintended: the first 50, gravest first. Omitted: there are none.'),
   zone_warnings_omitted: z.int().optional().describe('The number of further ones.'),
 };
 

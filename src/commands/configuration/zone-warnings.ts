@@ -31,8 +31,8 @@ import { mailFindings } from './mail-findings.ts';
 import { danglingCnames, delegations, emptiedZones, hiddenWildcards, removedNames, strayAddresses } from './name-findings.ts';
 
 export interface ZoneWarning extends Pick<Finding, 'name' | 'message' | 'remedy' | 'isGuarded'> {
-  /** The others are about shifts: `traffic-moves/shift-warnings.ts`. */
-  readonly kind: Finding['kind'] | 'ended-shift' | 'lost-family' | 'two-primaries';
+  /** The others are from `traffic-moves/shift-warnings.ts` and `servers/agent-warnings.ts`. */
+  readonly kind: Finding['kind'] | 'ended-shift' | 'lost-family' | 'two-primaries' | 'agent-server';
   /** The recent queries that this node answered with addresses. null: unknown. */
   readonly queries: number | null;
 }
