@@ -113,5 +113,12 @@ export async function useCommandLine(site: Site, program: Program, node: NodeNam
     ['overrides list', /trial/],
     [`overrides clear ${app} 127.0.1.1`, /cleared/],
   ];
-  for (const [line, expected] of lines) assert.match(await site.run(program, `${line} ${only(site, node)}`), expected, line);
+  for (const [line, expected] of lines) {
+    const output = await site.run(program, `${line} ${only(site, node)}`).catch(async (error) => {
+      // A question about the past that gets no response may depend on these events.
+      const { stdout: events } = await site.attempt(program, `events tail --from 1 ${only(site, node)}`);
+      assert.fail(`${error.message}\n${site.output(node).slice(-4_000)}\n${events.slice(-4_000)}`);
+    });
+    assert.match(output, expected, line);
+  }
 }
