@@ -32,11 +32,13 @@ const peerReportsMs = 30_000;
 export function checkFallback(answer: Answer, memory: FallbackMemory, witnesses: Witnesses): void {
   const { name, view, answered } = answer;
   remember(answer, memory, witnesses);
-  const isLastHealthy = settingOf(name, (domain) => policyOf(witnesses.truth, domain)) === 'last_healthy';
+  const policy = settingOf(name, (domain) => policyOf(witnesses.truth, domain));
+  const isLastHealthy = policy === 'last_healthy';
   const listed = view.possible.filter(({ mayBeListed }) => mayBeListed);
   const hasNoneLeft = listed.length > 0 && listed.every((each) => each.failingMs > each.leavesMs && !each.mayBeUp);
   const isKnown = memory.servedAt > name.changedAt;
   if (isKnown && (isLastHealthy || name.isFrozen)) checkBlindness(answer, memory, hasNoneLeft, witnesses.truth);
+  if (hasNoneLeft && (policy === 'servfail' || policy === 'nodata') && !name.mayBeFrozen) checkNothingIsLeft(answer);
   if (!isLastHealthy || name.mayBeFrozen) return;
   checkNewServers(answer, memory, witnesses);
   for (const address of view.possible) {
@@ -68,6 +70,12 @@ function remember({ name, view, answered, usable }: Answer, memory: FallbackMemo
   if (view.possible.some(({ sight, mayBeListed }) => mayBeListed && sight !== 'fails'))
     memory.kept = usable.length + passing.length > 0 && view.possible.every(isSettled) ? passing : [];
   memory.kept = memory.kept.filter((text) => isUndisputed(addressIn(name, text) as Address, name, witnesses));
+}
+
+function checkNothingIsLeft({ view, answered, results }: Answer): void {
+  const failed = answered.find(({ mayBeListed }) => mayBeListed);
+  const reason = failed && `${failed.address} is answered${clientText(view)}, although it has failed for ${secondsText(failed.failingMs)}`;
+  results.check('failed-server-leaves', reason);
 }
 
 /** `latency`, `min_healthy_share` and shifts select by health itself, so their answers only must not become empty. */
