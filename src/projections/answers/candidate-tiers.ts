@@ -174,8 +174,10 @@ function isWorse(one: Standing, other: Standing): boolean {
   return (orderOf(one) - orderOf(other) || one.rank - other.rank) > 0;
 }
 
+/** An address of the tier `unknown` stays ahead of those that are drained on all ports, so that one answer does not mix both tiers. */
 function addressRank(servers: Candidate['servers']): number {
-  return servers.reduce((worst, { rank }) => Math.max(worst, rank), 0);
+  const worst = servers.reduce((most, { rank }) => Math.max(most, rank), 0);
+  return worst === ranks.unchecked && servers[0].tier === 'unknown' ? ranks.unknown : worst;
 }
 
 function candidatesOf(
