@@ -25,7 +25,7 @@ export interface NodeFaultsOptions extends Installation {
 }
 
 /** As `RestartSec=` of the units. */
-const restartDelayMs = 5_000;
+const restartDelayMs = 2_000;
 
 export function createNodeFaults({ world, overwatches, agents, judge, findings, arePeers }: NodeFaultsOptions): NodeFaults {
   const { ledger } = judge;

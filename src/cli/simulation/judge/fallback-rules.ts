@@ -2,6 +2,7 @@
  * The laws for an overwatch on which no server of a name passes: 3, and what 2 requires then. They compare the answer with the one from
  * before, so each answer has a memory. A change that people asked for clears it.
  */
+import { durationMs } from '../../../base/values/duration.ts';
 import type { Address } from './addresses.ts';
 import type { Answer } from './answer-rules.ts';
 import { addressIn, clientText, type SeenName, secondsText, settingOf, settlesMs } from './names.ts';
@@ -86,7 +87,8 @@ function checkBlindness({ name, view, results }: Answer, { kept }: FallbackMemor
   if (!hasNoneLeft || kept.length === 0 || name.mayBeShifted || selectsByHealth !== false) return;
   const blindMs = Math.min(...kept.map((text) => (addressIn(name, text) as Address).failingMs));
   const hasAgent = kept.some((text) => addressIn(name, text)?.agent !== undefined);
-  if (hasAgent && blindMs > 60_000) results.reach('blind for longer than stale.remove_after');
+  const removeAfterMs = durationMs(truth.configuration.overwatch.stale.remove_after);
+  if (hasAgent && blindMs > removeAfterMs) results.reach('blind for longer than stale.remove_after');
   if (name.isFrozen) results.reach('blind under a freeze');
   if ((truth.runningSince(name.overwatch) ?? 0) >= name.now - blindMs) results.reach('restart while blind');
   const lost = kept.find((text) => !view.answered.includes(text));
