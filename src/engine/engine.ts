@@ -63,6 +63,8 @@ export interface Engine {
   observeResults(results: readonly NewEventOf<'validation.recorded'>[], holdMs: number): void;
   /** Queues the held results. */
   flush(): void;
+  /** Resolves when the log has synced each event that has its time by now, so that readers see it; or when the disk fails. */
+  sync(): Promise<void>;
   /**
    * Executes a command. Resolves when its events are synced and applied, or with a rejection. With `mayBuffer` its
    * events are buffered while the disk fails, like observations. The caller acknowledges none as stored while there is a `logError`.
@@ -130,6 +132,14 @@ export function createEngine(
     return new Promise((resolve, reject) => loop.runBetweenTurns(() => runInSlices(time, steps, 1).then(resolve, reject)));
   }
 
+  async function sync(): Promise<void> {
+    if (!loop.isRunning() || disk.error !== undefined) return;
+    return new Promise((resolve) => {
+      loop.runBetweenTurns(() => world.log.sync().finally(resolve));
+      loop.wake();
+    });
+  }
+
   return {
     state,
     get dropped() {
@@ -159,6 +169,7 @@ export function createEngine(
       if (!isRepeated && disk.error === undefined) observations.markChanging(results[0]?.data.service ?? '');
     },
     flush,
+    sync,
     execute: (envelope, { mayBuffer = false } = {}) => trials.execute(envelope, (tried) => execute(tried, mayBuffer)),
     dryRun: (envelope, changesMax = Number.POSITIVE_INFINITY) =>
       trials.dryRun(envelope, (tried) => examine(tried.command, dryRunInSteps(tried, state, world.recentQueries, changesMax))),

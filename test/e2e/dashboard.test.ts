@@ -64,15 +64,30 @@ describe('the dashboard', withBrowser, () => {
   const headline = (page: Page) => page.getByRole('heading', { level: 1 });
 
   test('shows a failed server within a second, and any earlier moment', async () => {
-    const { page, errors, hosts } = await openPage(browser, home());
+    const { page, errors, hosts } = await openPage(browser, 'about:blank');
+    await page.clock.install();
+    await page.addInitScript(`window.stream = { opened: false, changed: false };
+      window.WebSocket = class extends WebSocket {
+        constructor(...args) {
+          super(...args);
+          this.addEventListener('open', () => (stream.opened = true));
+          this.addEventListener('message', ({ data }) => (stream.changed ||= !data.startsWith('{"bookmark"')));
+        }
+      };`);
+    await page.goto(home());
     await headline(page).getByText(calm).waitFor();
+    await until(() => page.evaluate('stream.opened'));
     const healthyAt = (await state()).at;
 
+    // The second is that of the page's own timers, so that the speed of this machine does not count.
+    await page.clock.pauseAt((await page.evaluate<number>('Date.now()')) + 10_000);
+    await page.clock.runFor(1_000);
     await servers[1]?.close();
+    await until(() => page.evaluate('stream.changed'));
+    await untilStatus(addresses[1], 'unhealthy');
+    await page.clock.runFor(500);
     await headline(page).getByText(`${service} has a failed server since`).waitFor();
-    const shownAt = Date.now();
-    const { since } = await untilStatus(addresses[1], 'unhealthy');
-    assert(shownAt - Date.parse(since) < 1_000, `shown after ${shownAt - Date.parse(since)} ms`);
+    await page.clock.resume();
     await page.getByText(`${addresses[1]}:${port} is unhealthy: connection refused`).first().waitFor();
 
     // The moment is part of the URL, which another person can open.

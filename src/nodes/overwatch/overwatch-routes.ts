@@ -79,11 +79,16 @@ const subjects = [
 
 export function overwatchRoutes({ history, problems, ...sources }: OverwatchSources): Routes {
   return (api, shared) => {
-    const { scans } = shared;
+    const { scans, engine } = shared;
     const context: OverwatchContext = {
       ...shared,
       ...sources,
-      history: (identity, socket, ask) => scans.run(identity, socket, (pause) => ask(history.queries(pause))),
+      history: (identity, socket, ask) =>
+        scans.run(identity, socket, async (pause) => {
+          // The history reads only synced events, and a question about now would miss the newest.
+          await engine.sync();
+          return ask(history.queries(pause));
+        }),
     };
     for (const register of subjects) register(api, context);
     problemRoutes(api, context, problems);

@@ -17,6 +17,8 @@ import { SettingError } from '../../../history/what-if/policy-settings.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 
 const hourMs = 3_600_000;
+/** The next timeline of a client begins after the last millisecond of this one, so that millisecond must have ended. */
+const closingMs = 2;
 
 export function historyRoutes(api: Api, context: OverwatchContext): void {
   const { engine, history, generatedAt } = context;
@@ -58,6 +60,7 @@ export function historyRoutes(api: Api, context: OverwatchContext): void {
   serve(api, getTimeline, async (request) => {
     const { from, to, service, limit } = request.query;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);
+    await context.host.time.sleep(closingMs);
     const target = service && engine.state.configuration?.aliases.get(service);
     const timeline = await history(identityOf(request), request.socket, async (past) => {
       const own = await past.timeline(first, last, { service, entriesMax: limit });

@@ -234,3 +234,21 @@ describe('routes about the past', () => {
     assert.equal((await get<PastTimeline>('/timeline?to=03:13:30')).entries.length, 1);
   });
 });
+
+it('includes a change that is not synced yet in a timeline that ends now', async (t) => {
+  const health_check = { failure_threshold: 1, success_threshold: 1 };
+  const running = await runApi(t, { configuration: oneDomain([a, b].map((address) => ({ address, health_check }))) });
+  const { engine, clock, log } = running;
+  engine.observe(checked(a, 'ok'), checked(b, 'ok'));
+  await until(() => engine.state.position === 5, { pause: 0 });
+  await clock.moveTo(start + 60_000);
+  engine.observe(checked(a, 'failed', { error: 'connection refused' }));
+  await until(() => engine.state.position === 6, { pause: 0 });
+  assert.equal(log.synced.position, 5);
+
+  const { entries, to } = (await running.ask<PastTimeline>('GET', '/timeline?from=-30s')).body;
+  assert.deepEqual(
+    entries.map(({ kind, at }) => [kind, at]),
+    [['answer', to]],
+  );
+});
