@@ -37,6 +37,12 @@ const withRcode =
 
 const withOneAddress: Sabotage = (overwatch) => changeDns(overwatch, (responses) => responses.slice(0, 1));
 
+/** The address 10.0.0.1 becomes 10.0.0.2, under the old signature. */
+const withForgedAddress: Sabotage = (overwatch) =>
+  changeDns(overwatch, (responses) =>
+    responses.map((each) => Buffer.from(each.toString('hex').replace('00040a000001', '00040a000002'), 'hex')),
+  );
+
 /** The state changes without an event. */
 const corrupt: Sabotage = ({ state }) => Object.assign(state().health.get(service).get('10.0.0.2:80'), { status: 'unhealthy' });
 
@@ -58,6 +64,7 @@ const cases: readonly (readonly [guarantee: string, scenario: object, atSeconds:
   ['failed-server-leaves', { steps: [down] }, 5, freeze],
   ['blindness-keeps-answers', { steps: [blind] }, 60, withOneAddress],
   ['existing-name-is-not-denied', {}, 30, withRcode(3)],
+  ['answer-validates', {}, 30, withForgedAddress],
   ['person-decides', { steps: [run('20s', `overrides set ${service} 10.0.0.1 down --reason test`)] }, 5, freeze],
   ['drain-arrives', { agents, steps: [{ at: '20s', drain: 'web-1' }] }, 10, freeze],
   ['last-file-holds', { steps: [{ at: '20s', apply: { node: 'ow-1', ttl: 9 } }] }, 5, freeze],

@@ -1,6 +1,7 @@
 /** The search for broken laws: `opengslb simulate --scenario random` for seed after seed, with one process for each core. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { guarantees, rareStates } from '../../../src/cli/simulation/judge/laws.ts';
 
@@ -18,8 +19,9 @@ function nextResult(worker: ChildProcess): Promise<{ violations: string[]; reach
   });
 }
 
+/** A simulation makes much garbage, which a larger young generation collects less often. */
 async function startWorker(): Promise<ChildProcess> {
-  const worker = fork(new URL('./worker.ts', import.meta.url));
+  const worker = fork(new URL('./worker.ts', import.meta.url), { execArgv: [...process.execArgv, '--max-semi-space-size=64'] });
   await nextResult(worker);
   assert(worker.connected, 'a process of the search starts');
   return worker;
@@ -29,6 +31,7 @@ export async function searchLaws({ firstSeed, seeds, seconds, onStep }) {
   const until = Date.now() + 1_000 * seconds;
   const counts = Object.fromEntries([...rareStates, ...Object.keys(guarantees)].map((state) => [state, 0]));
   const failed: number[] = [];
+  const rows = new Map<string, boolean>();
   let played = 0;
 
   async function work(): Promise<void> {
@@ -43,13 +46,18 @@ export async function searchLaws({ firstSeed, seeds, seconds, onStep }) {
       if (violations.length > 0) onStep(`opengslb simulate --scenario random --seed ${seed}\n${violations.join('\n')}`);
       if (worker.exitCode !== null || worker.signalCode !== null) worker = await startWorker();
     }
+    worker.send('rows');
+    const [own] = await once(worker, 'message');
+    for (const [row, hasRun] of Object.entries(own)) rows.set(row, rows.get(row) || hasRun);
     worker.kill();
   }
 
   await Promise.all(Array.from({ length: availableParallelism() }, work));
   onStep(`seeds that reached each state, of ${played}: ${JSON.stringify(counts)}`);
+  const missedRows = [...rows.keys()].filter((row) => !rows.get(row));
+  onStep([`${rows.size - missedRows.length} of ${rows.size} rows of truth tables were reached`, ...missedRows].join('\n  not: '));
   assert.deepEqual(failed, [], 'seeds that break a law');
-  const missed = Object.keys(counts).filter((state) => counts[state] === 0);
-  if (played >= longRunSeeds) assert.deepEqual(missed, [], 'states that no seed has reached');
+  const missed = [...Object.keys(counts).filter((state) => counts[state] === 0), ...missedRows];
+  if (played >= longRunSeeds) assert.deepEqual(missed, [], 'states and rows that no seed has reached');
   return { seeds: played };
 }

@@ -1,14 +1,18 @@
 /** A process of the search for broken laws. It simulates each seed that it receives with the built program, and sends the result. */
-import { runCommandLine } from '../../../dist/cli/command-line.js';
-import { readScenario } from '../../../dist/cli/simulation/read-scenario.js';
-import { violationText } from '../../../dist/cli/simulation/report-text.js';
-import { randomScenario } from '../../../dist/cli/simulation/search/random-scenario.js';
-import { simulate } from '../../../dist/cli/simulation/simulation.js';
+import { countRows } from './rows.ts';
+
+const takeRows = await countRows();
+const { runCommandLine } = await import('../../../dist/cli/command-line.js');
+const { readScenario } = await import('../../../dist/cli/simulation/read-scenario.js');
+const { violationText } = await import('../../../dist/cli/simulation/report-text.js');
+const { randomScenario } = await import('../../../dist/cli/simulation/search/random-scenario.js');
+const { simulate } = await import('../../../dist/cli/simulation/simulation.js');
 
 const { scenario } = readScenario('random');
 
-process.on('message', async (seed: number) => {
-  const { violations, from, reached } = await simulate({ ...randomScenario(scenario, undefined, seed), commandLine: runCommandLine });
+process.on('message', async (request: number | 'rows') => {
+  if (request === 'rows') return process.send?.(await takeRows());
+  const { violations, from, reached } = await simulate({ ...randomScenario(scenario, undefined, request), commandLine: runCommandLine });
   process.send?.({ violations: violations.map((violation) => violationText(violation, from)), reached: [...reached] });
 });
 process.send?.('ready');

@@ -19,6 +19,7 @@ import { checkPrimary, newPrimaryMemory } from './primary-rules.ts';
 import { checkPublished, isZoneWritten } from './published-rules.ts';
 import { followRequests, type RunningCommand } from './requests.ts';
 import { type Ask, createAsker } from './responses.ts';
+import { createSignatureCheck } from './signature-rules.ts';
 import { type AppliedFile, editsOfConfiguration } from './subjects.ts';
 import { createLasting, type Truth, watchLinks } from './truth.ts';
 import { checkKeys, checkRecords } from './zone-rules.ts';
@@ -64,6 +65,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const requests = followRequests(truth, ledger);
   const lights = createLights(truth, links, findings);
   const advice = createAdvice(truth, findings);
+  const checkSignatures = createSignatureCheck(truth);
   const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched()]));
   const recovering = new Set<string>();
   /** DNS answers a name behind proxies with those. */
@@ -138,6 +140,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
         for (const name of all) {
           const others = all.filter((other) => other !== name);
           checkName(name, others, isWritten);
+          checkSignatures(name, serving.get(name.overwatch) as Ask, findings.resultsOf(name.overwatch, name.service));
         }
       }
       const context = { truth, ledger, links, lasting, findings, serving };

@@ -30,6 +30,7 @@ export const guarantees = {
   'primaries-agree': 4,
   'existing-name-is-not-denied': 5,
   'signing-key-is-published': 5,
+  'answer-validates': 5,
   'person-decides': 6,
   'drain-arrives': 6,
   'last-file-holds': 6,

@@ -1,8 +1,9 @@
 /** The DNS responses of an overwatch. They follow from its answer table and the selection alone (I7), so the judge asks again only after an update. */
 import { DNSSEC_OK, encode, type Packet, type RecordType } from 'dns-packet';
 import { getOrCreate } from '../../../base/maps.ts';
-import { decodeQueryResult } from '../../../dns/resolution/query-server.ts';
+import { type DnsResponse, decodeQueryResult } from '../../../dns/resolution/query-server.ts';
 import type { DnsProbe } from '../world/simulated-dns-workers.ts';
+import type { PublicKey } from './dnssec-validator.ts';
 
 /** What the responses to one question contain, over all selections. */
 export interface Responses {
@@ -14,6 +15,8 @@ export interface Responses {
   readonly hasCname: boolean;
   /** The tags of the keys that have signed them. */
   readonly signers: readonly string[];
+  /** The distinct packets, as Latin-1. */
+  readonly packets: readonly string[];
 }
 
 export type Ask = (name: string, type: RecordType, client: string, selections: number) => Responses;
@@ -36,8 +39,8 @@ function queryFor(name: string, type: RecordType): Buffer {
 }
 
 function summarize(type: RecordType, packets: readonly Buffer[]): Responses {
-  const distinct = [...new Map(packets.map((packet) => [packet.toString('latin1'), packet])).values()];
-  const responses = distinct.map(decodeQueryResult).flatMap((result) => ('failure' in result ? [] : [result]));
+  const distinct = [...new Set(packets.map((packet) => packet.toString('latin1')))];
+  const responses = distinct.flatMap(decoded);
   const records = responses.flatMap(({ answers }) => answers);
   const own = records.filter((record) => record.type === type);
   const texts = own.map((record) => (record.type === 'DNSKEY' ? tagOfKey(record.data) : String('data' in record && record.data)));
@@ -47,7 +50,18 @@ function summarize(type: RecordType, packets: readonly Buffer[]): Responses {
     ttlSeconds: own.flatMap((record) => ('ttl' in record ? [record.ttl] : []))[0],
     hasCname: records.some((record) => record.type === 'CNAME'),
     signers: [...new Set(records.flatMap((record) => (record.type === 'RRSIG' ? [String(record.data.keyTag)] : [])))],
+    packets: distinct,
   };
+}
+
+function decoded(packet: string): readonly DnsResponse[] {
+  const result = decodeQueryResult(Buffer.from(packet, 'latin1'));
+  return 'failure' in result ? [] : [result];
+}
+
+export function keysIn({ packets }: Responses): readonly PublicKey[] {
+  const records = packets.flatMap(decoded).flatMap(({ answers }) => answers);
+  return records.flatMap((record) => (record.type === 'DNSKEY' ? { ...record.data, keyTag: Number(tagOfKey(record.data)) } : []));
 }
 
 /** RFC 4034, appendix B. */

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decode } from 'dns-packet';
 import { runSteps } from '../../../../../src/base/steps.ts';
+import { validated } from '../../../../../src/cli/simulation/judge/dnssec-validator.ts';
 import type { ZoneSigningSource } from '../../../../../src/dns/authority/records-at.ts';
 import { types } from '../../../../../src/dns/protocol/codes.ts';
 import { anchorsOf, signedZones } from '../../../../support/dnssec-keys.ts';
-import { validated } from '../../../../support/dnssec-validator.ts';
 import { pairOver } from '../../../../support/table-beside-reference.ts';
 import { asker, demoTable, query, serviceAnswer } from '../../authority/demo.ts';
 

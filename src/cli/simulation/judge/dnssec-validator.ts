@@ -1,12 +1,19 @@
 /**
- * A validator of DNSSEC replies, as a resolver has one: it knows the keys of zones and believes nothing else (RFC 4035
- * section 5). Written from the records as dns-packet reads them, without a line of what it tests.
+ * Validates DNSSEC responses as a resolver does, from the keys of their zones (RFC 4035 section 5). It reads the records with dns-packet,
+ * and shares no code with the signer.
  */
 import { createPublicKey, verify } from 'node:crypto';
 import { type Answer, decode, encode, type Question } from 'dns-packet';
 
-/** Public keys by zone: algorithm and the two numbers. */
-export type Anchors = ReadonlyMap<string, readonly { readonly algorithm: number; readonly keyTag: number; readonly key: Uint8Array }[]>;
+export interface PublicKey {
+  readonly algorithm: number;
+  readonly keyTag: number;
+  /** The two coordinates of its point. */
+  readonly key: Uint8Array;
+}
+
+/** By zone. */
+export type Anchors = ReadonlyMap<string, readonly PublicKey[]>;
 
 type ValidationResult = 'answer' | 'nodata' | 'nxdomain' | 'referral' | 'signed referral';
 interface Rrsig {
@@ -33,12 +40,11 @@ interface Signed {
   readonly isExpanded: boolean;
 }
 
-class Bogus extends Error {}
 const bogus = (why: string): never => {
-  throw new Bogus(why);
+  throw new Error(why);
 };
 
-/** What a reply proves about its question. Throws a sentence where it proves nothing. `at`: milliseconds. */
+/** Returns what a response proves about its question, or throws with the reason why it is bogus. `at` is in milliseconds. */
 export function validated(packet: Buffer, anchors: Anchors, at: number): ValidationResult {
   const reply = decode(packet) as ReturnType<typeof decode> & { readonly rcode: string };
   const question = reply.questions?.[0] as Question;
@@ -51,7 +57,7 @@ export function validated(packet: Buffer, anchors: Anchors, at: number): Validat
     if (isExpanded && !nsecs.some((nsec) => isBetween(nsec, name))) bogus(`nothing shows that ${name} only exists by a wildcard`);
   }
 
-  // Behind aliases the proof is about the last target.
+  // After aliases, the proof is about the last target.
   let name = question.name.toLowerCase();
   for (const record of answer) {
     const isFollowed = question.type !== 'CNAME' && (question.type as string) !== 'ANY';
@@ -63,7 +69,8 @@ export function validated(packet: Buffer, anchors: Anchors, at: number): Validat
   const cut = authority.find((record) => (record.type as string) === 'NS')?.name.toLowerCase();
   if (cut !== undefined) return referral(cut, signed, nsecs);
   if (!signed.some((rrset) => rrset.type === 'SOA')) {
-    return reply.rcode === 'NOERROR' && isLoop(name, answer) ? 'answer' : bogus('a denial without a signed SOA');
+    const isElsewhere = answer.length > 0 && ![...anchors.keys()].some((zone) => name === zone || isBelow(name, zone));
+    return reply.rcode === 'NOERROR' && (isElsewhere || isLoop(name, answer)) ? 'answer' : bogus('a denial without a signed SOA');
   }
   if (reply.rcode === 'NXDOMAIN') return nameIsDenied(name, nsecs);
   return typeIsDenied(name, type, nsecs);
@@ -171,7 +178,7 @@ function verifyWith(key: Uint8Array, algorithm: number, data: Buffer, signature:
 }
 
 /** Without the `*` of a wildcard (RFC 4034 section 3.1.3). */
-const labelsOf = (name: string) => name.split('.').length - (name.startsWith('*.') ? 1 : 0);
+const labelsOf = (name: string): number => name.split('.').length - (name.startsWith('*.') ? 1 : 0);
 
 /** RFC 4034 section 3.1.8.1; with fewer labels, the owner was a wildcard (RFC 4035 section 5.3.2). */
 function signedBytes(signature: Rrsig, records: readonly Answer[]): Buffer {

@@ -1,0 +1,38 @@
+/** Law 5 for a resolver that validates: each answer and each denial in a signed zone is proven by the keys that its overwatch publishes. */
+import { getOrCreate } from '../../../base/maps.ts';
+import { type Anchors, validated } from './dnssec-validator.ts';
+import type { Results } from './laws.ts';
+import type { SeenName } from './names.ts';
+import { type Ask, keysIn } from './responses.ts';
+import type { Truth } from './truth.ts';
+
+export type SignatureCheck = (name: SeenName, ask: Ask, results: Results) => void;
+
+export function createSignatureCheck({ configuration, now }: Truth): SignatureCheck {
+  const zones = configuration.dns.zones.map(({ name }) => name).sort((one, other) => other.length - one.length);
+  /** By zone and key tags. A verification takes as long as a simulated second, so each packet gets one. */
+  const verified = new Map<string, Set<string>>();
+
+  return ({ service, views }, ask, results) => {
+    const zone = zones.find((name) => `.${service}`.endsWith(`.${name}`));
+    const keys = zone === undefined ? undefined : ask(zone, 'DNSKEY', '198.19.0.1', 1);
+    if (zone === undefined || keys === undefined || keys.data.length === 0) return;
+    const known = getOrCreate(verified, `${zone} ${keys.data.join()}`, () => new Set());
+    const all = [keys, ...views.flatMap(({ responses }) => [responses.A, responses.AAAA])];
+    for (const packet of all.flatMap(({ rcode, packets }) => (rcode === 'NOERROR' || rcode === 'NXDOMAIN' ? packets : []))) {
+      if (known.has(packet)) continue;
+      const fault = faultOf(packet, new Map([[zone, keysIn(keys)]]), now());
+      if (fault === undefined) known.add(packet);
+      results.check('answer-validates', fault && `a validating resolver rejects its response: ${fault}`);
+    }
+  };
+}
+
+function faultOf(packet: string, anchors: Anchors, at: number): string | undefined {
+  try {
+    validated(Buffer.from(packet, 'latin1'), anchors, at);
+    return undefined;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * Counts which rows of the truth tables of an answer a search has reached. The code below a table keeps its order and returns once for
+ * each row, so a row is a `return` statement of the built program, and V8's coverage tells whether it ran.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { Session } from 'node:inspector/promises';
+
+const folder = new URL('../../../dist/projections/answers/', import.meta.url);
+/** A line of a comment that has columns. */
+const tableRow = /^\s*\* {5}\S.* {2}\S/m;
+
+function rowsOf(file: string) {
+  const text = readFileSync(new URL(file, folder), 'utf8');
+  if (!tableRow.test(text)) return [];
+  return Array.from(text.matchAll(/(?<=^ *)return\b.*/gm), ({ 0: statement, index }) => {
+    const before = text.slice(0, index);
+    const name = Array.from(before.matchAll(/^(?:export )?(?:function\*? |const )(\w+)/gm)).at(-1)?.[1];
+    const line = before.split('\n').at(-2)?.trim() ?? '';
+    return { file, index, name: `${file} ${name}: ${/^(if|case|default)\b/.test(line) ? line : statement}` };
+  });
+}
+
+/** Call it before the program is loaded. Returns a function that lists the rows, with whether each ran since its previous call. */
+export async function countRows(): Promise<() => Promise<Record<string, boolean>>> {
+  const rows = readdirSync(folder)
+    .filter((file) => file.endsWith('.js'))
+    .flatMap(rowsOf);
+  const session = new Session();
+  session.connect();
+  await session.post('Profiler.enable');
+  await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
+  return async () => {
+    const { result } = await session.post('Profiler.takePreciseCoverage');
+    const rangesOf = new Map(result.map(({ url, functions }) => [url, functions.flatMap(({ ranges }) => ranges)]));
+    // Ranges are nested, and the innermost comes last.
+    const hasRun = ({ file, index }) =>
+      rangesOf.get(new URL(file, folder).href)?.findLast(({ startOffset, endOffset }) => startOffset <= index && index < endOffset)?.count >
+      0;
+    return Object.fromEntries(rows.map((row) => [row.name, hasRun(row)]));
+  };
+}
