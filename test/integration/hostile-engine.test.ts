@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
+import { createEngineApi, type EngineContainer } from '../../src/cli/simulation/world/engine-api.ts';
 import { engineLimits } from '../../src/inputs/discovery/docker/engine-client.ts';
 import type { AgentSettings } from '../../src/nodes/agent/agent-settings.ts';
 import { openAgentContainers } from '../../src/nodes/agent/backends/agent-containers.ts';
@@ -28,15 +29,10 @@ async function agentWith(context: TestContext, containers: Readonly<Record<strin
   const socket = join(folder, 'engine.sock');
   let stream: ServerResponse | undefined;
   let current = containers;
-  const server = createServer(({ url = '' }, response) => {
-    if (current === null) return;
-    const [path = ''] = url.split('?');
-    const [, , id = ''] = path.split('/');
-    if (path === '/events') {
-      stream = response;
-      response.flushHeaders();
-    } else if (path === '/containers/json') response.end(JSON.stringify(Object.entries(current).map(([id, one]) => listed(id, one))));
-    else response.end(JSON.stringify(inspected(id, current[id] ?? {})));
+  const api = createEngineApi(() => Object.entries(current ?? {}).map(described));
+  const server = createServer((request, response) => {
+    if (request.url?.startsWith('/events')) stream = response;
+    if (current !== null) api.respond(request, response);
   }).listen(socket);
   await once(server, 'listening');
   const clock = virtualClock(0);
@@ -60,21 +56,21 @@ async function agentWith(context: TestContext, containers: Readonly<Record<strin
   });
   const change = (next: Readonly<Record<string, Described>>, id: string) => {
     current = next;
-    stream?.write(`${JSON.stringify({ Type: 'container', Action: 'start', Actor: { ID: id } })}\n`);
+    api.notify('start', id);
   };
   const services = () => found.backends().map(({ service }) => service);
   return { found, clock, messages, change, services, send: (line: string) => stream?.write(line) };
 }
 
-const labelsOf = (id: string, { labels = { 'opengslb.service': `${id}.example.com` } }: Described) => labels;
-const listed = (id: string, container: Described) => ({ Id: id, Labels: labelsOf(id, container) });
-const inspected = (id: string, container: Described) => ({
-  Id: id,
-  Name: `/${id}`,
-  State: { Status: container.state ?? 'running' },
-  Config: { Labels: labelsOf(id, container) },
-  NetworkSettings: { Ports: { '80/tcp': [{ HostIp: '', HostPort: container.hostPort ?? `80${id.length}` }] } },
-});
+function described([id, { labels, state = 'running', hostPort = `80${id.length}` }]: [string, Described]): EngineContainer {
+  return {
+    id,
+    name: id,
+    labels: labels ?? { 'opengslb.service': `${id}.example.com` },
+    state,
+    binding: { HostIp: '', HostPort: hostPort },
+  };
+}
 
 test('the agent starts while the engine hangs', async (context) => {
   const { found, clock, services } = await agentWith(context, null);

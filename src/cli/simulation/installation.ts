@@ -53,7 +53,7 @@ async function configure(world: World, setting: Setting, changed: Changed): Prom
     createScenarioOverwatch({ world, machine, changed, configuration: overwatchConfiguration(machine.name, setting, fingerprints) }),
   );
   const agents = scenario.agents.map((agent) =>
-    createScenarioAgent(addMachine(world, setting, agent.name), world.now, agentConfiguration(agent, setting)),
+    createScenarioAgent(world, addMachine(world, setting, agent.name), agent, agentConfiguration(agent, setting)),
   );
   await Promise.all(
     overwatches.map(async (overwatch, index) => {
@@ -95,14 +95,15 @@ async function initialise(world: World, setting: Setting, changed: Changed): Pro
   await succeed(first, ['apply', writeAppliedFile(first, appliedFileOf(wanted))]);
   for (const { cidr, region } of wanted.overwatch.geolocation.custom_mappings) await succeed(first, ['geo', 'set', cidr, region]);
   for (const machine of others) await addOverwatch(machine, ['join', await succeed(first, ['invite', 'overwatch'])]);
-  for (const { name, region, backends } of scenario.agents) {
+  for (const agent of scenario.agents) {
+    const { name, region, backends } = agent;
     const token = await succeed(first, [
       'invite',
       'agent',
       ...backends.flatMap(({ service, port }) => ['--service', `${service}:${port}`]),
     ]);
     const machine = addMachine(world, setting, name);
-    agents.push(createScenarioAgent(machine, world.now, await install(machine, ['join', token, '--region', region], 'agent.yaml')));
+    agents.push(createScenarioAgent(world, machine, agent, await install(machine, ['join', token, '--region', region], 'agent.yaml')));
     await world.finish((agents.at(-1) as ScenarioAgent).start());
   }
   await world.pass(joinedWithinMs);

@@ -158,3 +158,9 @@ export function agentConfiguration({ name, region, backends }: Scenario['agents'
     },
   });
 }
+
+/** The agent finds its backends in the containers that are published at this address. */
+export function withDiscovery(written: Configuration, address: string | undefined): Configuration {
+  const agent = { ...written.agent, backends: [], docker: {}, host: { ...written.agent?.host, private_address: address } };
+  return { ...written, agent: configurationSchema.parse({ mode: 'agent', agent }).agent };
+}

@@ -13,7 +13,7 @@ import { machine } from '../../platform/host/machine.ts';
 import { commandWords, knownCommands, readCommandLine } from './judge/commands.ts';
 import { clientsParty, leaseStoreParty, partyGroups, zoneParty } from './parties.ts';
 import { actionOf, anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
-import { serversOfStep, simulatedEndpointsOf } from './scenario-servers.ts';
+import { containersOfStep, serversOfStep, simulatedEndpointsOf } from './scenario-servers.ts';
 
 const shippedFolder = fileURLToPath(new URL('../../../config/scenarios/', import.meta.url));
 
@@ -78,13 +78,14 @@ function ownConfiguration(settings: object, tree: MapTree, report: (problem: Pro
   return data;
 }
 
-/** What `init` and `join` need. */
+/** What containers, `init` and `join` need. */
 function* installationProblems({ installation, agents, publish }: Scenario, { dns }: Configuration): Generator<readonly [Path, string]> {
+  for (const [index, { backends, containers }] of agents.entries())
+    if ((containers || installation === 'init') && new Set(backends.map(({ address }) => address)).size > 1)
+      yield [['agents', index], `an agent ${containers ? 'with containers' : 'of join'} has one address`];
   if (installation !== 'init') return;
   if (dns.zones.length !== 1) yield [['installation'], 'init needs a configuration with one zone in dns.zones'];
   if (publish !== undefined) yield [['publish'], 'needs "installation: file"'];
-  for (const [index, { backends }] of agents.entries())
-    if (new Set(backends.map(({ address }) => address)).size > 1) yield [['agents', index], 'an agent of join has one address'];
 }
 
 const noServers = {
@@ -127,6 +128,7 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
       if (command !== undefined && readCommandLine(commandWords(command)) === undefined)
         yield unknown(path, commandWords(command).slice(0, 2).join(' '), 'command for a scenario', knownCommands);
     if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
+    for (const problem of containerProblems(step, scenario)) yield { ...locationAt(tree, path), path: pathText(path), ...problem };
     const { mistyped_check: region = 'all' } = step;
     if (region !== 'all' && !regions.includes(region)) yield unknown(path, region, 'region', [...regions, 'all']);
     for (const node of overwatchesOf(step)) if (!overwatches.includes(node)) yield unknown(path, node, 'overwatch', overwatches);
@@ -134,6 +136,18 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
       if (!parties.includes(party) && serversOfStep(party, endpoints, undefined).length === 0)
         yield unknown(path, party, 'party', [...parties, ...addresses]);
   }
+}
+
+function* containerProblems(step: Step, { agents }: Scenario): Generator<Pick<Problem, 'value' | 'message' | 'remedy'>> {
+  const { engine_down: host, container_stopped: stopped, container_replaced: server = stopped } = step;
+  if (server !== undefined && agents.every((agent) => containersOfStep(server, agent).length === 0))
+    yield {
+      value: quoted(server),
+      message: 'unknown container',
+      remedy: 'use the address of a backend of an agent with "containers: true"',
+    };
+  if (host !== undefined && !agents.some(({ name, containers }) => name === host && containers))
+    yield { value: quoted(host), message: 'unknown host of containers', remedy: 'use the name of an agent with "containers: true"' };
 }
 
 function overwatchesOf(step: Step): readonly string[] {

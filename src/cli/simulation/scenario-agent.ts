@@ -4,20 +4,34 @@ import { type Agent, startAgent } from '../../nodes/agent/agent.ts';
 import type { AgentSettings } from '../../nodes/agent/agent-settings.ts';
 import { controlPath, requestAgentStatus } from '../../nodes/agent/control/control-socket.ts';
 import { silentLogger } from '../../platform/logger.ts';
+import { withDiscovery } from './node-configurations.ts';
 import { createNodeProcess, type ScenarioNode } from './node-process.ts';
+import type { Scenario } from './scenario.ts';
 import { version } from './scenario-overwatch.ts';
+import { type ContainerEngine, createContainerEngine } from './world/container-engine.ts';
 import type { Machine } from './world/machine.ts';
+import type { World } from './world/world.ts';
 
 export interface ScenarioAgent extends ScenarioNode {
+  /** Undefined: its backends are no containers. */
+  readonly engine: ContainerEngine | undefined;
   /** As `opengslb drain on` and `drain off`. Neither reaches an agent that does not run. */
   setDrained(isDrained: boolean): Promise<void>;
 }
 
 const leaveMs = 2_000;
 
-export function createScenarioAgent(machine: Machine, now: () => number, configuration: Configuration): ScenarioAgent {
+/** `written`: its configuration, which lists the backends. */
+export function createScenarioAgent(
+  world: World,
+  machine: Machine,
+  { backends, containers }: Scenario['agents'][number],
+  written: Configuration,
+): ScenarioAgent {
+  const engine = containers ? createContainerEngine(world, machine, backends) : undefined;
+  const configuration = containers ? withDiscovery(written, backends[0]?.address) : written;
   const options = { configuration, path: '/etc/opengslb/config.yaml', version, logger: silentLogger, environment: {} };
-  const child = createNodeProcess<Agent>(machine, now, {
+  const child = createNodeProcess<Agent>(machine, world.now, {
     start: async (io) => startAgent(options, await io.nodeHost()),
     stop: (agent) => agent.drain(new AbortController().signal).then(() => agent.stop(leaveMs)),
   });
@@ -28,6 +42,12 @@ export function createScenarioAgent(machine: Machine, now: () => number, configu
   } as const;
   return {
     ...child,
+    engine,
+    start() {
+      if (!machine.isOn()) machine.boot();
+      engine?.start();
+      return child.start();
+    },
     async setDrained(isDrained) {
       // An overlapping step may have ended the drain.
       if (!isDrained && child.node()?.status().drains.length === 0) return;

@@ -13,6 +13,12 @@ export function serversOfStep<E extends Endpoint>(text: string, endpoints: reado
   return endpoints.filter(({ address, port }) => text === address || text === endpointText(address, port));
 }
 
+/** One backend for each container that a step names by its address or `address:port`. */
+export function containersOfStep(text: string, { backends, containers }: Scenario['agents'][number]): readonly Endpoint[] {
+  const named = containers ? backends.filter(({ address, port }) => [address, endpointText(address, port)].includes(text)) : [];
+  return [...new Map(named.map((backend) => [backend.port, backend])).values()];
+}
+
 /** The servers of all services: those of the configuration, those that agents add, and the spare ones. */
 export function simulatedEndpointsOf(
   { regions }: Configuration,

@@ -35,6 +35,8 @@ export function truthOf({ world, scenario, overwatches, agents, zone, configurat
       if (node === overwatch || !nodeOf(node).hasProcess() || !nodeOf(overwatch).hasProcess()) return false;
       return isAgent(node) ? network.isOpen(node, overwatch, 'gossip') : arePeers && network.isOpen(node, overwatch, 'peers');
     },
+    isSilent: (agent, overwatch) => !nodeOf(agent).hasProcess() || !network.passes(agent, overwatch, 'gossip'),
+    containerOf: (agent, server) => agents.find(({ name }) => name === agent)?.engine?.statusOf(server),
     hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.fullSince() !== undefined),
     hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
     conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),

@@ -79,6 +79,12 @@ const faults = {
   clock_step: z.strictObject({ node, by: signedTime }).optional(),
   /** Updates of the published zone by this overwatch arrive at the end of the step. */
   late_updates: node.optional(),
+  /** The container at this address, or `address:port`, stops. It starts again at the end of the step. */
+  container_stopped: server.optional(),
+  /** A new container takes its place and its port, and has started at the end of the step. */
+  container_replaced: server.optional(),
+  /** The container engine on the host of the agent does not run. Its containers continue. */
+  engine_down: node.optional(),
 } as const;
 
 const requests = {
@@ -145,6 +151,8 @@ const agent = z.strictObject({
   region: z.string().min(1),
   /** The servers on its host. */
   backends: z.array(backend).min(1),
+  /** Whether they are containers, which the agent finds by their labels. Default: its configuration lists them. */
+  containers: z.boolean().optional(),
 });
 
 export const scenario = z.strictObject({

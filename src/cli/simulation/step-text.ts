@@ -54,6 +54,12 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       return `${step.drain}: ${text('drains its backends', 'ends the drain')}`;
     case 'late_updates':
       return `${step.late_updates}: ${text('updates of published records are delayed', 'delayed updates arrive')}`;
+    case 'container_stopped':
+      return `container at ${step.container_stopped}: ${text('stops', 'starts again')}`;
+    case 'container_replaced':
+      return `container at ${step.container_replaced}: ${text('is replaced', 'its successor has started')}`;
+    case 'engine_down':
+      return `${step.engine_down}: ${text('the container engine stops', 'the container engine starts again')}`;
     case 'mistyped_check':
       return `checks of ${step.mistyped_check}: ${text(`path mistyped as ${mistypedPath}`, 'path corrected')}`;
     case 'override': {

@@ -7,14 +7,15 @@ import type { Installation } from './installation.ts';
 import type { NodeFaults } from './node-faults.ts';
 import type { Parties } from './parties.ts';
 import type { End, People } from './people.ts';
-import { actionOf, allServers, anyServer, isFault, otherServers, type Step } from './scenario.ts';
-import { serversOfStep } from './scenario-servers.ts';
+import { actionOf, allServers, anyServer, isFault, otherServers, type Scenario, type Step } from './scenario.ts';
+import { containersOfStep, serversOfStep } from './scenario-servers.ts';
 import { describeStep } from './step-text.ts';
 import type { Disturbance, ServiceEndpoint } from './world/servers.ts';
 import type { World } from './world/world.ts';
 
 export interface StepsOptions extends Installation {
   readonly world: World;
+  readonly scenario: Scenario;
   readonly parties: Parties;
   readonly endpoints: readonly ServiceEndpoint[];
   readonly faults: NodeFaults;
@@ -31,11 +32,20 @@ export interface Steps {
   end(step: Step): Promise<void>;
 }
 
-export function createSteps({ world, parties, overwatches, endpoints, zone, faults, people, random }: StepsOptions): Steps {
+export function createSteps(options: StepsOptions): Steps {
+  const { world, scenario, parties, overwatches, agents, endpoints, zone, faults, people, random } = options;
   const { servers, network } = world;
   const running = new Map<Step, End>();
   const any = servers.all[Math.floor(servers.all.length * random())];
   const disturb = (text: string, disturbance: Disturbance) => servers.disturb(serversOfStep(text, servers.all, any), disturbance);
+  const engineOf = (agent: string) => agents.find(({ name }) => name === agent)?.engine;
+
+  function onContainers(text: string, fault: 'stopContainer' | 'replaceContainer'): End {
+    const ends = scenario.agents.flatMap((agent) => containersOfStep(text, agent).map((server) => engineOf(agent.name)?.[fault](server)));
+    return () => {
+      for (const end of ends) end?.();
+    };
+  }
 
   /** Undefined: the step does not last. */
   function beginAction(step: Step): End | Promise<End> | undefined {
@@ -72,6 +82,12 @@ export function createSteps({ world, parties, overwatches, endpoints, zone, faul
         return faults.stepClock(given.clock_step.node, given.clock_step.by);
       case 'late_updates':
         return zone?.delayUpdates(given.late_updates);
+      case 'container_stopped':
+        return onContainers(given.container_stopped, 'stopContainer');
+      case 'container_replaced':
+        return onContainers(given.container_replaced, 'replaceContainer');
+      case 'engine_down':
+        return engineOf(given.engine_down)?.interrupt();
       case 'drain':
         return people.drainOnHost(given.drain);
       case 'mistyped_check':

@@ -7,6 +7,7 @@ import { getOrCreate, groupBy } from '../../../base/maps.ts';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Domain } from '../../../events/settings/domains.ts';
 import type { Condition, Endpoint } from '../world/servers.ts';
+import { mayBeWithheld, observeContainer, type SeenContainer } from './containers.ts';
 import type { Ledger, Reader } from './ledger.ts';
 import type { ListedServer } from './subjects.ts';
 import { agentReconnectsMs, type Links, type Truth } from './truth.ts';
@@ -38,6 +39,8 @@ export interface Address extends CheckLimits, Durations {
   readonly endpoints: readonly Endpoint[];
   readonly regions: readonly string[];
   readonly agent: string | undefined;
+  /** Undefined: none of its servers is a container. */
+  readonly container: SeenContainer | undefined;
   /** The lowest that is possible. */
   readonly weight: number;
   readonly isListed: boolean;
@@ -113,27 +116,34 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
   const regions = [...new Set(servers.map(({ region }) => region))];
   const listing = listingOf(context, ports, regions, before?.isListed === true && sight === 'works');
   const exclusion = exclusionOf(context, address, [...regions, ...(agent === undefined ? [] : [agent])], agent);
+  const statuses = ports.flatMap((port) => (port.agent === undefined ? [] : (truth.containerOf(port.agent, port.server) ?? [])));
+  const isOnlyContainers = statuses.length === ports.length && ports.every(({ values }) => values.length === 0);
+  const evidence = { ...limits, ...listing, statuses, isOnlyContainers, sight };
+  const container = agent === undefined || statuses.length === 0 ? undefined : observeContainer(context, { ...evidence, agent }, before);
+  const isListed = container === undefined ? listing.isListed : container.listedMs >= 0;
   const grown = (key: keyof Durations, isTrue: boolean): number => {
     const ms = before?.[key] ?? -1;
     if (!isTrue) return -1;
     return ms < 0 ? 0 : ms + elapsedMs;
   };
-  const passingMs = grown('passingMs', listing.isListed && sight === 'works');
+  const passingMs = grown('passingMs', isListed && sight === 'works');
   return {
     address,
     family: isIPv6(address) ? 'AAAA' : 'A',
     endpoints,
     regions,
     agent,
+    container,
     weight: Math.min(...servers.map(({ weight }) => weight)),
     sight,
     isReached,
     mayHavePassed: before?.mayHavePassed === true || sight !== 'fails',
     ...limits,
     ...listing,
+    isListed,
     ...exclusion,
     passingMs,
-    usableMs: grown('usableMs', passingMs > limits.returnsMs && !exclusion.mayBeOut),
+    usableMs: grown('usableMs', passingMs > limits.returnsMs && !exclusion.mayBeOut && !mayBeWithheld({ container })),
     failingMs: Math.min(grown('failingMs', sight === 'fails' && listing.mayBeListed), hasStarted ? 0 : Infinity),
     workingMs: grown('workingMs', condition === 'works'),
     brokenMs: Math.min(grown('brokenMs', condition === 'fails'), hasStarted ? 0 : Infinity),

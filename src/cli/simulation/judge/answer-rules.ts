@@ -25,6 +25,7 @@ export function checkAnswer(answer: Answer, defaultTtl: number): void {
   checkReturns(answer);
   checkFailures(answer);
   checkExclusions(answer);
+  checkContainers(answer);
   checkDomain(answer, defaultTtl);
   noteRareStates(answer);
 }
@@ -85,6 +86,18 @@ function checkExclusions({ name, view, usable, answered, results }: Answer): voi
   }
   const forbidden = answered.find((address) => address.isListed && !view.possible.includes(address));
   if (view.isRestricted) results.check('person-decides', forbidden && `${forbidden.address} is answered${clientText(view)}`);
+}
+
+/** Another container may have the address by now, so no fallback may answer it. */
+function checkContainers({ name, view, usable, answered, results }: Answer): void {
+  if (usable.some(({ container }) => container?.hasEngine === false)) results.reach('container outlives its engine');
+  for (const address of name.mayBeFrozen ? [] : view.possible) {
+    const why = address.mayBeUp ? undefined : address.container?.staysOut;
+    if (why === undefined) continue;
+    if (why === 'unconfirmed' && address.sight === 'works') results.reach('unconfirmed container passes its checks');
+    const reason = `${address.address} is answered${clientText(view)}, although its container is ${why}`;
+    results.check('failed-server-leaves', answered.includes(address) && reason);
+  }
 }
 
 function checkDomain({ name, view, answered, results }: Answer, defaultTtl: number): void {

@@ -5,6 +5,7 @@
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Address } from './addresses.ts';
 import type { Answer } from './answer-rules.ts';
+import { mayBeWithheld } from './containers.ts';
 import { addressIn, clientText, type SeenName, secondsText, settingOf, settlesMs } from './names.ts';
 import { agentReconnectsMs, type Lasting, type Links, type Truth } from './truth.ts';
 
@@ -80,8 +81,8 @@ function checkNothingIsLeft({ view, answered, results }: Answer): void {
 }
 
 /** `latency`, `min_healthy_share` and shifts select by health itself, so their answers only must not become empty. */
-function checkBlindness({ name, view, results }: Answer, { kept }: FallbackMemory, hasNoneLeft: boolean, truth: Truth): void {
-  const isEmpty = view.answered.length === 0;
+function checkBlindness({ name, view, results }: Answer, { kept, servedAt }: FallbackMemory, hasNoneLeft: boolean, truth: Truth): void {
+  const isEmpty = view.answered.length === 0 && !view.possible.some((each) => mayBeWithheld(each, name.now - servedAt));
   results.check('blindness-keeps-answers', isEmpty && `no address${clientText(view)} (${view.responses.A.rcode}) after the checks failed`);
   const selectsByHealth = settingOf(name, (domain) => domain.routing_algorithm === 'latency' || (domain.min_healthy_share ?? 0) > 0);
   if (!hasNoneLeft || kept.length === 0 || name.mayBeShifted || selectsByHealth !== false) return;
@@ -91,17 +92,19 @@ function checkBlindness({ name, view, results }: Answer, { kept }: FallbackMemor
   if (hasAgent && blindMs > removeAfterMs) results.reach('blind for longer than stale.remove_after');
   if (name.isFrozen) results.reach('blind under a freeze');
   if ((truth.runningSince(name.overwatch) ?? 0) >= name.now - blindMs) results.reach('restart while blind');
-  const lost = kept.find((text) => !view.answered.includes(text));
+  const lost = kept.find((text) => !view.answered.includes(text) && !mayBeWithheld(addressIn(name, text) as Address));
   const reason = `${lost} works, and is no longer answered${clientText(view)} after ${secondsText(blindMs)} without sight of any server`;
   results.check('blindness-keeps-answers', lost !== undefined && reason);
 }
 
 /** A new server that has never passed must not take the place of one that was answered and still works. */
-function checkNewServers({ name, view, answered, results }: Answer, { lastServed }: FallbackMemory, witnesses: Witnesses): void {
+function checkNewServers({ name, view, answered, results }: Answer, { lastServed, servedAt }: FallbackMemory, witnesses: Witnesses): void {
   for (const address of view.possible.filter(({ mayHavePassed, mayBeUp }) => !mayHavePassed && !mayBeUp)) {
     const isBetter = (other: Address): boolean =>
       lastServed.includes(other.address) && other.family === address.family && !other.mayBeOut && other.isListed;
-    const better = view.allowed.find((other) => isBetter(other) && isUndisputed(other, name, witnesses));
+    const better = view.allowed.find(
+      (other) => isBetter(other) && !mayBeWithheld(other, name.now - servedAt) && isUndisputed(other, name, witnesses),
+    );
     if (better === undefined) continue;
     const reason = `${address.address} is answered${clientText(view)}, although it has never passed a check, and ${better.address} has`;
     results.check('new-server-waits', answered.includes(address) && reason);
@@ -111,6 +114,7 @@ function checkNewServers({ name, view, answered, results }: Answer, { lastServed
 /** Whether it works, and no agent or peer can have found otherwise. A peer that reaches no server of the name is no witness. */
 function isUndisputed(address: Address, name: SeenName, { truth, others }: Witnesses): boolean {
   const { agent, endpoints, workingMs } = address;
+  if (address.container !== undefined && !address.isListed) return false;
   if (workingMs < settlesMs(name) + (agent === undefined ? 0 : agentReportsMs)) return false;
   if (agent !== undefined && !endpoints.every((server) => truth.reaches(agent, server))) return false;
   return others.every((other) => {
@@ -123,13 +127,13 @@ function isUndisputed(address: Address, name: SeenName, { truth, others }: Witne
 
 /** An agent or peer that this overwatch hears, and that has found the address dead. */
 function witnessAgainst(
-  { address, agent, brokenMs, leavesMs }: Address,
+  { address, agent, container, brokenMs, leavesMs }: Address,
   { name }: Answer,
   { links, others }: Witnesses,
 ): string | undefined {
   if (brokenMs <= leavesMs) return undefined;
   const isHeard = agent !== undefined && links(agent, name.overwatch) > agentReconnectsMs && addressIn(name, address)?.isListed;
-  if (isHeard) return agent;
+  if (isHeard || container?.isReported) return agent;
   return others.find((other) => {
     const own = addressIn(other, address);
     const seesOne = other.addresses.some(({ passingMs, returnsMs }) => passingMs > returnsMs);

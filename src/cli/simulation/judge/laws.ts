@@ -62,6 +62,8 @@ export const rareStates = [
   'only drained servers work',
   'fallback CNAME',
   'two keys in a zone',
+  'container outlives its engine',
+  'unconfirmed container passes its checks',
 ] as const;
 
 export type Reached = (typeof rareStates)[number] | GuaranteeId;

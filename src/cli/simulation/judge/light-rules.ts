@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Address } from './addresses.ts';
+import { mayBeWithheld } from './containers.ts';
 import type { Findings, GuaranteeId } from './laws.ts';
 import { addressIn, clientText, type SeenName, settlesMs, takeoverMs, type View } from './names.ts';
 import { answeredPlace, hasManualFailback } from './primary-rules.ts';
@@ -124,7 +125,7 @@ function isSound({ domains, addresses, views }: SeenName): boolean {
   if (!domains.some(Boolean)) return true;
   const hasServer = ({ allowed }: View): boolean =>
     allowed.some((each) => !each.mayBeOut && each.weight > 0 && (each.isListed || each.agent !== undefined) && each.mayBeListed);
-  return addresses.every(({ mayBeListed, sight }) => !mayBeListed || sight === 'works') && views.every(hasServer);
+  return addresses.every((each) => !each.mayBeListed || (each.sight === 'works' && !mayBeWithheld(each))) && views.every(hasServer);
 }
 
 /** Only checks fail, and the overwatch can know that: a freeze has announced it, or a peer reaches the servers. */

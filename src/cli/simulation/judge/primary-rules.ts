@@ -1,6 +1,7 @@
 /** Law 4: with `failback: manual`, clients move only because their server fails, or because a person asked for it or was told. */
 import type { Address } from './addresses.ts';
 import type { Answer } from './answer-rules.ts';
+import { mayBeWithheld } from './containers.ts';
 import { clientText, type SeenName, secondsText, settingOf, settlesMs, takeoverMs, type View } from './names.ts';
 
 export interface PrimaryMemory {
@@ -33,7 +34,8 @@ export function checkPrimary({ name, view, results }: Answer, memory: PrimaryMem
   if (!hasManualFailback(name) || name.mayBeShifted || dependsOnOthers) return void (memory.last = undefined);
   const { last } = memory;
   const lastAddresses = name.addresses.filter(({ address }) => last?.addresses.includes(address));
-  if (lastAddresses.some(({ sight, weight }) => sight !== 'works' || weight === 0) || name.mayBeFrozen) memory.doubtedAt = name.now;
+  if (lastAddresses.some((each) => each.sight !== 'works' || each.weight === 0 || mayBeWithheld(each)) || name.mayBeFrozen)
+    memory.doubtedAt = name.now;
   const place = answeredPlace(name, view);
   if (place === undefined || name.isCommandPending) return;
   const addresses = leadingAddresses(name, view);

@@ -1,6 +1,7 @@
 /** All that the judge knows besides commands and their output: the truth of the world, and what outsiders receive. It has no state of a node. */
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Scenario } from '../scenario.ts';
+import type { ContainerStatus } from '../world/container-engine.ts';
 import type { CommandResult } from '../world/machine.ts';
 import type { Condition, Endpoint } from '../world/servers.ts';
 import type { DnsProbe } from '../world/simulated-dns-workers.ts';
@@ -16,6 +17,10 @@ export interface Truth {
   runningSince(node: string): number | undefined;
   /** Whether both have a process, and the network passes their messages. A paused process receives them later. */
   areConnected(node: string, overwatch: string): boolean;
+  /** Whether no message of the agent can arrive at the overwatch. */
+  isSilent(agent: string, overwatch: string): boolean;
+  /** Undefined: this backend of the agent is no container. */
+  containerOf(agent: string, server: Endpoint): ContainerStatus | undefined;
   hasFullDisk(overwatch: string): boolean;
   hasRightClock(node: string): boolean;
   /** For each observer that reaches the server. */

@@ -7,6 +7,7 @@ import { isFault, overwatchNames, type Scenario, type Step } from '../scenario.t
 import { simulatedEndpointsOf } from '../scenario-servers.ts';
 import { seededRandom } from '../world/seeded-random.ts';
 import { type Choices, choicesFrom } from './choices.ts';
+import { type ContainerKind, containerKinds, withRandomContainers } from './random-containers.ts';
 import { faultKinds } from './random-faults.ts';
 import { randomInstallation } from './random-installation.ts';
 import { requestKinds } from './random-requests.ts';
@@ -34,9 +35,17 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
   const selected = given === undefined ? randomInstallation(choices, theme) : undefined;
   const configuration = given ?? configurationSchema.parse(selected?.configuration);
   const installation = written.installation === 'random' ? 'file' : written.installation;
-  const scenario: Scenario = { ...written, installation, ...selected, random_steps: 0 };
+  const ofContainers = choicesFrom(seededRandom(seed, 'containers'));
+  const agents = selected === undefined ? written.agents : withRandomContainers(ofContainers, selected.agents);
+  const scenario: Scenario = { ...written, installation, ...selected, agents, random_steps: 0 };
   if (written.random_steps === 0) return { scenario, configuration, seed };
-  const steps = [...scenario.steps, ...randomSteps(scenario, configuration, written.random_steps, { ...choices, theme })];
+  const count = agents.some(({ containers }) => containers) ? Math.ceil(written.random_steps / 3) : 0;
+  const kinds = Object.keys(containerKinds) as ContainerKind[];
+  const drawn = [
+    ...randomSteps(scenario, configuration, written.random_steps - count, { ...choices, theme }),
+    ...(count === 0 ? [] : randomSteps(scenario, configuration, count, { ...ofContainers, theme: { ...theme, kinds } })),
+  ];
+  const steps = [...scenario.steps, ...drawn.sort((one, other) => one.at - other.at)];
   return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
 }
 
@@ -65,7 +74,7 @@ function randomSteps(
       servers: endpoints.filter(({ service }) => service === domain.name),
     };
   };
-  const all: Readonly<Record<string, StepKind>> = { ...faultKinds, ...requestKinds };
+  const all: Readonly<Record<string, StepKind>> = { ...faultKinds, ...requestKinds, ...containerKinds };
   const isPossible = (kind: StepKind | undefined): kind is StepKind => kind !== undefined && kind(sceneOf(second)).length > 0;
   const some = (table: Readonly<Record<string, StepKind>>, number: number): readonly StepKind[] =>
     Array.from({ length: number }, () => oneOf(Object.values(table).filter(isPossible)));
@@ -80,7 +89,7 @@ function randomSteps(
     const group = (kinds[index] ?? oneOf(kinds))(sceneOf(forMs));
     return group.map(({ at = 0, for: length = forMs, ...action }) => withEnd({ at: from + at, ...action }, length));
   });
-  return groups.flat().sort((one, other) => one.at - other.at);
+  return groups.flat();
 }
 
 function withEnd({ at, ...action }: Step, forMs: number): Step {

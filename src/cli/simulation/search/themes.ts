@@ -2,11 +2,12 @@
  * Kinds of steps that bear on the same laws. A seed takes most of its kinds from one theme, because a fault often needs three of them at
  * once, which a choice among all kinds rarely gives. One or two other kinds join them, so that themes meet too.
  */
+import type { ContainerKind } from './random-containers.ts';
 import type { FaultKind } from './random-faults.ts';
 import type { RequestKind } from './random-requests.ts';
 
 export interface Theme {
-  readonly kinds: readonly (FaultKind | RequestKind)[];
+  readonly kinds: readonly (FaultKind | RequestKind | ContainerKind)[];
   /** Choices for the installation: the number of overwatches, and the share of the hosts that have an agent. */
   readonly overwatches: readonly number[];
   readonly agentShares: readonly number[];

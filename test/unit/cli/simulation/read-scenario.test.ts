@@ -24,6 +24,8 @@ const cases = [
   ['steps: [{ at: 1m, down: 127.0.0.9 }]', '1:25: steps[0].down: unknown server (got "127.0.0.9"); did you mean 127.0.0.1?'],
   ['steps: [{ at: 1m, crash: ow-3 }]', 'steps[0].crash: unknown node (got "ow-3"); did you mean ow-1?'],
   ['steps: [{ at: 1m, partition: [ow-1, server] }]', 'steps[0].partition: unknown party (got "server"); did you mean servers?'],
+  ['steps: [{ at: 1m, container_stopped: 127.0.0.1 }]', 'steps[0].container_stopped: unknown container (got "127.0.0.1"); use the address'],
+  ['steps: [{ at: 1m, engine_down: ow-1 }]', 'steps[0].engine_down: unknown host of containers (got "ow-1"); use the name'],
 ] as const;
 
 for (const [text, expected] of cases) {

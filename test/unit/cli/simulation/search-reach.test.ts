@@ -99,6 +99,12 @@ test('the search uses every action but those that the command line replaces', ()
   );
 });
 
+test('about one seed in eight has containers, after `init` and with files', () => {
+  const found = trials.filter(({ scenario }) => scenario.agents.some(({ containers }) => containers));
+  assert(found.length > trials.length / 12 && found.length < trials.length / 6, `${found.length} of ${trials.length}`);
+  assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
+});
+
 test('every random configuration is valid', () => {
   const errors = trials.flatMap((trial) => configurationProblems(trial.configuration).filter(({ severity }) => severity !== 'warning'));
   assert.deepEqual(errors, []);

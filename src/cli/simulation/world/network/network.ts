@@ -32,6 +32,8 @@ export interface SimulatedNetwork {
   isOpen(from: string, to: string, traffic?: Traffic): boolean;
   /** The same for a server. One with a loopback address belongs to no machine. */
   reachesServer(from: string, server: Endpoint, traffic?: Traffic): boolean;
+  /** Whether a packet gets through in this direction. */
+  passes(from: string, to: string, traffic?: Traffic): boolean;
   /** In one direction. */
   latencyMs(from: string, to: string): number;
   /** Without addresses, the name does not exist. */
@@ -79,6 +81,7 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
     isOpen: (from, to, traffic) => passesBothWays(links.placeOf(from), links.placeOf(to, links.placeOf(from).station), traffic),
     reachesServer: (from, { address, port }, traffic) =>
       passesBothWays(links.placeOf(from), { ...links.placeOf(address), endpoint: endpointText(address, port) }, traffic),
+    passes: (from, to, traffic) => links.passes(links.placeOf(from), links.placeOf(to), traffic),
     latencyMs: (from, to) => links.latencyMs(links.placeOf(from), links.placeOf(to, links.placeOf(from).station)),
     setName: names.set,
     setLossRate(rate) {

@@ -1,0 +1,86 @@
+/**
+ * What is certain about an address whose servers are containers, on one overwatch (`docs/reference/containers.md`). Only the agent knows
+ * whose address it is, so passing checks are not enough. In all cases but these, the overwatch may answer the address or not:
+ *
+ *     the container    its agent                          the checks of the overwatch        the address
+ *     is healthy       is heard, and reaches the engine   have had one result for a while    is confirmed
+ *     is healthy       has had no cause to forget it      have passed since it was confirmed is confirmed
+ *     is stopped       is heard, and reaches the engine   any                                stays out: stopped
+ *     any              is silent, and stale               have failed in that silence        stays out: unconfirmed
+ */
+import type { ContainerStatus } from '../world/container-engine.ts';
+import type { Condition } from '../world/servers.ts';
+import type { Address, CheckLimits, NameContext } from './addresses.ts';
+import { agentReconnectsMs } from './truth.ts';
+
+export interface SeenContainer {
+  /** Whether the overwatch has the present state from the agent. */
+  readonly isReported: boolean;
+  /** For how long the overwatch has certainly had it as a server that does not drain; -1: it may not. */
+  readonly listedMs: number;
+  readonly isConfirmed: boolean;
+  readonly staysOut: 'stopped' | 'unconfirmed' | undefined;
+  readonly hasEngine: boolean;
+  /** For how long the checks have had their present result, and no heartbeat can have arrived. A start of the overwatch resets both. */
+  readonly steadyMs: number;
+  readonly silentMs: number;
+  readonly hasFailedInSilence: boolean;
+}
+
+export interface ContainerEvidence extends CheckLimits {
+  readonly agent: string;
+  /** One for each port that is a container. */
+  readonly statuses: readonly ContainerStatus[];
+  /** Whether the name has the address only through these containers. */
+  readonly isOnlyContainers: boolean;
+  /** Whether it would be listed as a server of `agent.backends`. */
+  readonly isListed: boolean;
+  readonly sight: Condition;
+}
+
+/** The agent sends a change at once. */
+const sentWithinMs = 2_000;
+/** With the defaults of an agent, and a margin. */
+const heartbeatMs = 12_000;
+const staleAfterMs = 35_000;
+const engineReconnectsMs = 35_000;
+
+export function observeContainer(context: NameContext, evidence: ContainerEvidence, before: Address | undefined): SeenContainer {
+  const { truth, links, overwatch, elapsedMs, hasStarted } = context;
+  const { agent, statuses, sight, timeoutMs, leavesMs } = evidence;
+  const last = hasStarted ? undefined : before?.container;
+  const grown = (ms: number | undefined, isTrue: boolean): number => {
+    if (!isTrue) return -1;
+    return ms === undefined || ms < 0 ? 0 : ms + elapsedMs;
+  };
+  const areAll = (state: ContainerStatus['state']): boolean =>
+    statuses.every((each) => each.state === state && truth.now() - each.since > sentWithinMs);
+  const { engine } = statuses[0] as ContainerStatus;
+  const isReported = links(agent, overwatch) > agentReconnectsMs && engine.isRunning && truth.now() - engine.since > engineReconnectsMs;
+  // An agent that starts without its engine finds no containers.
+  const remembers = engine.isRunning || (truth.runningSince(agent) ?? Infinity) < engine.since - sentWithinMs;
+  const isKept = sight === 'works' && before?.sight === 'works' && remembers && (last?.listedMs ?? -1) >= 0;
+  const listedMs = grown(last?.listedMs, evidence.isListed && areAll('healthy') && (isReported || isKept));
+  const steadyMs = grown(last?.steadyMs, sight !== 'unsteady' && sight === before?.sight);
+  const isSettled = steadyMs > (sight === 'works' ? timeoutMs : leavesMs) + heartbeatMs;
+  const silentMs = grown(last?.silentMs, truth.isSilent(agent, overwatch));
+  const hasFailed = sight === 'fails' && Math.min(steadyMs, silentMs) > leavesMs;
+  const hasFailedInSilence = hasFailed || (silentMs > 0 && last?.hasFailedInSilence === true);
+  const isUnconfirmed = hasFailedInSilence && silentMs > staleAfterMs ? 'unconfirmed' : undefined;
+  const staysOut = isReported && areAll('stopped') ? 'stopped' : isUnconfirmed;
+  return {
+    isReported,
+    listedMs,
+    isConfirmed: listedMs >= 0 && ((isReported && isSettled) || (isKept && last?.isConfirmed === true)),
+    staysOut: evidence.isOnlyContainers ? staysOut : undefined,
+    hasEngine: engine.isRunning,
+    steadyMs,
+    silentMs,
+    hasFailedInSilence,
+  };
+}
+
+/** Whether the overwatch may leave the address out because it is a container, or may have forgotten it within this time. */
+export function mayBeWithheld({ container }: Pick<Address, 'container'>, withinMs = 0): boolean {
+  return container !== undefined && !(container.isConfirmed && container.listedMs >= withinMs);
+}
