@@ -406,6 +406,10 @@ const regainedAt = perFamily(timestamp.nullable()).optional();
 const version11 = {
   ...version10,
   emptiedAt: version1.changedAt.optional(),
+  /** Servers that resolvers may still cache. */
+  removedServers: z
+    .array(serverRegistered.data.pick({ service: true, address: true, port: true, region: true, agent: true }).extend({ until: timestamp }))
+    .optional(),
   failoverStates: z.array(
     version10.failoverStates.element.extend({
       regainedAt,

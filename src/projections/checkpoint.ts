@@ -110,6 +110,10 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restate: (emptiedAt) => Array.from(emptiedAt, ([service, at]) => ({ service, at })),
     restore: (times) => new Map(times?.map(({ service, at }) => [service, at])),
   },
+  removedServers: {
+    restate: (servers) => [...servers.values()],
+    restore: (servers) => new Map(servers?.map((server) => [backendKey(server), server])),
+  },
   livedAt: { restate: (livedAt) => livedAt, restore: (livedAt) => livedAt ?? 0 },
   trust: {
     restate: (trust) => Array.from(trust.values(), (pin) => ({ ...pin, services: [...pin.services], past: [...pin.past] })),

@@ -27,8 +27,9 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     deadlines: _derived,
     removedNetworks: _counted,
     checkpoint: _place,
-    // It affects no answer, and earlier checkpoints lack it.
+    // These affect no answer, and earlier checkpoints lack them.
     emptiedAt: _history,
+    removedServers: _cached,
     configuration,
     monitors,
     leases,

@@ -184,6 +184,7 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     failoverStates: only(state.failoverStates, (failoverState) => failoverState),
     changedAt: new Map(),
     emptiedAt: new Map(),
+    removedServers: new Map(),
     deadlines: noDeadlines(),
   };
 }

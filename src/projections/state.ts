@@ -98,6 +98,12 @@ export type PendingChecks = ReadonlyMap<string, ReadonlyMap<string, PendingCheck
 /** service -> its replaced servers; `updatedAt` is the time of the replacement. A list is replaced, never changed. */
 type ReplacedServers = ReadonlyMap<string, readonly Server[]>;
 
+export interface RemovedServer extends Pick<Server, 'service' | 'address' | 'port' | 'region'> {
+  readonly agent?: string | undefined;
+  /** When the last answer that may have it expires. */
+  readonly until: number;
+}
+
 export interface State {
   /** Position of the last applied event; 0: none. */
   readonly position: number;
@@ -162,6 +168,8 @@ export interface State {
   readonly changedAt: ReadonlyMap<string, number>;
   /** When each service without servers lost its last one. One that is missing here has never had any. */
   readonly emptiedAt: ReadonlyMap<string, number>;
+  /** The removed servers that resolvers may cache, by their backend keys. Expired ones stay until the next removal. */
+  readonly removedServers: ReadonlyMap<string, RemovedServer>;
   /** Derived from the projections above. */
   readonly deadlines: Deadlines;
 }
@@ -239,6 +247,7 @@ export function initialState(): MutableState {
     failoverStates: new Map(),
     changedAt: new Map(),
     emptiedAt: new Map(),
+    removedServers: new Map(),
     deadlines: noDeadlines(),
   };
 }

@@ -268,6 +268,7 @@ const checkpoint = record({
   ),
   changedAt: few(record({ service: domainName, at: moment })),
   emptiedAt: few(record({ service: domainName, at: moment })),
+  removedServers: few(record({ service: domainName, address, port, region: attributes.region, agent: agentName, until: moment })),
   livedAt: moment,
   trust: few(
     record({

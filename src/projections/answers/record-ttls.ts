@@ -4,6 +4,7 @@
  * a reload with lower TTLs would proceed too early.
  */
 
+import { memoize } from '../../base/memoize.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { type ActiveConfiguration, differInRecordsOnly, isInZone, namesOf, ttlSecondsOf } from '../configuration/configuration.ts';
@@ -20,7 +21,7 @@ export interface CachedUntil {
   readonly dnskey: number;
   /** All records. */
   readonly records: number;
-  /** Answers of services whose TTL was lowered. Omitted: there are none. */
+  /** Answers of services that were removed, or whose TTL was lowered. Omitted: there are none. */
   readonly answers?: { readonly service: string; readonly until: number }[] | undefined;
 }
 
@@ -109,7 +110,7 @@ function cachedAnswersAfter({ answers = [] }: CachedUntil, previous: ActiveConfi
   for (const domain of domainsToCompare(previous, next)) {
     const now = next.domains.get(domain.name);
     const ttlSeconds = ttlSecondsOf(previous.configuration, domain);
-    if (now === undefined || ttlSecondsOf(next.configuration, now) >= ttlSeconds) continue;
+    if (now !== undefined && ttlSecondsOf(next.configuration, now) >= ttlSeconds) continue;
     cached.set(domain.name, Math.max(cached.get(domain.name) ?? 0, next.at + ttlSeconds * 1_000));
   }
   return Array.from(cached, ([service, until]) => ({ service, until }));
@@ -134,7 +135,10 @@ export function recordsKeptSeconds({ at, configuration: active, keptUntil }: Ttl
 
 /** The same for the answers of a service, which now have this TTL. */
 export function answerKeptSeconds({ at, keptUntil }: TtlState, service: string, ttlSeconds: number): number {
-  return Math.max(ttlSeconds, secondsUntil(keptUntil.answers?.find((each) => each.service === service)?.until ?? 0, at));
+  return Math.max(ttlSeconds, secondsUntil(answersByService(keptUntil).get(service) ?? 0, at));
 }
+
+/** One file can remove thousands of services, and each of their servers is looked up. */
+const answersByService = memoize(({ answers = [] }: CachedUntil) => new Map(answers.map(({ service, until }) => [service, until])));
 
 const secondsUntil = (moment: number, at: number) => Math.max(0, Math.ceil((moment - at) / 1_000));

@@ -11,6 +11,7 @@ import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { replaceInFailoverState } from './inherited-state.ts';
 import { type Server, serversOf, sizeOf } from './registry.ts';
+import { noteRemoved } from './removed-servers.ts';
 import { isKeptPrimary, isWaitingSuccessor } from './replaced-servers.ts';
 
 /** Of a service, with the successors: each event searches them. */
@@ -37,7 +38,7 @@ export function keepOrForget(state: MutableState, removed: Server): void {
   const mayBeKept = isPrimary || isOfCluster(removed) || (agent === undefined && dnsName === undefined);
   const isHealthy = mayBeKept && healthOf(state.health, service, address, port)?.status === 'healthy';
   if (isHealthy && hasWaitingSuccessor(state, replaced)) store(state, service, [...(state.replacedServers.get(service) ?? []), replaced]);
-  else forget(state, replaced);
+  else forget(state, { ...replaced, agent });
   endReplacements(state, service);
 }
 
@@ -87,6 +88,7 @@ function store({ replacedServers }: MutableState, service: string, servers: read
 
 function forget(state: MutableState, server: Server): void {
   const { service, address, port } = server;
+  noteRemoved(state, server);
   forgetHealth(state.health, service, address, port);
   forgetServerLatency(state.serverLatencies, service, address, port);
   if (!deferFailoverState(state, service)) replaceInFailoverState(state, server);

@@ -12,7 +12,8 @@ import { type ActiveConfiguration, namesOf, ttlSecondsOf } from '../configuratio
 import { ownerName } from '../configuration/record-sets.ts';
 import { effectiveStatusOf } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
-import type { State } from '../state.ts';
+import { cacheMarginMs } from '../servers/removed-servers.ts';
+import type { RemovedServer, State } from '../state.ts';
 import { drainReportInSteps } from '../traffic-moves/drain-report.ts';
 import { drainOn, serversInUse } from '../traffic-moves/traffic-moves.ts';
 import {
@@ -48,8 +49,6 @@ export interface DrainQuery {
 
 /** Clients ask overwatches that do not know an agent for its addresses. */
 const addressesListedMax = 1_000;
-/** Resolvers count whole seconds, and DNS answers with a change a moment after the state has it. */
-const cacheMarginMs = 2_000;
 
 type OwnStatus = Omit<DrainStatus, 'publishing' | 'publishers'> & { readonly others: object; readonly publishers: PublisherReport[] };
 
@@ -85,6 +84,10 @@ export function* readDrainStatus(state: State, query: DrainQuery, now: number, c
   const reading = { state, now, query, machines, selected: query.services && new Set(query.services), totals };
   for (const service of state.configuration?.domains.keys() ?? []) {
     addName(reading, service);
+    yield;
+  }
+  for (const server of query.direction === 'drain' ? state.removedServers.values() : []) {
+    addRemoved(reading, server);
     yield;
   }
   const records = query.direction === 'drain' ? yield* recordsLeadingTo(state, machines) : [];
@@ -124,7 +127,7 @@ function serversOfName(state: State, service: string): readonly Server[] {
   return serversInUse(state, service).concat(state.replacedServers.get(service) ?? []);
 }
 
-function belongsTo({ agent, region, port }: DrainQuery, server: Server): boolean {
+function belongsTo({ agent, region, port }: DrainQuery, server: Server | RemovedServer): boolean {
   return (agent ?? server.agent) === server.agent && (region ?? server.region) === server.region && (port ?? server.port) === server.port;
 }
 
@@ -159,6 +162,16 @@ function addName(reading: Reading, service: string): void {
   }
   if (meant.length > 0) addSelected(reading, domain, meant);
   else if (servers.length > 0 && query.direction === 'drain') addOther(reading, domain, servers);
+}
+
+/** Resolvers may cache a removed server, although no name leads to its machine any more. */
+function addRemoved({ now, query, machines, selected, totals }: Reading, server: RemovedServer): void {
+  if (!machines.has(server.address) && (query.addresses !== undefined || !belongsTo(query, server))) return;
+  const cachedSeconds = Math.ceil((server.until + cacheMarginMs - now) / 1_000);
+  if ((selected?.has(server.service) ?? true) && (query.port ?? server.port) === server.port) {
+    totals.ttlSeconds = Math.max(totals.ttlSeconds, Math.ceil((server.until - now) / 1_000));
+    totals.cachedSeconds = Math.max(totals.cachedSeconds, cachedSeconds);
+  } else totals.othersCachedSeconds = Math.max(totals.othersCachedSeconds, cachedSeconds);
 }
 
 /** Containers behind the reverse proxies of different hosts may have the same address. */

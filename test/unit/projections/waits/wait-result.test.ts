@@ -185,6 +185,27 @@ describe('a drain', () => {
     }
   });
 
+  test('waits for the answers of a server that was removed, also with its name', () => {
+    const removal = deregistered(a, { service: other });
+    const file = (...names: string[]) => twoRegions(names, {}, { ttl: 5 });
+    const lowered = [at(0, ...twoRegions([app, other])), at(1, ...file(app).slice(0, 1), removal)];
+    for (const moments of [[both, at(1, removal, deregistered(a))], lowered]) {
+      const state = stateOf(...moments, at(2, deregistered(a), regionDrained('eu')));
+      for (const scope of [{ region: 'eu' }, { address: a }]) {
+        const left = (later: number) => judge(leaving(scope), [state], { later });
+        assert.deepEqual([left(10_000).ttlSeconds, left(10_000).cachedSeconds, left(32_000).cachedSeconds], [20, 22, 0]);
+      }
+      assert.match(said(leaving(ofApp), state), /do not stop .*: resolvers may cache it for other names for 32 s$/);
+      assert.equal(judge(leaving({ address: '192.0.2.9' }), [state]).ttlSeconds, 0);
+    }
+  });
+
+  test('waits for a removed server of its agent only', () => {
+    const state = stateOf(both, at(1, registered('192.0.2.9', { source: 'agent', agent: agent1 }), deregistered('192.0.2.9')));
+    const ttlOf = (agent: string) => judge(leaving({ agent }), [state]).ttlSeconds;
+    assert.deepEqual([ttlOf(agent1), ttlOf('another')], [30, 0]);
+  });
+
   test('of an agent covers the servers of other names on its addresses', () => {
     const file = configurationOf({
       ...unchecked,
