@@ -77,6 +77,7 @@ export function createApi(options: ApiOptions): Api {
   acceptJsonOnly(api);
   api.addHook('onRequest', async (_request, reply) => void reply.headers(securityHeaders));
   api.decorateRequest('change', undefined);
+  api.decorateRequest('unconfirmedPeers', undefined);
   api.addHook('onSend', addChangeHeaders);
   closeAfterIgnoredUpgrades(api);
   const { engine, sharing, isUnconfirmed = () => false } = options;

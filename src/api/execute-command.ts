@@ -30,9 +30,12 @@ declare module 'fastify' {
   interface FastifyRequest {
     /** The shared change that the request has made, for the headers of its response. */
     change: SharedChange | undefined;
+    /** If the request has changed nothing: the peers that may have another value, which would then win. */
+    unconfirmedPeers: readonly string[] | undefined;
   }
 }
 
+type ChangeContext = Pick<RouteContext, 'engine' | 'sharing' | 'compatibility' | 'recentQueries'>;
 type DryRunContext = Pick<RouteContext, 'engine' | 'previewReadiness' | 'recentQueries'>;
 
 /** Throws if the token of the client does not permit the command. */
@@ -54,15 +57,42 @@ export async function executeCommand(
   return outcome;
 }
 
-/** Executes a command that all overwatches share, and waits briefly for connected peers. Throws a rejection as its error response. */
-export async function executeChange(
-  { engine, sharing, compatibility, recentQueries }: Pick<RouteContext, 'engine' | 'sharing' | 'compatibility' | 'recentQueries'>,
-  request: FastifyRequest,
-  envelope: CommandEnvelope,
-): Promise<{ readonly events: readonly Event[]; readonly repeated: boolean; readonly change: SharedChange | undefined }> {
+interface ChangeOutcome {
+  readonly events: readonly Event[];
+  readonly repeated: boolean;
+  readonly change: SharedChange | undefined;
+}
+
+/**
+ * Executes a command that all overwatches share, and waits briefly for connected peers. Throws a rejection as its error response.
+ *
+ * A command that changes nothing records nothing, so it would lose against an earlier change that has not arrived yet. The node therefore
+ * fetches the changes of its peers, and executes it again. An applied file asserts its values instead.
+ */
+export async function executeChange(context: ChangeContext, request: FastifyRequest, envelope: CommandEnvelope): Promise<ChangeOutcome> {
+  const { engine, sharing, compatibility } = context;
   if (sharing === undefined || staysOnNode(request, envelope, compatibility))
     return { ...(await executeCommand(engine, envelope)), change: undefined };
   await sharing.caughtUp;
+  let outcome = await executeShared(context, sharing, request, envelope);
+  if (changesNothing(outcome) && !envelope.onlyThisNode && envelope.command.kind !== 'applyFile') {
+    const { position } = engine.state;
+    const unconfirmed = await sharing.unconfirmedPeers?.();
+    if (engine.state.position !== position) outcome = await executeShared(context, sharing, request, envelope);
+    if (changesNothing(outcome)) request.unconfirmedPeers = unconfirmed;
+  }
+  request.change = outcome.change;
+  return outcome;
+}
+
+const changesNothing = ({ events, repeated }: ChangeOutcome): boolean => events.length === 0 && !repeated;
+
+async function executeShared(
+  { engine, recentQueries }: ChangeContext,
+  sharing: NonNullable<ChangeContext['sharing']>,
+  request: FastifyRequest,
+  envelope: CommandEnvelope,
+): Promise<ChangeOutcome> {
   const before = { ...engine.state };
   const primaries = primariesBefore(envelope.command, engine);
   const ofAgent = agentWarnings(envelope.command, engine.state);
@@ -83,7 +113,6 @@ export async function executeChange(
     ...moved,
     ...(trial && { trial: [...trial] }),
   };
-  request.change = change;
   return { ...outcome, change };
 }
 
@@ -93,7 +122,8 @@ function changesIn(event: Event | undefined): readonly IntentChange[] {
 }
 
 /** Also responses without a body, and those in the form of the original, name the overwatches that follow the change and the others. */
-export async function addChangeHeaders({ change }: FastifyRequest, reply: FastifyReply): Promise<void> {
+export async function addChangeHeaders({ change, unconfirmedPeers }: FastifyRequest, reply: FastifyReply): Promise<void> {
+  if (unconfirmedPeers?.length) reply.header('opengslb-unconfirmed', unconfirmedPeers.map(encodeURI).join(', '));
   if (change === undefined) return;
   const nodesWith = (...statuses: readonly string[]) =>
     change.overwatches.flatMap(({ node, status }) => (statuses.includes(status) ? [encodeURI(node)] : [])).join(', ');

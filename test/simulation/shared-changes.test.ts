@@ -80,6 +80,7 @@ test('names a peer that is away, and waits for its return', async () => {
   assert.match((await run(one, 3, `${drain} --timeout 1s`)).stderr, /not safe to stop: the change is missing on overwatch-3/);
   // A command that changes nothing does not hide the missing peer.
   assert.match((await run(one, 3, `domains set ${service} ttl=1 --wait --timeout 1s`)).stderr, /missing on overwatch-3/);
+  assert.match((await run(one, 0, `domains set ${service} ttl=1`)).stderr, /overwatch-3 is unconfirmed: the command changed nothing here/);
 
   const waiting = begin(`${drain} --timeout 60s --api ${one.url}`);
   await start(three.host);
@@ -88,4 +89,5 @@ test('names a peer that is away, and waits for its return', async () => {
   assert.match(stdout, /answers of all 3 overwatches.*\nsafe to stop/);
   assert.deepEqual(await answers(), [b, b, b]);
   await run(one, 0, `drain ${service} ${a} --end`);
+  assert.equal((await run(one, 0, `domains set ${service} ttl=1`)).stderr, '');
 });

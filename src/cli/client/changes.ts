@@ -34,14 +34,19 @@ export interface Receipt {
 
 const receiptSchema = z.object({ repeated: z.boolean().optional(), ...changeFields });
 
-/** The same client, which also reports the changes that its requests make. A node of an earlier release reports none. */
-export function withReceipts(client: NodeClient, onReceipt: (receipt: Receipt) => void): NodeClient {
+/**
+ * The same client, which also reports the changes that its requests make. A node of an earlier release reports none. `onUnconfirmed`
+ * receives each peer that may have another value than a request that changed nothing.
+ */
+export function withReceipts(client: NodeClient, onReceipt: (receipt: Receipt) => void, onUnconfirmed: (peer: string) => void): NodeClient {
   return clientOf({
     ...client,
     async send(request) {
       const response = await client.send(request);
       const receipt = receiptOf(response);
       if (receipt !== undefined) onReceipt(receipt);
+      const { 'opengslb-unconfirmed': unconfirmed } = response.headers;
+      if (typeof unconfirmed === 'string') for (const peer of unconfirmed.split(', ')) onUnconfirmed(percentDecode(peer));
       return response;
     },
   });

@@ -114,11 +114,16 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
   }
   const key = flags.key ?? io.randomness.uuid();
   const unreachable = flags.force || clients.length === 1 || preview === undefined ? new Map() : await checkLocalGuards(clients, preview);
+  const unconfirmed = new Set<string>();
   const sent = await requestEach(clients, async (client): Promise<Executed> => {
     if (unreachable.has(client)) throw unreachable.get(client);
     let receipt: Receipt | undefined;
     const result = await apply(
-      withReceipts(client, (received) => (receipt = received)),
+      withReceipts(
+        client,
+        (received) => (receipt = received),
+        (peer) => unconfirmed.add(peer),
+      ),
       key,
     );
     return { client, receipt, result };
@@ -157,6 +162,8 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
   warnOfZones(io, [ofZones]);
   warnOfTrial(io, { trial });
   for (const text of movedPrimariesNotes(moved)) warn(io, text);
+  // A change that one node has recorded reaches the others.
+  for (const peer of id === undefined ? unconfirmed : []) warn(io, unconfirmedText(peer));
   // The change has applied, whether or not its notes can be read.
   if (notes !== undefined && holder !== undefined && id !== undefined)
     for (const outcome of await requestEach([holder], (client) => notes(client, id)))
@@ -172,6 +179,9 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
   const move = await followed?.(await withPeers(io, clients));
   if (move !== undefined) await followMove(io, clients, { ...move, isAside: change.followsAside === true }, json, flags);
 }
+
+const unconfirmedText = (peer: string) =>
+  `${peer} is unconfirmed: the command changed nothing here, so another value that was set there would win; repeat the command on that peer, or when it is connected`;
 
 interface Executed extends Acceptance {
   readonly result: string;
