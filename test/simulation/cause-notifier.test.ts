@@ -534,11 +534,31 @@ test('while a rule throws, causes are sent and open problems stay open, also aft
   assert.deepEqual(story().slice(2), [`a: ${webhookKey('a', 'one')} resolved, ${fault} resolved`]);
 });
 
-test('goes on after the causes could not be computed', async () => {
+test('while the causes throw, sends that fault and the names without an address, and resolves nothing', async () => {
   const { nodes, see, pass, story } = cluster(['a']);
-  nodes[0].sees = null;
-  await pass(minute);
+  const [node] = nodes;
   see(cause('eu'));
   await pass(minute);
-  assert.deepEqual([story(), nodes[0].warnings], [['a: eu warning'], ['notifications failed']]);
+  node.sees = null;
+  node.withoutAddress = [cause('name:app', 2)];
+  await pass(10 * minute);
+  const fault = 'problem:problems-incomplete@a';
+  assert.deepEqual(story(), ['a: eu warning', `a: name:app critical, ${fault} warning`]);
+  assert.deepEqual(node.warnings, ['causes cannot be computed']);
+  see();
+  await pass(2 * minute);
+  assert.deepEqual(story().slice(2), [`a: eu resolved, ${fault} resolved`]);
+});
+
+test('sends problems while the causes throw, and causes while the names without an address do', async () => {
+  const withProblems = cluster(['a'], 'json', { problems: true });
+  Object.assign(withProblems.nodes[0], { sees: null, facts: failingWebhooks('one') });
+  await withProblems.pass(minute);
+  assert.deepEqual(withProblems.story(), [`a: ${webhookKey('a', 'one')} warning`]);
+
+  const { nodes, see, pass, story } = cluster(['a']);
+  Object.defineProperty(nodes[0], 'withoutAddress', { get: () => assert.fail('a bug') });
+  see(cause('eu'));
+  await pass(minute);
+  assert.deepEqual(story(), ['a: eu warning, problem:problems-incomplete@a warning']);
 });

@@ -11,6 +11,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
+import { noCauses } from '../../projections/causes/causes.ts';
 import { setupAcme } from '../features/acme/setup.ts';
 import { setupAgents } from '../features/agents/setup.ts';
 import { setupAudit } from '../features/audit/setup.ts';
@@ -91,7 +92,8 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const notifications = setupNotifications(node, peers, {
       causes,
       problems: (limit) => problems.list(limit),
-      withoutAddress: async () => problems.withoutAddress(await causes()),
+      // The notifier reports causes that fail. The result is kept for each object, so this one must be new.
+      withoutAddress: async () => problems.withoutAddress(await causes().catch(() => ({ ...noCauses }))),
       isReady: checks.isReady,
     });
     const updates = setupAcme(node, peers, answers.publisher);

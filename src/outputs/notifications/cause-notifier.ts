@@ -5,7 +5,7 @@
  */
 
 import type { Host } from '../../platform/host/host.ts';
-import type { Causes } from '../../projections/causes/causes.ts';
+import { type Causes, noCauses } from '../../projections/causes/causes.ts';
 import type { Problems } from '../../projections/problems/problems.ts';
 import { type CauseChange, type NotifiableCause, sentRecordOf, withLabels } from './cause-changes.ts';
 import { type CauseRecipient, dueChanges, isTakenByPeer, recordSightings, type Waits } from './cause-recipient.ts';
@@ -13,7 +13,7 @@ import { type CauseRecords, type CauseRecordsOptions, openCauseRecords, type Sha
 import { digestOfParts } from './monitor-changes.ts';
 import type { Notifier } from './monitor-notifier.ts';
 import { alertTiming } from './monitor-templates.ts';
-import { notifiedProblems, problemLimits } from './notified-problems.ts';
+import { missingCauses, notifiedProblems, problemLimits } from './notified-problems.ts';
 import { mergeSent, type SentCause } from './sent-causes.ts';
 import { createWebhook, finishSending, followWebhooks, type WebhookSettings, type WebhookWorld } from './webhook.ts';
 
@@ -134,11 +134,16 @@ async function compare(running: Running): Promise<void> {
   const { node, clock } = options;
   if (recipients.size === 0) return;
   if (running.informedAt === Infinity && options.isInformed()) running.informedAt = clock.now();
-  const { causes, lasting } = await options.causes();
+  const found = await attempt(running, 'causes cannot be computed', options.causes);
+  const { causes, lasting } = found ?? noCauses;
   // Every start has problems until the first checks have run.
   const isInformed = running.informedAt < Infinity;
   const needsProblems = isInformed && [...recipients.values()].some(wantsProblems);
-  const withoutAddress = isInformed ? await options.withoutAddress() : [];
+  const names = isInformed ? await attempt(running, 'names without an address cannot be found', options.withoutAddress) : [];
+  const isIncomplete = found === undefined || names === undefined;
+  // A cause that this node cannot see has not ended. A peer may still resolve it.
+  if (isIncomplete) running.informedAt = Math.max(running.informedAt, clock.now());
+  const withoutAddress = [...(names ?? []), ...(isIncomplete ? [missingCauses({ node, now: clock.now() })] : [])];
   const read = () => options.problems(problemLimits.listedMax);
   const list = needsProblems ? await attempt(running, 'problems cannot be judged, only causes are notified', read) : undefined;
   function viewOf(recipient: CauseRecipient): View {

@@ -57,6 +57,15 @@ export function notifiedProblems(list: Problems | undefined, sender: Sender): No
   return { causes, lasting: unknown.map(({ key, level }) => [key, level]) };
 }
 
+/** Tells a webhook without `problems` that it may miss failures. */
+export function missingCauses(sender: Omit<Sender, 'sent'>): NotifiableCause {
+  const text = 'an internal error keeps it from reporting some failures; see its log, and "opengslb status"';
+  return causeOf(
+    { code: 'problems-incomplete', severity: 'warning', subject: thisNode, title: 'Failures may not be reported', text },
+    sender,
+  );
+}
+
 function keyOfCode(code: ProblemCode, node: string): string {
   return commonCodes.includes(code) ? `problem:${code}` : `problem:${code}@${node}`;
 }
@@ -85,7 +94,7 @@ const levelOf = (severity: Problem['severity']): Level => (severity === 'critica
 
 function causeOf(
   { code, severity, subject, title, text, since, command }: Omit<Problem, 'remedy' | 'runbook'>,
-  { node, now }: Sender,
+  { node, now }: Omit<Sender, 'sent'>,
 ): NotifiableCause {
   const isOfNode = subject === thisNode;
   const advice = code === 'primaries-differ' && command !== undefined ? `. Check which one is right, then run: ${command}` : '';
