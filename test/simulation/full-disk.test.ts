@@ -1,15 +1,20 @@
-/** An overwatch with a full disk follows the changes of its peers, and no command takes them for stored there. */
+/**
+ * An overwatch with a full disk follows the changes of its peers, and no command takes them for stored there. Each test continues the
+ * previous one.
+ */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { before, test } from 'node:test';
 import { addresses, service, webAddresses, zone } from './installation.ts';
-import { createOperator } from './operator.ts';
+import { createOperator, dataFolder } from './operator.ts';
+
+const operator = createOperator(1);
+const { world, hosts, setUp, run, attempt, json, answered, dig, problemsOf, kill, stop, start } = operator;
+const others = webAddresses.filter((address) => address !== addresses.web1);
+
+before(() => setUp());
 
 test('answers with the changes of a peer while the disk is full, and stores them afterwards', async () => {
-  const { world, hosts, setUp, run, attempt, json, answered, dig, problemsOf, kill, stop, start } = createOperator(1);
-  await setUp();
   const free = hosts.ns2.disk.fill();
-  const others = webAddresses.filter((address) => address !== addresses.web1);
-
   const output = await run('ns1', `overrides set ${service} ${addresses.web1} down --reason repair`);
   assert.match(output, /missing on ns2 \(its log is not writable: it follows the change/);
   assert.deepEqual(await answered('ns2'), others);
@@ -33,4 +38,15 @@ test('answers with the changes of a peer while the disk is full, and stores them
   await kill('ns2');
   await start('ns2');
   assert.deepEqual([await answered('ns2'), await dig('ns2', `www.${zone}`)], [others, '192.0.2.99']);
+});
+
+test('ends the recovery of a peer that has lost its log', async () => {
+  const free = hosts.ns2.disk.fill();
+  await attempt('ns2', `records set lost.${zone} A 192.0.2.98`);
+  assert((await problemsOf('ns2')).includes('log-not-writable'));
+  operator.filesOf('ns1').rmSync(`${dataFolder}/log`, { recursive: true });
+  await start('ns1');
+  await operator.untilAnswered('ns1', others);
+  assert.equal(await dig('ns1', `www.${zone}`), '192.0.2.99');
+  free();
 });

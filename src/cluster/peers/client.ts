@@ -14,11 +14,11 @@ import { getOrCreate } from '../../base/maps.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../../platform/http-request.ts';
-import { truncateText } from '../../platform/truncate-text.ts';
 import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
 import { type OwnIdentity, rotationAfter } from '../identity/own-certificate.ts';
 import {
   channelLimits,
+  decodeFailure,
   type Operation,
   type Peer,
   PeerError,
@@ -185,7 +185,7 @@ export function connectPeer(host: Host, member: Member, identity: OwnIdentity, o
       if (bytes === undefined) throw new TooLongError('response too long', { status });
       if (status === 403 && Object(json()).removed === true) throw new RemovedError(removedMessage, { status });
       if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });
-      if (status === 503) throw new PeerError(truncateText(String(Object(json()).error), 300), { status });
+      if (status === 503) throw decodeFailure(json());
       if (status !== 200) throw new PeerError(`unexpected status ${status}`, { status });
       const response = operation.response.safeParse(json());
       if (!response.success) throw new PeerError('invalid response', { status });

@@ -10,8 +10,7 @@ import { changesOf, entriesOf, mergeInto, rivalOf, wins } from '../../projection
 import type { DataStatus } from '../recovery/data-status.ts';
 import { bucketCount, type IntentDigests } from './intent-digests.ts';
 import { compare, exchangeLimits, push, toWire } from './intent-protocol.ts';
-import { NotStoredError } from './merge-received.ts';
-import { isUnsupported, type Peer } from './operation.ts';
+import { isUnsupported, NotStoredError, type Peer, UnwritableError } from './operation.ts';
 import type { PeerLinks } from './peer-links.ts';
 import { groupsForMessages, pullChanges } from './transfers.ts';
 
@@ -62,7 +61,13 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
     onResponse();
     const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));
     if (differing.length > bucketCount / 2 && clock.now() < (fetchingUntil.get(peer) ?? 0)) return;
-    if (differing.length > 0) await transfer(peer, name, differing);
+    try {
+      if (differing.length > 0) await transfer(peer, name, differing);
+    } catch (error) {
+      // Only the push has failed. A node that recovers must not wait for the disk of its peer.
+      if (error instanceof UnwritableError) onSynced(peer, data);
+      throw error;
+    }
     if (!doubted && !shifted) await checkExpiries(peer, name, now + clock.now() - respondedAt);
     links.succeeded(peer, { syncedAt: clock.now(), isLogWritable: writable ?? true });
     onSynced(peer, data);

@@ -7,7 +7,7 @@ import type { Logger } from '../../platform/logger.ts';
 import { timeOfVersion } from '../../projections/intent/intent.ts';
 import { statusesOf } from './change-status.ts';
 import { exchangeLimits, fromWire } from './intent-protocol.ts';
-import { PeerError } from './operation.ts';
+import { NotStoredError, PeerError } from './operation.ts';
 import { groupsForMessages, smallerMerges } from './transfers.ts';
 
 interface MergeParts {
@@ -19,9 +19,6 @@ interface MergeParts {
   readonly unrecorded?: ReadonlyMap<string, number>;
   readonly upgrade?: { beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]> };
 }
-
-/** The log of this node can neither write nor buffer the changes, which is no fault of the peer. */
-export class NotStoredError extends PeerError {}
 
 /**
  * Returns the changes with the times of this node. Rejects with a `PeerError` if it cannot store them. While the disk fails, they apply and

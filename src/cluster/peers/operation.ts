@@ -4,6 +4,7 @@
  */
 import type { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
+import { truncateText } from '../../platform/truncate-text.ts';
 
 export interface Operation<Request = unknown, Response = unknown> {
   readonly path: string;
@@ -38,9 +39,24 @@ export class RemovedError extends PeerError {}
 /** Whether the peer runs a release without the operation. */
 export const isUnsupported = (error: unknown): boolean => error instanceof PeerError && error.status === 404;
 
-/** Whether a node has dropped changes because its log is not writable. Release 0.3.0 sends the same words. */
-export const isUnwritable = (error: unknown): boolean =>
-  error instanceof PeerError && error.message.includes('cannot store changes: The log cannot be written');
+/** The log of this node can neither write nor buffer the changes, which is no fault of the peer. */
+export class NotStoredError extends PeerError {}
+
+/** The same at the peer, which has dropped the changes of the request. */
+export class UnwritableError extends PeerError {}
+
+/** The body of the response with status 503 for the error of a handler. */
+export function encodeFailure(error: PeerError): { readonly error: string; readonly code?: string } {
+  return { error: error.message, ...(error instanceof NotStoredError && { code: 'log-unavailable' }) };
+}
+
+/** The error of a request that has received such a body. Releases up to 0.3.0 send no code, so their words decide. */
+export function decodeFailure(body: unknown): PeerError {
+  const { error, code } = Object(body);
+  const message = truncateText(String(error), 300);
+  const isUnwritable = code === 'log-unavailable' || message.includes('cannot store changes: The log cannot be written');
+  return new (isUnwritable ? UnwritableError : PeerError)(message, { status: 503 });
+}
 
 /** The error of a request to a peer that has removed this node. */
 export const removedMessage =

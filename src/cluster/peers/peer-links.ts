@@ -6,7 +6,7 @@ import type { Clock } from '../../platform/clock.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { exchangeLimits } from './intent-protocol.ts';
-import { isUnsupported, isUnwritable, type Peer, PeerError, RemovedError, removedMessage } from './operation.ts';
+import { isUnsupported, type Peer, PeerError, RemovedError, removedMessage, UnwritableError } from './operation.ts';
 
 /** A peer, as this node has seen it since its start. */
 export interface PeerView {
@@ -83,7 +83,7 @@ export function createPeerLinks(logger: Pick<Logger, 'info' | 'warn'>, isRunning
     succeeded,
     failed(peer, error) {
       if (!(error instanceof PeerError)) throw error;
-      if (isUnwritable(error)) return succeeded(peer, { isLogWritable: false });
+      if (error instanceof UnwritableError) return succeeded(peer, { isLogWritable: false });
       isRemoved ||= error instanceof RemovedError;
       const isOutdated = isUnsupported(error);
       const isFinal = isOutdated || errorCode(error.cause) === 'ECONNREFUSED';

@@ -19,7 +19,16 @@ import { openHttpListener, plainAddress } from '../../platform/listen.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
 import type { OwnIdentity } from '../identity/own-certificate.ts';
-import { type Caller, channelLimits, type Operation, type Peer, PeerError, pinnedHeader, rotationHeader } from './operation.ts';
+import {
+  type Caller,
+  channelLimits,
+  encodeFailure,
+  type Operation,
+  type Peer,
+  PeerError,
+  pinnedHeader,
+  rotationHeader,
+} from './operation.ts';
 import {
   certificateOn,
   predecessorIn,
@@ -134,7 +143,7 @@ async function serve<Client>(service: Service<Client>, request: IncomingMessage,
   try {
     return [200, await service.handle(message.data as never, client)];
   } catch (error) {
-    if (error instanceof PeerError) return [503, { error: error.message }];
+    if (error instanceof PeerError) return [503, encodeFailure(error)];
     throw error;
   }
 }

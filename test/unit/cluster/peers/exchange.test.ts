@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { createExchange } from '../../../../src/cluster/peers/exchange.ts';
-import { PeerError, RemovedError, removedMessage } from '../../../../src/cluster/peers/operation.ts';
+import {
+  decodeFailure,
+  encodeFailure,
+  PeerError,
+  RemovedError,
+  removedMessage,
+  UnwritableError,
+} from '../../../../src/cluster/peers/operation.ts';
 import { serveOutdatedPeers } from '../../../../src/cluster/peers/outdated-peers.ts';
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
@@ -137,20 +144,27 @@ it('reports a change that is too large for an outdated peer, or that it cannot f
 
 it('calls no node unreachable when a full buffer of the log drops changes', async (test) => {
   const [fra, ams] = [await changedDomain(test, { ttl: 7 }, 'fra'), await changedDomain(test, { answers: 'all' }, 'ams')];
-  const error = 'The log cannot be written: no space.';
+  const error = 'no space';
   const full = { state: ams.parts.engine.state, logError: new Error(error), execute: async () => ({ rejected: 'log-unavailable', error }) };
   const handlers = { fra: new Map(), ams: new Map() };
   function exchangeOf(parts, other: 'fra' | 'ams') {
-    // Only the message of an error crosses the network.
     const request = async ({ path }, message) => handlers[other].get(path)(message, {});
-    const peer = { url: other, request: (...args) => request(...args).catch(({ message }) => Promise.reject(new PeerError(message))) };
+    const peer = { url: other, request: (...args) => request(...args).catch((each) => Promise.reject(decodeFailure(encodeFailure(each)))) };
     const serve = ({ path }, handle) => handlers[parts.node].set(path, handle);
     return createExchange({ ...parts, channel: { peers: () => [peer], serve } });
   }
-  const [ofFra, ofAms] = [exchangeOf(fra.parts, 'ams'), exchangeOf({ ...ams.parts, engine: full }, 'fra')];
+  const confirming: string[] = [];
+  const recovery = { status: () => 'recovering', synced: ({ url }, status) => confirming.push(`${url} ${status}`) };
+  const [ofFra, ofAms] = [exchangeOf({ ...fra.parts, recovery }, 'ams'), exchangeOf({ ...ams.parts, engine: full }, 'fra')];
   await ofAms.syncNow();
   await ofFra.syncNow();
+  assert.deepEqual(confirming, ['ams complete'], 'a recovery does not wait for the push');
   assert.deepEqual((await ofFra.confirm(fra.change))[1], { node: 'ams', status: 'missing', reason: 'its log is not writable' });
   const seen = [ofFra, ofAms].map((each) => each.views().map(({ connection, isLogWritable }) => `${connection} ${isLogWritable}`));
   assert.deepEqual(seen, [['connected false'], ['connected true']]);
+});
+
+it('recognizes the full disk of release 0.3.0, which sends no code', () => {
+  assert(decodeFailure({ error: 'ams cannot store changes: The log cannot be written: ENOSPC' }) instanceof UnwritableError);
+  assert(!(decodeFailure({ error: 'ams cannot store changes: too large' }) instanceof UnwritableError));
 });
