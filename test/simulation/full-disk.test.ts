@@ -50,3 +50,16 @@ test('ends the recovery of a peer that has lost its log', async () => {
   assert.equal(await dig('ns1', `www.${zone}`), '192.0.2.99');
   free();
 });
+
+test('ends the warning about changes that are not stored soon after the disk has space', async () => {
+  const { disk } = hosts.ns1;
+  await stop('ns2', 'web1', 'web2', 'web3', 'web4');
+  let free: (() => void) | undefined;
+  // While the log is not writable, the node would not try.
+  const unsubscribe = disk.onOperation(({ path }) => void (path?.startsWith(`${dataFolder}/changes`) && (free ??= disk.fill())));
+  await world.pass(305_000);
+  assert((await problemsOf('ns1')).includes('changes-not-stored'));
+  unsubscribe();
+  free();
+  await operator.eventually(async () => assert(!(await problemsOf('ns1')).includes('changes-not-stored')), 45_000);
+});

@@ -13,6 +13,9 @@ import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 
 const intervalMs = 5 * minuteMs;
+/** After a failure, so that its problem ends soon after its cause. A slow attempt is followed by a pause of `retryFactor` times its duration. */
+const retryMs = 10_000;
+const retryFactor = 20;
 /** Routine events are noted too after this number: a node that starts again must read those that are not. */
 const unrecordedEventsMax = 5 * skippedEventsMin;
 const defaults = { retention: '365d', bytesMax: '1GiB' };
@@ -63,6 +66,7 @@ function recordRepeatedly(
   const { clock, log } = node.world;
   let recorded = 0;
   let isStopped = false;
+  let hasFailed = false;
   /** Counts the beginnings and the ends of recordings. */
   const recordings = { begun: 0, ended: 0 };
   let cancel: (() => void) | undefined;
@@ -71,20 +75,22 @@ function recordRepeatedly(
   );
 
   async function record(before: number, isLastChance = false): Promise<void> {
+    const startedAt = clock.now();
     recordings.begun += 1;
     try {
       if (isLastChance) await verifyChanges(before);
       // One block at a time, so that questions are answered in between.
       do recorded = await recordChanges(before);
       while (recorded < before);
+      hasFailed = false;
       onResult(null);
     } catch (error) {
       if (isStopped) return;
       const reason = (error as Error).message;
-      node.logger.warn({ reason }, 'cannot store changes');
-      // The next run tries again, also without a change.
-      recorded = 0;
+      if (!hasFailed) node.logger.warn({ reason }, 'cannot store changes');
+      hasFailed = true;
       onResult(reason);
+      schedule(Math.min(intervalMs, Math.max(retryMs, retryFactor * (clock.now() - startedAt))));
     } finally {
       recordings.ended += 1;
     }
@@ -105,16 +111,19 @@ function recordRepeatedly(
     const { position } = log.synced;
     const isDue = position > recorded && (routine.current().since > recorded || position - recorded >= unrecordedEventsMax);
     // The log needs the space that becomes free.
-    if (isDue && node.engine.logError === undefined) await record(position);
-    schedule();
+    if (node.engine.logError !== undefined) return schedule(hasFailed ? retryMs : intervalMs);
+    if (isDue || hasFailed) await record(position);
+    // A failure has scheduled its retry.
+    if (!hasFailed) schedule(intervalMs);
   }
 
-  function schedule(): void {
-    if (!isStopped) cancel = clock.schedule(clock.now() + intervalMs, () => void run());
+  function schedule(afterMs: number): void {
+    cancel?.();
+    if (!isStopped) cancel = clock.schedule(clock.now() + afterMs, () => void run());
   }
 
   node.host.addInvariant('the stored changes equal those of a replay', differences);
-  node.onStart(schedule);
+  node.onStart(() => schedule(intervalMs));
   node.onStop(() => {
     isStopped = true;
     cancel?.();
