@@ -15,16 +15,26 @@ import type { IntentChange } from '../../events/intent/intent.ts';
 import { delaysFailback } from '../../projections/answers/primary.ts';
 import { primaryStatusOf } from '../../projections/answers/primary-status.ts';
 import { failingChanges, failingChangeText } from '../../projections/health/failing-changes.ts';
-import { type Entry, entriesOf, isRequested, isVoid, rivalOf, subjectKey, wholeEntry, wins } from '../../projections/intent/intent.ts';
+import {
+  type Entry,
+  entriesOf,
+  isRequested,
+  isVoid,
+  rivalOf,
+  subjectKey,
+  timeOfVersion,
+  wholeEntry,
+  wins,
+} from '../../projections/intent/intent.ts';
 import type { State } from '../../projections/state.ts';
-import type { ChangeStatus } from './intent-protocol.ts';
+import { type ChangeStatus, exchangeLimits } from './intent-protocol.ts';
 
 /** The node must have merged the changes. */
 export function statusesOf(state: State, changes: readonly IntentChange[]): ChangeStatus[] {
   const requested = changes.map(({ entries }) => entries.filter(isRequested));
   const { suspended } = runSteps(effectsOf(state as Configured, [], requested.flat()));
   const failing = failingChanges(state);
-  return changes.map(({ id }, index): ChangeStatus => {
+  return changes.map(({ id, version }, index): ChangeStatus => {
     const winners = (requested[index] ?? []).flatMap((entry): readonly Entry[] => {
       const entries = entriesOf(state.intent, entry);
       const rival = rivalOf(entries, entry);
@@ -36,9 +46,8 @@ export function statusesOf(state: State, changes: readonly IntentChange[]): Chan
     });
     const counting = winners.filter(({ change, superseded }) => change.id === id && superseded === undefined);
     const later = winners.find(({ change }) => change.id !== id)?.change;
-    if (counting.length === 0 && winners.length > 0) {
-      return { status: 'replaced', reason: later === undefined ? 'by the configuration file' : `by change ${later.id} on ${later.node}` };
-    }
+    if (counting.length === 0 && winners.length > 0)
+      return { status: 'replaced', reason: later === undefined ? 'by the configuration file' : replacedText(version, later, state.at) };
     const key = counting.map(subjectKey).find((each) => suspended.has(each));
     if (key !== undefined) return { status: 'suspended', reason: `${key}: ${suspended.get(key)}` };
     const primary = counting.find(({ section, name }) => section === 'primary' && !isTemplate(state, name));
@@ -49,6 +58,14 @@ export function statusesOf(state: State, changes: readonly IntentChange[]): Chan
       ...(pending !== undefined && { reason: `the old check still counts, because ${failingChangeText(pending)}` }),
     };
   });
+}
+
+/** A change that was made with a clock that was ahead also wins against later ones, so its victory proves no order. */
+function replacedText(version: string, winner: Entry['change'], now: number): string {
+  const isAhead = (each: string): boolean => timeOfVersion(each) > now + exchangeLimits.clockOffsetMsMax;
+  const doubt =
+    isAhead(winner.version) && !isAhead(version) ? ', which is dated in the future: repeat this change if it was the later one' : '';
+  return `by change ${winner.id} on ${winner.node}${doubt}`;
 }
 
 /** The entry of a wildcard without servers only names the region for later names. */

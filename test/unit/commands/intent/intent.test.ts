@@ -96,6 +96,14 @@ describe('an override of a peer', () => {
     assert.deepEqual(ahead.status(first), { status: 'replaced', reason: `by change ${second.id} on ams` });
   });
 
+  it('says that it has lost to a change that is dated in the future', () => {
+    const [ahead, right] = [nodeOf('fra', file(), 2 * day), nodeOf('ams')];
+    const first = ahead.run(settingOverride(a, 'down'));
+    const second = right.run(settingOverride(a, 'drain'));
+    exchange(ahead, right);
+    assert.match(right.status(second).reason, new RegExp(`^by change ${first.id} on fra, which is dated in the future: repeat`));
+  });
+
   it('keeps its remaining time on a node with another clock', () => {
     const [fra, ams] = [nodeOf('fra', file(), 2 * day), nodeOf('ams')];
     fra.run(settingOverride(a, 'drain', { expiresInMs: 60_000 }));
