@@ -62,6 +62,20 @@ describe('the pages of the dashboard', withBrowser, () => {
     await headline(page, 'fra is healthy');
   });
 
+  test('show a freeze on the page of a region, and warn before its drain', async () => {
+    const [url, headers] = [`${sites.members[0].url}/api/v1/freezes`, { 'content-type': 'application/json' }];
+    await fetch(url, { method: 'POST', headers, body: '{"expires_in": "30m", "reason": "new firewall"}' });
+    const freeze = page.getByRole('row', { name: /All services.*new firewall/ });
+    await freeze.waitFor();
+    await page.getByRole('button', { name: 'Drain fra' }).first().click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText(/failed health checks are expected/).waitFor();
+    await page.keyboard.press('Escape');
+    await dialog.waitFor({ state: 'detached' });
+    await apply(page, 'End freeze', { Reason: 'checks work' });
+    await freeze.waitFor({ state: 'detached' });
+  });
+
   test('shift clients to a region', async () => {
     await apply(page, 'Shift clients here', { Service: 'www.example.com', Reason: 'version 2' });
     await page.getByRole('row', { name: /shifts 10 % to fra; the target gets .*version 2/ }).waitFor();

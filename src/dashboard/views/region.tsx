@@ -13,6 +13,7 @@ import { countText, momentText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 import type { ChangeRequest } from '../sources/routes.ts';
 import { ChangeDialog, Field } from './dialogs/change-dialog.tsx';
+import { Freezes } from './freezes.tsx';
 import { Confirmations } from './server-table.tsx';
 import { TrafficChart } from './traffic-chart.tsx';
 import { MoveDialog, TrafficMoves } from './traffic-moves.tsx';
@@ -38,6 +39,7 @@ export function RegionPage({ name }: { readonly name: string }) {
       <section>
         <RegionFigures region={region} names={value.regions.map((each) => each.name)} usage={usage} />
       </section>
+      <Freezes />
       <TrafficMoves regions={[name]} isOfRegion />
       <TrafficChart region={name} />
       <Hosts region={region} />

@@ -188,6 +188,7 @@ export function MoveDialog({ node, action, targets, onClose }: MoveDialogProps) 
   const choices = targets.map((target) => [target, target] as const);
   return (
     <ChangeDialog node={node} title={title} request={request} onClose={onClose}>
+      {kind === 'drain' && <FreezeHint />}
       <div class="fields">
         {action.kind === 'shift' && action.service === undefined && <Field label="Service" {...bound('service')} />}
         {isStart && <Field label={kind === 'drain' ? 'Region' : 'Target'} choices={choices} {...bound('target')} />}
@@ -197,6 +198,17 @@ export function MoveDialog({ node, action, targets, onClose }: MoveDialogProps) 
         <Field label="Reason" {...bound('reason')} />
       </div>
     </ChangeDialog>
+  );
+}
+
+/** The button stays during a freeze, because only a drain then takes the clients from a region that is really down. */
+function FreezeHint() {
+  if (!useCurrent('GET /freezes', {})?.freezes.length) return null;
+  return (
+    <p class="hint">
+      A freeze is active, so failed health checks are expected, and are no reason to drain. The preview cannot tell whether the other
+      regions work for the frozen services.
+    </p>
   );
 }
 
