@@ -7,6 +7,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { missing } from '../support/programs.ts';
 import { openSupervisorSocket } from '../support/supervisor-socket.ts';
 import { seed } from '../support/tries.ts';
@@ -47,7 +48,8 @@ async function faultyNode(t: TestContext, mode: Mode = 'overwatch') {
   };
 }
 
-function epollInstances(pid: number | undefined): number {
+/** Each worker thread has one epoll instance, and the thread of plain checks a second one. */
+function resourcesOf(pid: number | undefined) {
   const isEpoll = (name: string) => {
     try {
       return readlinkSync(`/proc/${pid}/fd/${name}`).includes('eventpoll');
@@ -55,7 +57,7 @@ function epollInstances(pid: number | undefined): number {
       return false;
     }
   };
-  return readdirSync(`/proc/${pid}/fd`).filter(isEpoll).length;
+  return { threads: readdirSync(`/proc/${pid}/task`).length, epollInstances: readdirSync(`/proc/${pid}/fd`).filter(isEpoll).length };
 }
 
 describe('threads that hang', { skip, concurrency: true }, () => {
@@ -64,7 +66,7 @@ describe('threads that hang', { skip, concurrency: true }, () => {
     const running = node.start();
     await running.started();
     await node.followsChecks();
-    const before = epollInstances(running.child.pid);
+    const before = resourcesOf(running.child.pid);
     for (const name of ['dns-0', 'gossip', 'checks']) node.inject(`${name}.wait`);
     for (const line of ['DNS worker crashed', 'gossip restarted', 'check thread failed']) await running.logs(line);
     assert.equal(await resolve(node.ports.dns, 'ns1.demo.local'), '127.0.0.1');
@@ -74,10 +76,12 @@ describe('threads that hang', { skip, concurrency: true }, () => {
       assert.match(metrics, new RegExp(`^opengslb_thread_hangs_total{thread="${thread}"} 1$`, 'm'));
     }
     assert.equal(await resolve(node.ports.dns), '127.0.8.7');
-    // Only a new thread takes the file.
-    node.inject('checks.wait');
-    await until('a new check thread runs', () => !existsSync(join(node.folder, 'checks.wait')), { withinMs: 60_000 });
-    await until('no descriptor of the old one is left', () => epollInstances(running.child.pid) === before);
+    // A client thread has repeated the checks that hung, and it stays.
+    const expected = { threads: before.threads + 1, epollInstances: before.epollInstances + 1 };
+    const now = () => resourcesOf(running.child.pid);
+    await until('new threads run, and the old ones left no descriptor', () => isDeepStrictEqual(now(), expected), {
+      instead: () => [now(), expected],
+    });
   });
 
   it('inside a native call end the node if they have its sockets', async (t) => {
