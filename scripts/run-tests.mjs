@@ -129,14 +129,18 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
 }
 
 /** Resolves to whether the process passed. */
-async function runProcess({ module }, results) {
+async function runProcess({ module, paths }, results) {
   const { child, ended } = runNode([...nodeOptions, module], { within, cwd: root, env: environment, stdio: ['ignore', 'pipe', 'inherit'] });
   running.add(child);
   createInterface({ input: child.stdout }).on('line', (line) => {
     if (addLine(results, line)) console.log(line);
   });
   // On Node 24, `--test-timeout` limits each test, and no longer the process of a file.
-  const overdue = setTimeout(() => killGroup(child), fileMinutes * 60_000 + 10_000);
+  const endOverdue = () => {
+    console.log(`✖ ${nameOf(paths[0])}: its process was ended after ${fileMinutes} minutes`);
+    killGroup(child);
+  };
+  const overdue = setTimeout(endOverdue, fileMinutes * 60_000 + 10_000);
   const code = await ended;
   clearTimeout(overdue);
   running.delete(child);
