@@ -220,6 +220,15 @@ await step('the records that the check shows', async () => {
   for (const server of ['primary', 'secondary'] as const) writeParent(server, withDs);
   named.kill('SIGHUP');
   await untilLoaded(2);
+  // The DS record of a zone that moves here follows its NS records, because the former provider does not serve the key.
+  const [{ findings: later }] = (await ns1.json('zones', 'check', zoneOf('moved'))).zones;
+  assert.deepEqual(
+    later.map(({ kind }: Found) => kind),
+    ['ds-missing'],
+  );
+  for (const server of ['primary', 'secondary'] as const) writeParent(server, [...withDs, ...later[0].add]);
+  named.kill('SIGHUP');
+  await untilLoaded(3);
   await ns1.expect(0, 'zones', 'check');
   assert.deepEqual(
     (await problemsOf(ns1)).filter((problem) => problem.includes('delegat')),
