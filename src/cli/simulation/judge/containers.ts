@@ -10,8 +10,7 @@
  */
 import type { ContainerStatus } from '../world/container-engine.ts';
 import type { Condition } from '../world/servers.ts';
-import type { Address, CheckLimits, NameContext } from './addresses.ts';
-import { agentReconnectsMs } from './truth.ts';
+import { agentReconnectsMs, type Links, type Truth } from './truth.ts';
 
 export interface SeenContainer {
   /** Whether the overwatch has the present state from the agent. */
@@ -27,7 +26,23 @@ export interface SeenContainer {
   readonly hasFailedInSilence: boolean;
 }
 
-export interface ContainerEvidence extends CheckLimits {
+/** What this file reads of an address and of the context of `addresses.ts`. */
+interface Address {
+  readonly container: SeenContainer | undefined;
+  readonly sight: Condition;
+}
+
+interface NameContext {
+  readonly truth: Truth;
+  readonly links: Links;
+  readonly overwatch: string;
+  readonly elapsedMs: number;
+  readonly hasStarted: boolean;
+}
+
+interface ContainerEvidence {
+  readonly timeoutMs: number;
+  readonly leavesMs: number;
   readonly agent: string;
   /** One for each port that is a container. */
   readonly statuses: readonly ContainerStatus[];
