@@ -5,7 +5,7 @@ import { runInSlices } from '../../platform/run-in-slices.ts';
 import { type Causes, causesOf } from '../../projections/causes/causes.ts';
 import type { OwnView } from '../../projections/causes/factors.ts';
 import type { Peers } from '../peers/operation.ts';
-import { shareResults } from './peer-results.ts';
+import { followPeerResults } from './peer-results.ts';
 import { shareReach } from './reached-families.ts';
 
 /** Causes also depend on results that change no answer. */
@@ -15,7 +15,7 @@ const ageMsMax = 30_000;
 export function followCauses(node: Runtime, channel: Peers): () => Promise<Causes> {
   const { engine, world } = node;
   const reachedByPeers = shareReach(engine.state, channel);
-  const resultsOf = shareResults(engine.state, world.clock, channel);
+  const resultsOf = followPeerResults(engine.state, world.clock, channel);
   const [ownCauses, comparedCauses] = [keepCauses(node), keepCauses(node)];
   return async () => {
     const view = { node: world.log.node, reachedByPeers: await reachedByPeers() };

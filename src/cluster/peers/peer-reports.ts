@@ -2,33 +2,23 @@
  * Asks peers what their checks find for the names of which no server passes here, and records each change as `peers.reported`. While all
  * names have a passing server, nothing is sent. A peer that does not respond, or runs an earlier release, reports nothing.
  */
-import { z } from 'zod';
 import { getOrCreate } from '../../base/maps.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { returnsLastHealthy } from '../../projections/answers/fallback.ts';
-import { hasPeerReports, type Sight, sightOf, unseenAddresses } from '../../projections/health/reports.ts';
+import { provenAddresses } from '../../projections/health/check-results.ts';
+import { hasPeerReports, unseenAddresses } from '../../projections/health/reports.ts';
 import type { State } from '../../projections/state.ts';
+import { type ResultsByService, requestCheckResults } from './check-results.ts';
 import type { Exchange } from './exchange.ts';
-import { PeerError, type Peers } from './operation.ts';
 import type { PeerView } from './peer-links.ts';
 
 const limits = { askEveryMs: 1_000, requestMsMax: 2_000, servicesInRequest: 200 } as const;
 
-/** The response has an element for each service of the request, in its order. */
-const ask = {
-  path: '/v1/sight',
-  request: z.object({ services: z.array(z.string()).max(limits.servicesInRequest) }),
-  response: z.object({ services: z.array(z.object({ passing: z.array(z.string()), failing: z.array(z.string()) })) }),
-  requestBytesMax: 128 * 1024,
-  responseBytesMax: 32 * 1024 * 1024,
-};
-
 export interface ReportParts {
   readonly engine: Pick<Engine, 'state' | 'observe'>;
   readonly clock: Clock;
-  readonly channel: Peers;
   readonly exchange: Pick<Exchange, 'views'>;
 }
 
@@ -40,22 +30,20 @@ export interface PeerReports {
 
 interface Response {
   readonly view: PeerView;
-  readonly sights: readonly Sight[];
+  readonly results: ResultsByService;
 }
 
-export function createPeerReports({ engine, clock, channel, exchange }: ReportParts): PeerReports {
+export function createPeerReports({ engine, clock, exchange }: ReportParts): PeerReports {
   const { state } = engine;
   /** The services that have changed since the last round, and those that were unseen in it. */
   const due = new Set<string>();
   let cancel: (() => void) | undefined;
   let isStopped = false;
 
-  channel.serve(ask, ({ services }) => ({ services: services.map((service) => sightOf(state, service)) }));
-
   function record(services: readonly string[], responses: readonly Response[]): void {
-    for (const [index, service] of services.entries()) {
+    for (const service of services) {
       const unseen = addressesToAskFor(state, service);
-      const addresses = reportedAddresses(unseen, responses, index);
+      const addresses = reportedAddresses(unseen, responses, service);
       if (unseen.size > 0 && !hasPeerReports(state, service, addresses))
         engine.observe({ type: 'peers.reported', data: { service, addresses } });
     }
@@ -100,28 +88,25 @@ function addressesToAskFor(state: State, service: string): ReadonlySet<string> {
 }
 
 async function askPeer(view: PeerView, services: string[]): Promise<Response[]> {
-  try {
-    return [{ view, sights: (await view.peer.request(ask, { services }, limits.requestMsMax)).services }];
-  } catch (error) {
-    if (error instanceof PeerError) return [];
-    throw error;
-  }
+  const results = await requestCheckResults(view.peer, services, limits.requestMsMax);
+  return results === undefined ? [] : [{ view, results }];
 }
 
-/** `index`: of the service in the request. Other addresses than the `unseen` ones are ignored, so a peer cannot make the log grow. */
+/** Other addresses than the `unseen` ones are ignored, so a peer cannot make the log grow. */
 function reportedAddresses(
   unseen: ReadonlySet<string>,
   responses: readonly Response[],
-  index: number,
+  service: string,
 ): DataOf<'peers.reported'>['addresses'] {
   const byAddress = new Map<string, { address: string; passes: string[]; fails: string[] }>();
-  const entriesOf = (addresses: readonly string[] = []) =>
-    [...new Set(addresses)]
+  const entriesOf = (addresses: readonly string[]) =>
+    addresses
       .filter((address) => unseen.has(address))
       .map((address) => getOrCreate(byAddress, address, () => ({ address, passes: [], fails: [] })));
-  for (const { view, sights } of responses) {
-    for (const { passes } of entriesOf(sights[index]?.passing)) passes.push(view.name);
-    for (const { fails } of entriesOf(sights[index]?.failing)) fails.push(view.name);
+  for (const { view, results } of responses) {
+    const { passing, failing } = provenAddresses(results.get(service) ?? []);
+    for (const { passes } of entriesOf(passing)) passes.push(view.name);
+    for (const { fails } of entriesOf(failing)) fails.push(view.name);
   }
   return [...byAddress.values()];
 }

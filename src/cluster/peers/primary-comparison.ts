@@ -24,7 +24,7 @@ import { viewKey } from '../../projections/clients/client-views.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { checkSettingsOf } from '../../projections/health/check-settings.ts';
 import { chosenPrimaryEntry } from '../../projections/intent/primary-entries.ts';
-import type { NodePrimaries, PrimaryDifference, PrimarySight } from '../../projections/problems/facts.ts';
+import type { NodePrimaries, PrimaryDifference, PrimaryStatus } from '../../projections/problems/facts.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from './exchange.ts';
@@ -53,11 +53,11 @@ const compare = {
 const dispute = z.object({ service: z.string(), addresses: z.array(z.string()) });
 type Dispute = z.output<typeof dispute>;
 
-/** The response has one sight for each dispute. Release 0.3.0 lacks the operation. */
+/** The response has one status for each dispute. Release 0.3.0 lacks the operation. */
 const examine = {
-  path: '/v1/primaries/sight',
+  path: '/v1/primaries/status',
   request: z.object({ disputes: z.array(dispute).max(limits.examinedMax) }),
-  response: z.object({ sights: z.array(z.object({ healthyMs: z.record(z.string(), z.number()), choice: z.string() })) }),
+  response: z.object({ statuses: z.array(z.object({ healthyMs: z.record(z.string(), z.number()), choice: z.string() })) }),
   requestBytesMax: 1024 * 1024,
   responseBytesMax: 1024 * 1024,
 };
@@ -96,7 +96,7 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
     return { runningMs: clock.now() - startedAt, ...(digest !== digestOf(primaries) && { primaries }) };
   });
 
-  channel.serve(examine, ({ disputes }) => ({ sights: disputes.map((each) => sightOf(state, each, clock.now())) }));
+  channel.serve(examine, ({ disputes }) => ({ statuses: disputes.map((each) => statusOf(state, each, clock.now())) }));
 
   /** Returns the differences that have lasted. */
   function record(peers: readonly PeerPrimaries[]): readonly PrimaryDifference[] {
@@ -114,15 +114,18 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
     return found.filter(({ since, toleratedMs }) => now - since >= toleratedMs);
   }
 
-  async function withSights(differences: readonly PrimaryDifference[], peers: readonly PeerView[]): Promise<readonly PrimaryDifference[]> {
+  async function withStatuses(
+    differences: readonly PrimaryDifference[],
+    peers: readonly PeerView[],
+  ): Promise<readonly PrimaryDifference[]> {
     if (differences.length === 0) return differences;
     const disputes = differences.slice(0, limits.examinedMax).map(disputeOf);
-    const sights = new Map<string, readonly PrimarySight[]>([[node, disputes.map((each) => sightOf(state, each, clock.now()))]]);
+    const statuses = new Map<string, readonly PrimaryStatus[]>([[node, disputes.map((each) => statusOf(state, each, clock.now()))]]);
     const asked = peers.filter(({ name }) => differences.some(({ nodes }) => nodes.some((each) => each.node === name)));
-    await Promise.all(asked.map(async (peer) => sights.set(peer.name, await sightsOfPeer(peer, disputes))));
+    await Promise.all(asked.map(async (peer) => statuses.set(peer.name, await statusesOfPeer(peer, disputes))));
     return differences.map((difference, at) => ({
       ...difference,
-      nodes: difference.nodes.map((each) => ({ ...each, sight: sights.get(each.node)?.[at] })),
+      nodes: difference.nodes.map((each) => ({ ...each, status: statuses.get(each.node)?.[at] })),
     }));
   }
 
@@ -130,7 +133,7 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
     const connected = exchange.views().filter(({ connection }) => connection === 'connected');
     const own = connected.length === 0 || isJoining() ? [] : settledPrimaries(state);
     const peers = own.length === 0 ? [] : await primariesOfPeers(connected, own);
-    reported = await withSights(record(peers), connected);
+    reported = await withStatuses(record(peers), connected);
     if (isStopped) return;
     const dueAt = clock.now() + limits.compareEveryMs;
     cancel = clock.schedule(dueAt, () => {
@@ -165,9 +168,9 @@ export async function primariesOfPeers(peers: readonly PeerView[], expected: Rec
   return (await Promise.all(peers.map(ask))).flat();
 }
 
-async function sightsOfPeer({ peer }: PeerView, disputes: Dispute[]): Promise<readonly PrimarySight[]> {
+async function statusesOfPeer({ peer }: PeerView, disputes: Dispute[]): Promise<readonly PrimaryStatus[]> {
   try {
-    return (await peer.request(examine, { disputes }, limits.requestMsMax)).sights;
+    return (await peer.request(examine, { disputes }, limits.requestMsMax)).statuses;
   } catch (error) {
     if (error instanceof PeerError) return [];
     throw error;
@@ -179,7 +182,7 @@ function disputeOf({ service, nodes }: PrimaryDifference): Dispute {
   return { service, addresses: [...new Set(addresses)] };
 }
 
-function sightOf(state: State, { service, addresses }: Dispute, now: number): PrimarySight {
+function statusOf(state: State, { service, addresses }: Dispute, now: number): PrimaryStatus {
   const healthy = candidatesWithin(state, service, undefined).filter((each) => isUsable(each) && addresses.includes(each.address));
   return {
     healthyMs: Object.fromEntries(healthy.map(({ address, since }) => [address, now - since])),

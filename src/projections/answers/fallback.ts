@@ -1,6 +1,6 @@
 /**
  * The fallback of a name follows evidence. Each server has a tier, which outputs show, and a rank. An address has the rank of its worst
- * port, and only the addresses of the best rank are answered (I5). So neither a drain of all servers nor the loss of all sight empties or
+ * port, and only the addresses of the best rank are answered (I5). So neither a drain of all servers nor the failure of all checks empties or
  * shrinks an answer. The first row that applies decides:
  *
  *     the server                                                          tier       rank
@@ -43,7 +43,7 @@ import { type ActiveConfiguration, fallbackPolicyOf } from '../configuration/con
 import { isFailureConfirmed } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
 import { hasMissedChecks, lastSuccessOf } from '../health/last-success.ts';
-import { type FailureReport, failureReportsOf } from '../health/reports.ts';
+import { type FailureReport, failureReportOf } from '../health/reports.ts';
 import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { FailoverMemory, State, StoppedAddress } from '../state.ts';
@@ -101,7 +101,6 @@ export interface Fallback {
 /** Implements the first table above. `memory`: of the view of the clients. */
 export function fallbackOf(state: State, domain: Domain, memory: FailoverMemory | undefined): Fallback {
   const policy = policyOf(state, domain);
-  const reportOn = failureReportsOf(state, domain.name);
   let listed: ReadonlySet<string> | undefined;
   const wasHealthyLast = ({ address }: Server): boolean =>
     policy === 'last_healthy' && (listed ??= new Set(families.flatMap((family) => memory?.lastHealthy[family] ?? []))).has(address);
@@ -145,7 +144,7 @@ export function fallbackOf(state: State, domain: Domain, memory: FailoverMemory 
   /** `rank`: of a server that was not healthy last. */
   function uncertainStandingOf({ server, weight }: Observed, tier: Tier, rank: number): Standing {
     if (!wasHealthyLast(server)) return { tier, rank };
-    const report = reportOn(server);
+    const report = failureReportOf(state, server);
     if (report !== undefined) return { tier, rank: ranks.reported, report };
     return { tier, rank: weight > 0 ? ranks.healthyLast : ranks.spare };
   }
@@ -233,7 +232,7 @@ function healthySinceOf(state: State, { servers }: Candidate): number {
 /**
  * Whether the fallback needs a server whose agent has been silent for `removeAfterMs`. Silence is evidence against the server only if
  * each client that may receive it has another address that has worked meanwhile. One that has just recovered does not count, because the
- * sight of the others may be about to return.
+ * others may be about to return.
  */
 export function isNeededAsFallback(state: State, server: Server, removeAfterMs: number): boolean {
   const domain = state.configuration?.domains.get(server.service);

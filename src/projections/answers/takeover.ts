@@ -1,5 +1,5 @@
 /**
- * Decides whether a standby replaces a primary that is not healthy at once, or after a wait. If this overwatch has lost sight of both, the
+ * Decides whether a standby replaces a primary that is not healthy at once, or after a wait. If this overwatch reaches neither, the
  * order in which it sees them again is chance, and must not select the primary:
  *
  *     the primary is                                    the standby                                            takeover

@@ -16,7 +16,7 @@ import type { MutableState, State } from '../state.ts';
 import { thresholdsOf } from './check-settings.ts';
 import { evolveFamilyChecks } from './family-failures.ts';
 import { evolveHealth, healthOf } from './health.ts';
-import { failureReportsOf } from './reports.ts';
+import { failureReportOf } from './reports.ts';
 import { evolveServerLatencies, latencySettingsOf } from './server-latencies.ts';
 import { evolveVotes, hasVantagePoints } from './votes.ts';
 
@@ -68,7 +68,7 @@ export function evolveCheckVotes(state: MutableState, event: EventOf<'vote.recor
 function isReportedAsFailing(state: State, server: Server): boolean {
   const health = healthOf(state.health, server.service, server.address, server.port);
   if (health?.last.ok !== false || !state.failoverStates.has(server.service)) return false;
-  return failureReportsOf(state, server.service)(server) !== undefined;
+  return failureReportOf(state, server) !== undefined;
 }
 
 /**

@@ -12,15 +12,14 @@
  * asked, and a later claim of a failure does not count.
  */
 
-import { groupBy } from '../../base/maps.ts';
+import { memoize } from '../../base/memoize.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { claimOn } from '../agents/claims.ts';
-import { families, familyOf } from '../answers/address-family.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { FailoverState, MutableState, PeerReport, State } from '../state.ts';
 import { isValidationEnabled } from './check-settings.ts';
-import { type BackendHealth, healthOf } from './health.ts';
+import { healthOf } from './health.ts';
 
 export interface FailureReport {
   /** Who reported the failure, such as `agent web1` or `peers ns2, ns3`. */
@@ -29,16 +28,13 @@ export interface FailureReport {
   readonly position: number;
 }
 
-/** Implements the table above for the servers of one service. Undefined: no failure is reported. */
-export function failureReportsOf(state: State, service: string): (server: Server) => FailureReport | undefined {
-  let byAddress: ReadonlyMap<string, PeerReport> | undefined;
-  return (server) => {
-    byAddress ??= new Map(state.failoverStates.get(service)?.reports?.map((report) => [report.address, report]));
-    return failureReportOn(state, server, byAddress.get(server.address));
-  };
-}
+/** Each check of a recovering server looks up its report, so the index must not be built for each. */
+const byAddress = memoize((reports: readonly PeerReport[]) => new Map(reports.map((report) => [report.address, report])));
 
-function failureReportOn(state: State, server: Server, ofPeers: PeerReport | undefined): FailureReport | undefined {
+/** Implements the table above. Undefined: no failure is reported. */
+export function failureReportOf(state: State, server: Server): FailureReport | undefined {
+  const reports = state.failoverStates.get(server.service)?.reports;
+  const ofPeers = reports && byAddress(reports).get(server.address);
   const byPeers =
     ofPeers?.ok === false
       ? { source: `${ofPeers.peers.length === 1 ? 'peer' : 'peers'} ${ofPeers.peers.join(', ')}`, position: ofPeers.position }
@@ -85,49 +81,8 @@ export function unseenAddresses(
   remembered: Pick<FailoverState, 'lastHealthy' | 'views'>,
 ): ReadonlySet<string> {
   const isSeen = new Map<string, boolean>();
-  for (const [address, ports] of checksByAddress(state, service))
-    isSeen.set(
-      address,
-      ports.every((health) => health?.status === 'healthy'),
-    );
+  for (const { address, port } of isValidationEnabled(state.configuration) ? serversOf(state.registry, service) : [])
+    isSeen.set(address, isSeen.get(address) !== false && healthOf(state.health, service, address, port)?.status === 'healthy');
   const lists = [remembered, ...(remembered.views ?? [])].map(({ lastHealthy }) => [...lastHealthy.A, ...lastHealthy.AAAA]);
   return new Set(lists.filter((list) => list.every((address) => isSeen.get(address) === false)).flat());
-}
-
-/** The results of the ports of each address; undefined: not checked yet. Empty if checks are disabled. */
-function checksByAddress(state: State, service: string): ReadonlyMap<string, readonly (BackendHealth | undefined)[]> {
-  const servers = isValidationEnabled(state.configuration) ? [...serversOf(state.registry, service)] : [];
-  const resultsOf = (ports: readonly Server[]) => ports.map(({ address, port }) => healthOf(state.health, service, address, port));
-  return new Map(
-    Array.from(
-      groupBy(servers, ({ address }) => [address]),
-      ([address, ports]) => [address, resultsOf(ports)],
-    ),
-  );
-}
-
-/** What the checks of one overwatch find for a service. An address in neither list is undecided. */
-export interface Sight {
-  readonly passing: string[];
-  readonly failing: string[];
-}
-
-/**
- * What this overwatch reports to its peers. A failure counts only between successes of another address of its family: while sight is
- * lost or returns, the statuses of working servers change one after another.
- */
-export function sightOf(state: State, service: string): Sight {
-  const checks = [...checksByAddress(state, service)];
-  const sights = families.map((family): Sight => {
-    const ofFamily = checks.filter(([address]) => familyOf(address) === family);
-    const passing = ofFamily.filter(([, ports]) => ports.every((health) => health?.status === 'healthy' && health.last.ok));
-    const successes = passing.flatMap(([, ports]) => ports as readonly BackendHealth[]);
-    const seenSince = successes.reduce((first, { since }) => Math.min(first, since), Number.POSITIVE_INFINITY);
-    const seenUntil = successes.reduce((last, { lastAt }) => Math.max(last, lastAt), 0);
-    const fails = (health: BackendHealth | undefined): boolean =>
-      health?.status === 'unhealthy' && !health.last.ok && health.lastAt > seenSince && health.since < seenUntil;
-    const failing = ofFamily.filter(([, ports]) => ports.some(fails));
-    return { passing: passing.map(([address]) => address), failing: failing.map(([address]) => address) };
-  });
-  return { passing: sights.flatMap(({ passing }) => passing), failing: sights.flatMap(({ failing }) => failing) };
 }

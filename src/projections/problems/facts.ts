@@ -137,11 +137,11 @@ export interface NodePrimaries {
   readonly runningMs: number;
   readonly primaries: readonly ViewPrimaries[];
   /** Undefined: its release does not report that. */
-  readonly sight?: PrimarySight | undefined;
+  readonly status?: PrimaryStatus | undefined;
 }
 
 /** What a node knows about the disputed primaries of a service. */
-export interface PrimarySight {
+export interface PrimaryStatus {
   /** By address: for how long it has been healthy there. The others are not healthy. */
   readonly healthyMs: Readonly<Record<string, number>>;
   /** The version of the last choice that the node has recorded; empty: none. */

@@ -77,11 +77,11 @@ function likelyPrimary(state: State, difference: PrimaryDifference): string | un
  * the recovery. Servers that recover within `toleratedMs` of each other only show the end of a blind period.
  */
 function missedTakeoverMs(node: NodePrimaries, others: readonly NodePrimaries[], { toleratedMs }: PrimaryDifference): number {
-  const ownMs = node.sight?.healthyMs[primaryOn(node)] ?? 0;
+  const ownMs = node.status?.healthyMs[primaryOn(node)] ?? 0;
   const times = others.map((other) => {
     const address = primaryOn(other);
-    const recoveredMs = node.sight?.healthyMs[address] ?? 0;
-    const watchedMs = Math.min(other.runningMs, other.sight === undefined ? other.runningMs : (other.sight.healthyMs[address] ?? 0));
+    const recoveredMs = node.status?.healthyMs[address] ?? 0;
+    const watchedMs = Math.min(other.runningMs, other.status === undefined ? other.runningMs : (other.status.healthyMs[address] ?? 0));
     return recoveredMs + toleratedMs < ownMs && watchedMs < recoveredMs + toleratedMs ? recoveredMs : Number.MAX_SAFE_INTEGER;
   });
   return times.length === 0 ? Number.MAX_SAFE_INTEGER : Math.max(...times);
@@ -89,12 +89,12 @@ function missedTakeoverMs(node: NodePrimaries, others: readonly NodePrimaries[],
 
 /** Implements the second table above. */
 function obstacleOf(state: State, { service, nodes }: PrimaryDifference, likely: string): string | undefined {
-  const latest = nodes.map(({ sight }) => sight?.choice ?? '').reduce((one, other) => (one > other ? one : other), '');
-  const behind = nodes.find(({ sight }) => sight !== undefined && sight.choice < latest);
+  const latest = nodes.map(({ status }) => status?.choice ?? '').reduce((one, other) => (one > other ? one : other), '');
+  const behind = nodes.find(({ status }) => status !== undefined && status.choice < latest);
   if (behind !== undefined) return `${behind.node} must record the last choice: check its disk`;
-  const seeing = nodes.filter((node) => node.sight?.healthyMs[primaryOn(node)] !== undefined);
+  const seeing = nodes.filter((node) => node.status?.healthyMs[primaryOn(node)] !== undefined);
   for (const address of new Set(seeing.map(primaryOn))) {
-    const without = seeing.find(({ sight }) => sight?.healthyMs[address] === undefined);
+    const without = seeing.find(({ status }) => status?.healthyMs[address] === undefined);
     if (without !== undefined) return `${address} must be healthy on ${without.node} too`;
   }
   const candidate = candidatesWithin(state, service, undefined).find(({ address }) => address === likely);

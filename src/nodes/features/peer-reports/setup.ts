@@ -1,10 +1,12 @@
-/** Lets the checks of peers inform the fallback of names whose servers this overwatch cannot see. */
+/** Lets the checks of peers inform the fallback of names whose servers this overwatch cannot reach, and shares its own results with them. */
+import { serveCheckResults } from '../../../cluster/peers/check-results.ts';
 import { createPeerReports } from '../../../cluster/peers/peer-reports.ts';
 import type { Node } from '../../node.ts';
 import type { NodePeers } from '../peers/setup.ts';
 
 export function setupPeerReports(node: Node, { channel, exchange }: NodePeers): void {
-  const reports = createPeerReports({ engine: node.engine, clock: node.world.clock, channel, exchange });
+  serveCheckResults(node.engine.state, node.world.clock, channel);
+  const reports = createPeerReports({ engine: node.engine, clock: node.world.clock, exchange });
   node.onChange(reports.listener);
   node.onStart(reports.start, reports.stop);
 }

@@ -10,7 +10,7 @@ const [minute, day] = [60_000, 86_400_000];
 const seeing = (primary: string, runningMs: number, healthyMs: Record<string, number>, choice = '') => ({
   runningMs,
   primaries: [{ A: primary, AAAA: null }],
-  sight: { healthyMs, choice },
+  status: { healthyMs, choice },
 });
 function commandOf(nodes: readonly ReturnType<typeof seeing>[], { state } = overwatch()): string | undefined {
   const named = nodes.map((each, index) => ({ ...each, node: `ns${index + 1}` }));
