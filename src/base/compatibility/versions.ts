@@ -7,3 +7,8 @@ export function isOlderThan(version: string, release: Release): boolean {
   const minor = /^0\.(\d+)\./.exec(version)?.[1];
   return minor !== undefined && Number(minor) < Number(release.slice('0.'.length));
 }
+
+/** False for a text that is no version, and without one. */
+export function isAtLeast(version: string | undefined, release: Release): boolean {
+  return version !== undefined && /^\d/.test(version) && !isOlderThan(version, release);
+}

@@ -26,15 +26,15 @@
  * state of each view remember the past:
  *
  *     list         an address enters it                         and leaves it
- *     lastHealthy  when it works and is answered                when it is `stopped`, or when another address has worked for two of its
- *                                                               check intervals, and it has not
+ *     lastHealthy  when it works and is answered                when it is `stopped`, unless a drain leaves it in the answers; or when
+ *                                                               another address has worked for two of its check intervals, and it has not
  *     stopped      when it is drained, cordoned or set down,    when that has ended and a check has passed since: until then, failing
  *                  or is not healthy and its agent has left     checks are no false alarm
  *     answered     when it is answered                          when it is not; a drained server needs it with `return_drained: false`
  */
 
 import { assertNever } from '../../base/assert-never.ts';
-import { isOlderThan } from '../../base/compatibility/versions.ts';
+import { isAtLeast } from '../../base/compatibility/versions.ts';
 import type { tiers } from '../../base/values/vocabulary.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
@@ -190,8 +190,8 @@ function lastHealthyOf(
   before: FailoverMemory | undefined,
 ): { readonly addresses: readonly string[]; readonly regainedAt: number | null } {
   const listed = new Set(before?.lastHealthy[family]);
-  for (const { address } of stopped) listed.delete(address);
   const ofFamily = candidates.filter((candidate) => candidate.family === family);
+  for (const address of withdrawnAddresses(state, ofFamily, stopped)) listed.delete(address);
   const serving = new Set(ofFamily.filter(isServing));
   const hasFailed = ({ servers: [{ effectiveStatus: own }] }: Candidate) => own.status === 'unhealthy' || own.status === 'stale';
   const known = ofFamily.filter((each) => serving.has(each) || (listed.has(each.address) && (serving.size === 0 || hasFailed(each))));
@@ -209,6 +209,23 @@ function lastHealthyOf(
   const regainedAt = serving.size > 0 ? firstHealthyAt : (before?.regainedAt?.[family] ?? 0);
   const kept = known.filter((candidate) => stays(candidate, regainedAt));
   return { addresses: kept.map(({ address }) => address), regainedAt: kept.every((each) => stays(each, 0)) ? null : regainedAt };
+}
+
+/**
+ * The stopped addresses that leave `lastHealthy`. A drain of the last working servers leaves these in the answers, so they are not safe to
+ * stop, and failing checks must not empty the name. Release 0.3 withdrew them too, and a replay of its logs must give its answers.
+ */
+function withdrawnAddresses(state: State, candidates: readonly Candidate[], stopped: readonly StoppedAddress[]): ReadonlySet<string> {
+  const withdrawn = new Set(stopped.map(({ address }) => address));
+  if (!isAtLeast(state.version, '0.4') || candidates.some(({ address, answers }) => answers && !withdrawn.has(address))) return withdrawn;
+  for (const { address, tier, servers } of candidates)
+    if (tier !== undefined && !servers.some((each) => hasLeft(state, each.server) || wasDrainedAfterFailure(state, each)))
+      withdrawn.delete(address);
+  return withdrawn;
+}
+
+function wasDrainedAfterFailure(state: State, { server, effectiveStatus }: Observed): boolean {
+  return effectiveStatus.failure !== undefined && observedStatusOf(state, server).since <= effectiveStatus.since;
 }
 
 /** A server with weight 0 serves while no other one works. */
@@ -238,7 +255,8 @@ export function isNeededAsFallback(state: State, server: Server, removeAfterMs: 
   const domain = state.configuration?.domains.get(server.service);
   if (domain === undefined || !domain.regions.includes(server.region) || !['last_healthy', 'all'].includes(policyOf(state, domain)))
     return false;
-  if (isUnconfirmed(state, server) || isSafeToStop(state, server, effectiveStatusOf(state, server))) return false;
+  if (isUnconfirmed(state, server) || hasLeft(state, server)) return false;
+  if (isSafeToStop(state, server, effectiveStatusOf(state, server)) && !isListedAsLastHealthy(state, server)) return false;
   // Another family proves nothing about a failure that may be one of this overwatch's network.
   const family = isFailureConfirmed(state, server) ? undefined : familyOf(server.address);
   const isWitness = (other: Server): boolean => {
@@ -256,9 +274,14 @@ export function isNeededAsFallback(state: State, server: Server, removeAfterMs: 
   );
 }
 
+function isListedAsLastHealthy({ failoverStates }: State, { service, address }: Server): boolean {
+  const known = failoverStates.get(service);
+  return [known, ...(known?.views ?? [])].some((memory) => memory?.lastHealthy[familyOf(address)].includes(address));
+}
+
 /** Releases before 0.3 returned stopped servers, and a replay of their logs must give their answers. */
 export function excludesStopped({ version }: Pick<State, 'version'>): boolean {
-  return version !== undefined && /^\d/.test(version) && !isOlderThan(version, '0.3');
+  return isAtLeast(version, '0.3');
 }
 
 /** The list `stopped` of the second table above. */
@@ -275,10 +298,14 @@ export function stoppedAddresses(
   });
 }
 
-export function isSafeToStop({ liveness }: State, server: Server, { status, decidedBy }: EffectiveStatus): boolean {
+export function isSafeToStop(state: State, server: Server, { status, decidedBy }: EffectiveStatus): boolean {
   if (status === 'healthy') return false;
   if (status === 'draining' || decidedBy === 'human-override' || decidedBy === 'tool-override') return true;
-  return server.agent !== undefined && liveness.get(server.agent)?.left === true;
+  return hasLeft(state, server);
+}
+
+function hasLeft({ liveness }: State, { agent }: Server): boolean {
+  return agent !== undefined && liveness.get(agent)?.left === true;
 }
 
 function hasWorkedAfter(state: State, { server }: Observed, at: number): boolean {

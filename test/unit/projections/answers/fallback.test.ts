@@ -1,4 +1,4 @@
-/** The fallback follows evidence: the loss of sight changes nothing, and reports remove addresses from those that were healthy last. */
+/** The fallback follows evidence: blindness changes nothing, and reports remove addresses from those that were healthy last. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { forgetAgent } from '../../../../src/commands/agents/agents.ts';
@@ -62,7 +62,7 @@ const peersSay = (results: Readonly<Record<string, boolean>>) => ({
 const addressesOf = (answer) => [...new Set(answer?.answerSet.variants.flatMap(({ addresses }) => addresses))].sort();
 const answered = (...moments: readonly Moment[]) => addressesOf(answerOf(stateOf(...moments), app)?.families.A);
 
-describe('the loss of all sight', () => {
+describe('the loss of all servers', () => {
   test('keeps servers whose agents became stale before their checks failed', () => {
     const oneByOne = [a, b, c].map((address, index) => at(40 * second + index, checked(address, 'failed')));
     const moments = [at(0, ...file([]), ...agents, ...up(a, b, c)), ...oneByOne];
@@ -133,7 +133,7 @@ describe('reports, while no server passes', () => {
     ['a peer removes a server, whatever its agent claims', [peersSay({ [a]: false, [b]: true })], [b, c]],
     ['the server returns when a peer sees it work', [peersSay({ [a]: false }), peersSay({ [a]: true })], [a, b, c]],
     ['the check of a peer vetoes an agent', [says(a, false), peersSay({ [a]: true })], [a, b, c]],
-    ['that veto ends with the sight of the peer', [says(a, false), peersSay({ [a]: true }), peersSay({})], [b, c]],
+    ['that veto ends when the peer is blind too', [says(a, false), peersSay({ [a]: true }), peersSay({})], [b, c]],
     ['the silence of peers brings no failed server back', [peersSay({ [a]: false }), peersSay({})], [b, c]],
     ['a later claim does', [says(a, false), peersSay({ [a]: false }), peersSay({}), says(a, true, 3)], [a, b, c]],
     ['so does a later check', [peersSay({ [a]: false }), peersSay({}), checked(a, 'ok')], [a, b, c]],
@@ -197,7 +197,7 @@ describe('the servers of an agent that has been silent for `remove_after`', () =
   test('stay while the others are only not yet known to fail', () => {
     assert.equal(isRemoved(at(0, ...file([]), ...agents, ...up(a, b, c)), at(hour, ...down(a))), false);
   });
-  test('stay for as long again after the sight of another server has returned', () => {
+  test('stay for as long again after another server has returned', () => {
     assert.equal(isRemoved(...blindWith(), at(hour, ...up(b)), at(hour + 4 * minute, ...up(b))), false);
     assert.equal(isRemoved(...blindWith(), at(hour, ...up(b)), at(hour + 5 * minute, ...up(b))), true);
   });
@@ -218,6 +218,13 @@ describe('the servers of an agent that has been silent for `remove_after`', () =
     const given = at(0, ...configured(configurationOf({ overwatch: { server_networks }, regions, domains })), ...agents, ...up(a, b, c));
     assert.equal(isRemoved(given, at(hour, ...down(a, b, c), ...up('192.0.2.9'))), false);
     assert.equal(isRemoved(given, at(hour, ...down(a, b), ...up(c, '192.0.2.9'))), true);
+  });
+  test('stay if they are drained, but have not left the answers', () => {
+    const given = at(0, ...file([]), started(), ...agents, ...up(a, b, c));
+    const drain = (...addresses) => at(second, ...addresses.map((address) => overridden(address, 'drain')));
+    const blind = [at(minute, ...down(a, b, c)), at(hour, checked(a, 'failed'))];
+    assert.equal(isRemoved(given, drain(b, c, a), ...blind), false);
+    assert.equal(isRemoved(given, drain(a), ...blind), true);
   });
   test('are removed if the agent has left in order', () => {
     const left = { type: 'agent.left', data: { agent: agentOf[a], boot: 1, sequence: 2 } };

@@ -37,7 +37,7 @@ const startedAs = (version) => ({ type: 'node.started', data: { version, configu
 const settings = { dns: { return_last_healthy: true }, overwatch: { server_networks } };
 const given = (version = '0.3.0', others = []) =>
   at(0, ...configured(oneDomain(others, {}, settings)), startedAs(version), ...joined(agent1, a), checked(a, 'ok'));
-const move = { region: 'eu', reason: 'power work', overMs: 0, startedAt: 0, until: null };
+const move = { region: 'eu', reason: 'power work', overMs: 0, startedAt: at(1).at, until: null };
 const [returned, none] = [
   { tier: 'unhealthy', A: [a] },
   { tier: undefined, A: [] },
@@ -68,6 +68,13 @@ for (const [name, [begin, end]] of Object.entries(declarations))
     test('it is returned again once a check has passed since the end', () => {
       assert.deepEqual(answeredAt(stateOf(...declared, at(2, end), at(3, checked(a, 'ok')), at(4, ...failing(a)))), returned);
     });
+    test('since 0.4, the last server stays if it was drained while it worked', () => {
+      const blind = [given('0.4.0'), at(1, begin), at(2, ...failing(a))];
+      const expected = name === 'an override to down' ? none : returned;
+      assert.deepEqual(answeredAt(stateOf(...blind)), expected);
+      assert.deepEqual(answeredAt(stateOf(...blind, at(3, end), at(4, ...failing(a)))), expected);
+      assert.deepEqual(answeredAt(stateOf(given('0.4.0'), at(1, ...failing(a), begin))), none);
+    });
   });
 
 test('returns neither a server whose agent has left, nor a removed one that is added again', () => {
@@ -80,6 +87,22 @@ test('returns neither a server whose agent has left, nor a removed one that is a
 test('a server that is set down and passes its checks does not displace those that failed', () => {
   const moments = [given('0.3.0', [b]), at(1, checked(b, 'ok'), ...failing(a), ...failing(b)), at(2, overridden(b, 'down'))];
   assert.deepEqual(answeredAt(stateOf(...moments, at(600_000, checked(b, 'ok'), checked(b, 'ok')))), returned);
+});
+
+describe('since 0.4, when all checks fail after a drain', () => {
+  const both = [given('0.4.0', [b]), at(1, checked(b, 'ok'))];
+  const blind = [at(4, ...failing(a)), at(5, ...failing(b))];
+  const answered = (...moments) => answeredAt(stateOf(...both, ...moments)).A.toSorted();
+
+  test('a server that had left the answers is not returned', () => {
+    assert.deepEqual(answered(at(2, overridden(a, 'drain')), ...blind), [b]);
+    assert.deepEqual(answered(at(2, overridden(a, 'drain')), at(3, overridden(b, 'drain')), ...blind), [b]);
+  });
+  test('all servers of the last region stay, except one whose agent has left', () => {
+    const drain = at(2, declarations['the drain of its region'][0]);
+    assert.deepEqual(answered(drain, ...blind), [a, b]);
+    assert.deepEqual(answered(drain, at(3, { type: 'agent.left', data: { agent: agent1, boot: 1, sequence: 2 } }), ...blind), [b]);
+  });
 });
 
 test('a log of an earlier release keeps its answer until this release starts', () => {
