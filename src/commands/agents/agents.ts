@@ -164,9 +164,9 @@ export function agentLeft({ agent, boot, sequence }: AgentLeft, state: State): D
  *     server                                    effect of the removal                      removed
  *     registered by API or configuration        any                                        no: it stays stale
  *     of a frozen service                       any                                        no
- *     of a discovered domain, and not up        any: DNS answers with the wildcard         yes, with the domain if it was the last
  *     up by checks (see `effective-status.ts`)  any                                        no
  *     needed as a fallback (see `fallback.ts`)  any                                        no
+ *     of a discovered domain                    any: DNS answers with the wildcard         yes, with the domain if it was the last
  *     any other                                 the service loses its last healthy server  no
  *     any other                                 the service has no answer left             no
  *     any other                                 another server is returned                 yes
@@ -186,9 +186,9 @@ export function forgetAgent({ agent }: ForgetAgent, state: State): Decision {
   const events: NewEvent[] = [];
   for (const server of claimedServers(state.claims, state.registry, agent)) {
     if (server.source !== 'agent' || state.holds.has(server.service) || isProvenUp(state, server, liveness)) continue;
+    if (isNeededAsFallback(state, server, durationMs(removeAfter))) continue;
     const next = withoutAgent(server);
     if (state.discovered.has(server.service)) events.push(next);
-    else if (isNeededAsFallback(state, server, durationMs(removeAfter))) continue;
     else if (othersAnswer(state, server, events) || !breaksService(state, server.service, [...events, next])) events.push(next);
   }
   return [...events, ...domainsRemoved(emptiedDomains(state, events))];

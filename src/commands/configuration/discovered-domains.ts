@@ -16,7 +16,7 @@
  *     the new configuration has a closer wildcard      no, if an agent claims it: it moves behind that one
  *     the new configuration does not allow it          with the configuration
  *     its last server was removed                      after `overwatch.stale.remove_after`, or as soon as a new one needs its place
- *     all its agents are stale for that long           with their servers
+ *     all its agents are stale for that long           with their servers, unless the fallback needs these
  *
  * A domain that a new configuration no longer contains becomes a discovered one if agents claim it, and may add it. The
  * same applies to the domains of clusters, with the rules of `derived-domains.ts`. They do not count towards the limits.

@@ -275,4 +275,12 @@ describe('a discovered domain', () => {
       ['server.deregistered', 'domain.removed'],
     );
   });
+
+  it('stays with dns.return_last_healthy while none of its servers works', () => {
+    const file = (ttl: number) => applied(proxied([], { ttl }, { dns: { return_last_healthy: true } }));
+    const state = stateOf(at(1_000, file(8), proven, ...running), at(302_000, file(9)));
+    const decision = decide(order({ kind: 'forgetAgent', agent: agent1 }), state);
+    assert('facts' in decision, JSON.stringify(decision));
+    assert.deepEqual(decision.facts, []);
+  });
 });
