@@ -11,7 +11,7 @@
  *     any of these                                             any other, or the wait is over            `primary.ts` selects one
  */
 
-import { isOlderThan } from '../../base/compatibility/versions.ts';
+import { isAtLeast } from '../../base/compatibility/versions.ts';
 import { addressBits } from '../../base/network-bits.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { viewKey } from '../clients/client-views.ts';
@@ -93,11 +93,13 @@ export function waitForAbsent(
   return dueAt > state.at ? { takeoverSince, dueAt } : undefined;
 }
 
-/** After the wait for a first primary, the servers that agents added follow the others of their region, in the order of their addresses. */
-export function inFirstOrder(state: State, group: PrimaryGroup, { primary, takeoverSince }: PrimaryMemory): PrimaryGroup {
-  const { domain, families, candidates } = group;
-  const isFirst = families.every((family) => primary[family] === null) && families.some((family) => takeoverSince[family] !== null);
-  if (!isFirst || !ignoresArrival(state)) return group;
+/**
+ * Agents reach the overwatches in different orders, and all must select the same primary. So the servers that agents added follow the others
+ * of their region, in the order of their addresses.
+ */
+export function inAddressOrder(state: State, group: PrimaryGroup): PrimaryGroup {
+  const { domain, candidates } = group;
+  if (!ignoresArrival(state) || !candidates.some(isOfAgent)) return group;
   const placed = candidates.map((candidate) => ({
     candidate,
     region: domain.regions.indexOf(candidate.servers[0].server.region),
@@ -111,7 +113,7 @@ function isOfAgent({ servers: [{ server }] }: Candidate): boolean {
   return server.source === 'agent';
 }
 
-/** Releases before 0.4 took the first server that was healthy, and a replay of their logs must not give a name another primary. */
+/** Releases before 0.4 took the healthy server that had arrived first, and a replay of their logs must not give a name another primary. */
 function ignoresArrival({ version }: State): boolean {
-  return version !== undefined && /^\d/.test(version) && !isOlderThan(version, '0.4');
+  return isAtLeast(version, '0.4');
 }

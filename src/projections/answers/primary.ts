@@ -13,7 +13,7 @@ import { regionsWithIpv4 } from '../routing/available-regions.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
-import { inFirstOrder, type PrimaryGroup, type PrimaryMemory, waitForAbsent, withInheritedPrimary } from './absent-primary.ts';
+import { inAddressOrder, type PrimaryGroup, type PrimaryMemory, waitForAbsent, withInheritedPrimary } from './absent-primary.ts';
 import { type Family, families, otherFamily } from './address-family.ts';
 import type { Candidate } from './candidate-tiers.ts';
 import { areFamiliesIndependent } from './family-groups.ts';
@@ -50,9 +50,12 @@ export function determinePrimaries(
   const ofFamilies = (...own: readonly Family[]): Decisions => {
     const group = { domain, families: own, candidates: all.filter(({ family }) => own.includes(family)), allowed };
     if (!hasOnePrimary(domain)) return determineGroup(state, group, before ?? noMemory);
-    const memory = withInheritedPrimary(state, group, before ?? noMemory);
+    const ordered = inAddressOrder(state, group);
+    const memory = withInheritedPrimary(state, ordered, before ?? noMemory);
     const wait = waitForAbsent(state, group, memory);
-    if (wait === undefined) return determineGroup(state, inFirstOrder(state, group, memory), memory);
+    // A name that gets `failback: manual` while it is answered keeps its server.
+    const isNew = own.every((family) => memory.primary[family] === null && memory.takeoverSince[family] === null);
+    if (wait === undefined) return determineGroup(state, isNew ? group : ordered, memory);
     return { A: { primary: memory.primary.A, ...wait }, AAAA: { primary: memory.primary.AAAA, ...wait } };
   };
   const areIndependent = areFamiliesIndependent((state.configuration as ActiveConfiguration).configuration, domain);

@@ -116,6 +116,16 @@ describe('the first primary among servers that agents add', () => {
   it('is not answered before its check, and is awaited', () =>
     assert.deepEqual(first(added(10, ten), at(20, registered(nine, { source: 'agent' })), at(9_000, ...up(nine))), ['', nine]));
   it('stays when an earlier server arrives after the wait', () => assert.deepEqual(first(added(10, b, 'us'), added(3_100, a)), ['', b]));
+  it('is followed by the lowest address, whichever arrived first', () => {
+    const failure = at(9_000, ...failing(a), ...up(nine, ten));
+    assert.deepEqual(first(added(10, a), added(5_000, ten), added(6_000, nine), failure), ['', a, nine]);
+    assert.deepEqual(first(added(10, a), added(5_000, nine), added(6_000, ten), failure), ['', a, nine]);
+  });
+  it('is the answered server if the name gets manual failback later', () => {
+    const file = (failback: string) => given.oneDomain([], { routing_algorithm: 'failover', failback });
+    const before = [at(0, ...given.configured(file('auto'))), started('0.4.0'), added(10, ten), added(20, nine)];
+    assert.deepEqual(published(before, at(9_000, given.applied(file('manual'))), at(200_000)), [ten]);
+  });
   it('stays the one that an earlier release selected', () => {
     const upgraded = { ...started('0.4.0'), at: at(9_000).at };
     assert.deepEqual(published([...empty, started('0.3.0')], added(10, b, 'us'), added(20, a), upgraded, at(200_000)), ['', b]);
