@@ -83,3 +83,16 @@ test('a peer that missed a failover is a critical problem, whose notification ha
   await allAnswer(us);
   for (const host of hosts) await until('the end of the problem', async () => (await problemOn(host)) === undefined);
 });
+
+test('an overwatch that reaches no server follows the failover of its peer, and stays there', async () => {
+  const reconnect = overwatches.world.network.cut({ from: 'ns2', to: [eu, us] });
+  await until('failing checks', async () => (await attempt('ns2', `explain ${db}`)).stdout.match(/: unhealthy/g)?.length >= 2);
+  assert.equal(await dig('ns2', db), us);
+  const repair = fail(us);
+  await allAnswer(eu);
+  assert.match((await attempt('ns2', `explain ${db}`)).stdout, /10\.0\.9\.1 was chosen as primary/);
+  repair();
+  reconnect();
+  await bothAreHealthy('ns2');
+  assert.deepEqual([await dig('ns2', db), await problemOn('ns2')], [eu, undefined]);
+});

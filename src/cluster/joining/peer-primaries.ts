@@ -13,7 +13,7 @@ export async function adoptPrimariesOf(peers: readonly PeerView[], engine: Engin
   const primaries = [...(oldest?.byService.values() ?? [])].filter((views) => views.some((view) => isMissing(engine.state, view))).flat();
   if (oldest === undefined || primaries.length === 0) return;
   await engine.execute(
-    { actor: { kind: 'system', name: 'peer' }, command: { kind: 'adoptPrimaries', peer: oldest.node, primaries } },
+    { actor: { kind: 'system', name: 'peer' }, command: { kind: 'adoptPrimaries', peer: oldest.node, cause: 'joining', primaries } },
     { mayBuffer: true },
   );
 }

@@ -3,21 +3,18 @@
  * does not make them equal: a node that was away has missed the failovers of that time.
  *
  * A difference is reported when it has lasted longer than checks need to notice a failure. Not compared are a peer of an earlier release,
- * one that does not respond, an overwatch that is joining, and a service whose primary is about to change.
+ * one that does not respond, an overwatch that is joining, and a service whose primary is about to change. An overwatch that reaches no
+ * server of a service takes the primary of its peers at once: `missed-failover.ts`.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { groupBy } from '../../base/maps.ts';
+import { isRejection } from '../../commands/command.ts';
+import type { Engine } from '../../engine/engine.ts';
 import { primariesRecorded } from '../../events/node/node.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
-import {
-  arePrimariesApart,
-  leadingAddress,
-  primariesOf,
-  primariesOfService,
-  type RecordedPrimary,
-} from '../../projections/answers/primaries.ts';
+import { arePrimariesApart, primariesOf, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
 import { awaitsCheck } from '../../projections/answers/primary.ts';
 import { isUsable } from '../../projections/answers/primary-choice.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
@@ -28,6 +25,7 @@ import type { NodePrimaries, PrimaryDifference, PrimaryStatus } from '../../proj
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from './exchange.ts';
+import { blindPrimaries, missedFailovers } from './missed-failover.ts';
 import { PeerError, type Peers } from './operation.ts';
 import type { PeerView } from './peer-links.ts';
 
@@ -63,7 +61,7 @@ const examine = {
 };
 
 export interface ComparisonParts {
-  readonly state: State;
+  readonly engine: Pick<Engine, 'state' | 'execute'>;
   readonly clock: Clock;
   readonly channel: Peers;
   readonly exchange: Pick<Exchange, 'views'>;
@@ -84,7 +82,8 @@ interface PeerPrimaries {
   readonly byService: ReadonlyMap<string, readonly RecordedPrimary[]>;
 }
 
-export function createPrimaryComparison({ state, clock, channel, exchange, node, isJoining }: ComparisonParts): PrimaryComparison {
+export function createPrimaryComparison({ engine, clock, channel, exchange, node, isJoining }: ComparisonParts): PrimaryComparison {
+  const { state } = engine;
   let startedAt = clock.now();
   let found: readonly PrimaryDifference[] = [];
   let reported: readonly PrimaryDifference[] = [];
@@ -98,7 +97,9 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
 
   channel.serve(examine, ({ disputes }) => ({ statuses: disputes.map((each) => statusOf(state, each, clock.now())) }));
 
-  /** Returns the differences that have lasted. */
+  const hasLasted = ({ since, toleratedMs }: PrimaryDifference): boolean => clock.now() - since >= toleratedMs;
+
+  /** Returns the differences that have lasted, and those that this node may settle by itself. */
   function record(peers: readonly PeerPrimaries[]): readonly PrimaryDifference[] {
     const now = clock.now();
     const earlier = new Map(found.map(({ service, since }) => [service, since]));
@@ -111,7 +112,7 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
       const own = { node, runningMs: now - startedAt, primaries: primariesOfService(state, service) };
       return [{ service, since: earlier.get(service) ?? now, toleratedMs: toleratedMsOf(state, service), nodes: [own, ...others] }];
     });
-    return found.filter(({ since, toleratedMs }) => now - since >= toleratedMs);
+    return found.filter((each) => hasLasted(each) || blindPrimaries(state, each.service).length > 0);
   }
 
   async function withStatuses(
@@ -133,7 +134,10 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
     const connected = exchange.views().filter(({ connection }) => connection === 'connected');
     const own = connected.length === 0 || isJoining() ? [] : settledPrimaries(state);
     const peers = own.length === 0 ? [] : await primariesOfPeers(connected, own);
-    reported = await withStatuses(record(peers), connected);
+    const examined = await withStatuses(record(peers), connected);
+    if (isStopped) return;
+    const followed = await followPeers(engine, examined);
+    reported = examined.filter((each) => hasLasted(each) && !followed.has(each.service));
     if (isStopped) return;
     const dueAt = clock.now() + limits.compareEveryMs;
     cancel = clock.schedule(dueAt, () => {
@@ -151,6 +155,23 @@ export function createPrimaryComparison({ state, clock, channel, exchange, node,
       cancel?.();
     },
   };
+}
+
+/** Returns the services in which this node takes the primary of a peer. */
+async function followPeers(engine: ComparisonParts['engine'], differences: readonly PrimaryDifference[]): Promise<ReadonlySet<string>> {
+  const { state } = engine;
+  // A choice may have arrived during the requests.
+  const missed = differences.flatMap((each) => (isSettled(state, each.service) ? missedFailovers(state, each) : []));
+  const commands = Array.from(
+    groupBy(missed, ({ peer }) => [peer]),
+    ([peer, ofPeer]) => {
+      const command = { kind: 'adoptPrimaries', peer, cause: 'blind', primaries: ofPeer.map(({ primary }) => primary) } as const;
+      return engine
+        .execute({ actor: { kind: 'system', name: 'peer' }, command }, { mayBuffer: true })
+        .then((outcome) => (isRejection(outcome) ? [] : command.primaries));
+    },
+  );
+  return new Set((await Promise.all(commands)).flat().map(({ service }) => service));
 }
 
 /** Of those that respond. A peer does not send them if they are the `expected` ones. */
@@ -178,7 +199,7 @@ async function statusesOfPeer({ peer }: PeerView, disputes: Dispute[]): Promise<
 }
 
 function disputeOf({ service, nodes }: PrimaryDifference): Dispute {
-  const addresses = nodes.flatMap(({ primaries }) => leadingAddress(primaries.find(({ allowed }) => allowed === undefined)) ?? []);
+  const addresses = nodes.flatMap(({ primaries }) => primaries.flatMap(({ A, AAAA }) => [A ?? [], AAAA ?? []].flat()));
   return { service, addresses: [...new Set(addresses)] };
 }
 

@@ -202,8 +202,8 @@ export function repeatsPrimary(entry: IntentEntry, { id }: Pick<Entry['change'],
   return known?.change.id === id && isSame(valueOfPrimary(known)?.primaries, valueOfPrimary(entry)?.primaries);
 }
 
-export function adoptPrimaries({ peer, primaries }: AdoptPrimaries): readonly NewEvent[] {
-  const reason = `as on ${peer}, because this overwatch is joining`;
+export function adoptPrimaries({ peer, cause, primaries }: AdoptPrimaries): readonly NewEvent[] {
+  const reason = `as on ${peer}, because this overwatch ${cause === 'joining' ? 'is joining' : 'reaches no server of the name'}`;
   return Array.from(
     groupBy(primaries, ({ service }) => [service]),
     ([service, views]): NewEvent => ({

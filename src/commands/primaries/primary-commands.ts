@@ -10,10 +10,11 @@ export interface ChoosePrimary {
   readonly force: boolean;
 }
 
-/** A joining overwatch has not seen earlier failovers. */
+/** An overwatch has not seen a failover of its peer, because it is joining or reaches no server of the name. */
 export interface AdoptPrimaries {
   readonly kind: 'adoptPrimaries';
   readonly peer: string;
+  readonly cause: 'joining' | 'blind';
   readonly primaries: readonly RecordedPrimary[];
 }
 

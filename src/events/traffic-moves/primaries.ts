@@ -1,4 +1,4 @@
-/** The event about a primary that health checks did not select. It is the effect of shared intent, or of a join. */
+/** The event about a primary that health checks did not select. It is the effect of shared intent, or it follows a peer. */
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import { serviceName, timestamp } from '../../base/values/scalars.ts';

@@ -6,7 +6,7 @@ import type { NodePeers } from '../peers/setup.ts';
 
 export function setupPrimaries(node: Node, { channel, exchange, origin, joining }: NodePeers): FactSources<'primaryDifferences'> {
   const { engine, world } = node;
-  const parts = { state: engine.state, clock: world.clock, channel, exchange, node: origin.node, isJoining: joining.isJoining };
+  const parts = { engine, clock: world.clock, channel, exchange, node: origin.node, isJoining: joining.isJoining };
   const comparison = createPrimaryComparison(parts);
   node.onStart(comparison.start, comparison.stop);
   return { primaryDifferences: comparison.differences };
