@@ -7,7 +7,7 @@ import { backendKey } from '../../projections/agents/claims.ts';
 import { failsHereBy, type PeerResults } from '../../projections/causes/outside-evidence.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import { type ResultsByService, requestCheckResults, servicesInRequestMax } from '../peers/check-results.ts';
+import { type ResultsByService, requestCheckResults, servicesInRequestMax } from '../health/check-results.ts';
 import type { Peers } from '../peers/operation.ts';
 
 /** Further servers have no evidence, so their names stay critical. */

@@ -5,8 +5,8 @@ import { arePrimariesApart, leadingAddress, primariesOfService, type RecordedPri
 import { delaysFailback } from '../../projections/answers/primary.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
 import type { State } from '../../projections/state.ts';
+import { primariesOfPeers } from '../health/primary-comparison.ts';
 import type { PeerView } from '../peers/peer-links.ts';
-import { primariesOfPeers } from '../peers/primary-comparison.ts';
 
 export async function adoptPrimariesOf(peers: readonly PeerView[], engine: Engine): Promise<void> {
   const [oldest] = [...(await primariesOfPeers(peers, []))].sort((a, b) => b.runningMs - a.runningMs);

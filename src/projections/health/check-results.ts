@@ -15,12 +15,12 @@ import type { State } from '../state.ts';
 import { isValidationEnabled } from './check-settings.ts';
 import { type BackendHealth, healthOf } from './health.ts';
 
-export const checkVerdicts = ['passing', 'failing', 'undecided'] as const;
+export const resultKinds = ['passing', 'failing', 'undecided'] as const;
 
 export interface CheckResult {
   readonly address: string;
   readonly port: number;
-  readonly result: (typeof checkVerdicts)[number];
+  readonly result: (typeof resultKinds)[number];
   /** The time since its status began, and since its newest check. Both are 0 before the first check. */
   readonly statusAgeMs: number;
   readonly checkAgeMs: number;
@@ -34,14 +34,14 @@ export function checkResultsOf(state: State, service: string, now: number): Chec
     return {
       address,
       port,
-      result: verdictOf(health),
+      result: resultKindOf(health),
       statusAgeMs: now - (health?.since ?? now),
       checkAgeMs: now - (health?.lastAt ?? now),
     };
   });
 }
 
-function verdictOf(health: BackendHealth | undefined): CheckResult['result'] {
+function resultKindOf(health: BackendHealth | undefined): CheckResult['result'] {
   if (health?.status === 'healthy' && health.last.ok) return 'passing';
   return health?.status === 'unhealthy' && !health.last.ok ? 'failing' : 'undecided';
 }

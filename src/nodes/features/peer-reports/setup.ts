@@ -1,6 +1,6 @@
 /** Lets the checks of peers inform the fallback of names whose servers this overwatch cannot reach, and shares its own results with them. */
-import { serveCheckResults } from '../../../cluster/peers/check-results.ts';
-import { createPeerReports } from '../../../cluster/peers/peer-reports.ts';
+import { serveCheckResults } from '../../../cluster/health/check-results.ts';
+import { createPeerReports } from '../../../cluster/health/peer-reports.ts';
 import type { Node } from '../../node.ts';
 import type { NodePeers } from '../peers/setup.ts';
 

@@ -1,5 +1,5 @@
 /** Finds failover services whose primary differs between overwatches. */
-import { createPrimaryComparison } from '../../../cluster/peers/primary-comparison.ts';
+import { createPrimaryComparison } from '../../../cluster/health/primary-comparison.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import type { NodePeers } from '../peers/setup.ts';

@@ -24,10 +24,10 @@ import { chosenPrimaryEntry } from '../../projections/intent/primary-entries.ts'
 import type { NodePrimaries, PrimaryDifference, PrimaryStatus } from '../../projections/problems/facts.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import type { Exchange } from './exchange.ts';
+import type { Exchange } from '../peers/exchange.ts';
+import { PeerError, type Peers } from '../peers/operation.ts';
+import type { PeerView } from '../peers/peer-links.ts';
 import { blindPrimaries, missedFailovers } from './missed-failover.ts';
-import { PeerError, type Peers } from './operation.ts';
-import type { PeerView } from './peer-links.ts';
 
 const limits = {
   compareEveryMs: 3_000,

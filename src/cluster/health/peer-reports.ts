@@ -10,9 +10,9 @@ import { returnsLastHealthy } from '../../projections/answers/fallback.ts';
 import { provenAddresses } from '../../projections/health/check-results.ts';
 import { hasPeerReports, unseenAddresses } from '../../projections/health/reports.ts';
 import type { State } from '../../projections/state.ts';
+import type { Exchange } from '../peers/exchange.ts';
+import type { PeerView } from '../peers/peer-links.ts';
 import { type ResultsByService, requestCheckResults } from './check-results.ts';
-import type { Exchange } from './exchange.ts';
-import type { PeerView } from './peer-links.ts';
 
 const limits = { askEveryMs: 1_000, requestMsMax: 2_000, servicesInRequest: 200 } as const;
 

@@ -4,16 +4,16 @@
  */
 import { z } from 'zod';
 import type { Clock } from '../../platform/clock.ts';
-import { type CheckResult, checkResultsOf, checkVerdicts } from '../../projections/health/check-results.ts';
+import { type CheckResult, checkResultsOf, resultKinds } from '../../projections/health/check-results.ts';
 import type { State } from '../../projections/state.ts';
-import { type Peer, PeerError, type Peers } from './operation.ts';
+import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
 
 export const servicesInRequestMax = 20_000;
 
 const result = z.object({
   address: z.string(),
   port: z.int(),
-  result: z.enum(checkVerdicts),
+  result: z.enum(resultKinds),
   statusAgeMs: z.number(),
   checkAgeMs: z.number(),
 });

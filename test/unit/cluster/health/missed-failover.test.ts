@@ -1,7 +1,7 @@
 /** When an overwatch that reaches no server takes the primary of a peer. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { missedFailovers } from '../../../../src/cluster/peers/missed-failover.ts';
+import { missedFailovers } from '../../../../src/cluster/health/missed-failover.ts';
 import { a, app, b, c, failing } from '../../../support/given.ts';
 import { failover } from '../../../support/traffic-moves.ts';
 import { failoverName, overwatch } from '../../commands/primaries/overwatches.ts';
