@@ -184,7 +184,7 @@ async function campaign(seeds: readonly number[], returnsDrained: boolean): Prom
 }
 
 it('an address that was called safe to stop is in no answer until its drain ends, with 2 seeds', async (context) => {
-  const counts = await campaign([1, 6], false);
+  const counts = await campaign([1, 2], false);
   context.diagnostic(JSON.stringify(counts));
   const required = [
     ...['applied', 'failed', 'unknown'].map((state) => `result ${state}`),
