@@ -113,6 +113,9 @@ const nodeOptions = [
   `--test-reporter=${join(root, 'scripts', 'test-reporter.mjs')}`,
 ];
 
+/** A simulation makes much garbage, which is then collected less often. */
+const largeYoungGeneration = '--max-semi-space-size=64';
+
 const running = new Set();
 /** After `timeout`, or the name of a signal, no further process starts. */
 let stoppedBy;
@@ -130,7 +133,8 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
 
 /** Resolves to whether the process passed. */
 async function runProcess({ module, paths }, results) {
-  const { child, ended } = runNode([...nodeOptions, module], { within, cwd: root, env: environment, stdio: ['ignore', 'pipe', 'inherit'] });
+  const options = [...(nameOf(module).startsWith(join('test', 'simulation')) ? [largeYoungGeneration] : []), ...nodeOptions];
+  const { child, ended } = runNode([...options, module], { within, cwd: root, env: environment, stdio: ['ignore', 'pipe', 'inherit'] });
   running.add(child);
   createInterface({ input: child.stdout }).on('line', (line) => {
     if (addLine(results, line)) console.log(line);

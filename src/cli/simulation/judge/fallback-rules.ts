@@ -93,7 +93,7 @@ function checkBlindness({ name, view, results }: Answer, { kept, servedAt }: Fal
   if (name.isFrozen) results.reach('blind under a freeze');
   if ((truth.runningSince(name.overwatch) ?? 0) >= name.now - blindMs) results.reach('restart while blind');
   const lost = kept.find((text) => !view.answered.includes(text) && !mayBeWithheld(addressIn(name, text) as Address));
-  const reason = `${lost} works, and is no longer answered${clientText(view)} after ${secondsText(blindMs)} without sight of any server`;
+  const reason = `${lost} works, and is no longer answered${clientText(view)} after ${secondsText(blindMs)} in which no server passed a check`;
   results.check('blindness-keeps-answers', lost !== undefined && reason);
 }
 

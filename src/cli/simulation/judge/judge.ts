@@ -65,7 +65,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const requests = followRequests(truth, ledger);
   const lights = createLights(truth, links, findings);
   const advice = createAdvice(truth, findings);
-  const checkSignatures = createSignatureCheck(truth);
+  const checkSignatures = createSignatureCheck(truth, links, lasting);
   const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched()]));
   const recovering = new Set<string>();
   /** DNS answers a name behind proxies with those. */

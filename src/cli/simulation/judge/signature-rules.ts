@@ -4,16 +4,31 @@ import { type Anchors, validated } from './dnssec-validator.ts';
 import type { Results } from './laws.ts';
 import type { SeenName } from './names.ts';
 import { type Ask, keysIn } from './responses.ts';
-import type { Truth } from './truth.ts';
+import type { Lasting, Links, Truth } from './truth.ts';
 
 export type SignatureCheck = (name: SeenName, ask: Ask, results: Results) => void;
 
-export function createSignatureCheck({ configuration, now }: Truth): SignatureCheck {
+/** Peers compare their clocks every 3 s, and new signatures take a moment. */
+const comparedWithinMs = 10_000;
+
+export function createSignatureCheck(truth: Truth, links: Links, lasting: Lasting): SignatureCheck {
+  const { configuration, now, overwatches, hasRightClock } = truth;
   const zones = configuration.dns.zones.map(({ name }) => name).sort((one, other) => other.length - one.length);
   /** By zone and key tags. A verification takes as long as a simulated second, so each packet gets one. */
   const verified = new Map<string, Set<string>>();
+  const misled = new Set<string>();
 
-  return ({ service, views }, ask, results) => {
+  /** A clock that is wrong at a start looks like a long downtime, until it is corrected or a peer shows another time. */
+  function mayLackTime(overwatch: string): boolean {
+    const isNew = now() - (truth.runningSince(overwatch) ?? 0) <= 2_000;
+    const hasPeer = overwatches.some((peer) => peer !== overwatch && hasRightClock(peer) && links(peer, overwatch) > comparedWithinMs);
+    if (hasRightClock(overwatch) || hasPeer) misled.delete(overwatch);
+    else if (isNew) misled.add(overwatch);
+    return lasting(`${overwatch} knows the time`, !misled.has(overwatch)) < comparedWithinMs;
+  }
+
+  return ({ overwatch, service, views }, ask, results) => {
+    if (mayLackTime(overwatch)) return;
     const zone = zones.find((name) => `.${service}`.endsWith(`.${name}`));
     const keys = zone === undefined ? undefined : ask(zone, 'DNSKEY', '198.19.0.1', 1);
     if (zone === undefined || keys === undefined || keys.data.length === 0) return;
