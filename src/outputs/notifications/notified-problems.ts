@@ -8,6 +8,8 @@ import { counted, thisNode } from '../../projections/problems/words.ts';
 import type { NotifiableCause } from './cause-changes.ts';
 import { type SentCauses, shortenedCause } from './sent-causes.ts';
 
+const incompleteCode: ProblemCode = 'problems-incomplete';
+
 /** Both for each code and severity. More are listed than named, so that a named problem is found among the others. */
 export const problemLimits = { listedMax: 100, namedMax: 5 } as const;
 
@@ -48,7 +50,7 @@ interface Sender {
 /** `list` is undefined if the node could not judge its problems. */
 export function notifiedProblems(list: Problems | undefined, sender: Sender): NotifiedProblems {
   const causes = list === undefined ? [] : notifiedCodes.flatMap((code) => causesOfCode(code, list, sender));
-  const counts = list?.counts.some(({ code }) => code === 'problems-incomplete') ? undefined : list?.counts;
+  const counts = list?.counts.some(({ code }) => code === incompleteCode) ? undefined : list?.counts;
   const cut = counts?.filter(({ severity, count }) => severity !== 'notice' && count > problemLimits.listedMax);
   const incomplete = (cut?.map(({ code }) => code) ?? notifiedCodes).map((code) => `${keyOfCode(code, sender.node)}:`);
   const current = new Set(causes.map(({ key }) => key));
@@ -60,10 +62,7 @@ export function notifiedProblems(list: Problems | undefined, sender: Sender): No
 /** Tells a webhook without `problems` that it may miss failures. */
 export function missingCauses(sender: Omit<Sender, 'sent'>): NotifiableCause {
   const text = 'an internal error keeps it from reporting some failures; see its log, and "opengslb status"';
-  return causeOf(
-    { code: 'problems-incomplete', severity: 'warning', subject: thisNode, title: 'Failures may not be reported', text },
-    sender,
-  );
+  return causeOf({ code: incompleteCode, severity: 'warning', subject: thisNode, title: 'Failures may not be reported', text }, sender);
 }
 
 function keyOfCode(code: ProblemCode, node: string): string {
