@@ -126,6 +126,8 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
     if (!isTrue) return -1;
     return ms < 0 ? 0 : ms + elapsedMs;
   };
+  // A server that is removed and added again begins without results.
+  const mayBeNew = hasStarted || context.domains.includes(undefined) || ports.some(({ values }) => values.includes(undefined));
   const passingMs = grown('passingMs', isListed && sight === 'works');
   return {
     address,
@@ -144,7 +146,7 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
     ...exclusion,
     passingMs,
     usableMs: grown('usableMs', passingMs > limits.returnsMs && !exclusion.mayBeOut && !mayBeWithheld({ container })),
-    failingMs: Math.min(grown('failingMs', sight === 'fails' && listing.mayBeListed), hasStarted ? 0 : Infinity),
+    failingMs: Math.min(grown('failingMs', sight === 'fails' && listing.mayBeListed), mayBeNew ? 0 : Infinity),
     workingMs: grown('workingMs', condition === 'works'),
     brokenMs: Math.min(grown('brokenMs', condition === 'fails'), hasStarted ? 0 : Infinity),
   };

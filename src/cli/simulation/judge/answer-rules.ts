@@ -16,7 +16,9 @@ export interface Answer {
 export function answerFor(name: SeenName, view: View, results: Results): Answer {
   const waitMs = mayWaitForPrimary(name) ? takeoverMs(name) : 0;
   // A freeze holds a server out that was out when it began.
-  const usable = name.mayBeFrozen ? [] : view.allowed.filter(({ usableMs }) => usableMs >= waitMs);
+  const passing = name.mayBeFrozen ? [] : view.allowed.filter(({ usableMs }) => usableMs >= waitMs);
+  // With weight 0, a person has kept a standby from becoming the primary.
+  const usable = mayWaitForPrimary(name) ? passing.filter(({ weight }) => weight > 0) : passing;
   return { name, view, usable, answered: view.answered.flatMap((text) => addressIn(name, text) ?? []), results };
 }
 

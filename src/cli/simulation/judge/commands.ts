@@ -137,6 +137,12 @@ function lostWithName(service: string, context: CommandContext): readonly Edit[]
   );
 }
 
+/** A mapping of the configuration file applies again. */
+const unmapNetwork: Effect = ({ words: [network = ''] }, { truth }) => {
+  const { custom_mappings: mappings } = truth.configuration.overwatch.geolocation;
+  return [edit('network', '', network, mappings.find(({ cidr }) => cidr === network)?.region)];
+};
+
 /** The agent may never be accepted again. */
 const rejectAgent: Effect = ({ words: [agent = ''] }) => [edit('agent-leave', 'rejected', agent, true, undefined)];
 
@@ -185,7 +191,7 @@ const effects: Readonly<Record<string, Effect>> = {
   'records set': ({ words: [name, type, ...data] }) => [edit('record', '', `${name} ${type}`, data.sort().join(' '))],
   'records remove': ({ words: [name, type] }) => [edit('record', '', `${name} ${type}`, undefined)],
   'geo set': ({ words: [network = '', to] }) => [edit('network', '', network, to)],
-  'geo remove': ({ words: [network = ''] }) => [edit('network', '', network, undefined)],
+  'geo remove': unmapNetwork,
   // Only its output names the change that it reverts.
   undo: () => [],
 };
