@@ -27,7 +27,10 @@ export const shell = async (script: string) => (await promisify(execFile)('sh', 
 export interface Outside {
   /** Such as `tcp /scraper from 192.0.2.2` and `dns scraper.test from 192.0.2.2`. */
   readonly seen: Set<string>;
-  /** IPv4 and routed IPv6 packets from the host, with any source address. The tunnel includes the rejections of its packets by a stopped gateway. */
+  /**
+   * IPv4 and routed IPv6 packets from the host, with any source address. The tunnel includes the rejections of its packets by a stopped
+   * gateway, and its incoming packets: the host keeps its NAT entries through a simulated boot, and routes those out while it has no bridge.
+   */
   leakedPackets(): Promise<number>;
   /** Their addresses and protocols, for the message of a failure. */
   leakedFlows(): Promise<string>;
@@ -43,7 +46,7 @@ export async function startOutside(folder: string): Promise<Outside> {
     nft 'table bridge count { counter leaked {}; set flows { type ipv4_addr . ipv4_addr . inet_proto; flags dynamic; };
       chain in { type filter hook prerouting priority 0; iifname != port0 accept;
       ip daddr ${warpMachine.address} udp dport 2408 accept; ip daddr ${warpMachine.address} icmp type destination-unreachable accept;
-      tcp sport ${publishedPort} accept; ip daddr 224.0.0.0/24 accept;
+      ip saddr ${warpMachine.address} udp sport 2408 accept; tcp sport ${publishedPort} accept; ip daddr 224.0.0.0/24 accept;
       meta protocol ip counter name leaked add @flows { ip saddr . ip daddr . ip protocol };
       ip6 daddr 2000::/3 meta l4proto != ipv6-icmp counter name leaked; }; }'`);
   await startTunnelServer(folder);
