@@ -104,6 +104,8 @@ interface ServiceTimeline {
   /** Since when it has awaited its first checks; null: it does not. */
   uncheckedSince: number | null;
   uncheckedMs: number;
+  /** Whether it has had no server since before the timeline. No check is then awaited. */
+  isEmpty: boolean;
   /** How often the service lost its last healthy server. */
   outages: number;
   /** Whether the current time without a healthy server is an outage: the service had one before. */
@@ -151,6 +153,7 @@ export function beginService(timeline: Timeline, service: string, view: AnswerVi
   const record = getOrCreate(timeline.services, service, newServiceTimeline);
   // Without servers, it may have lost them before the timeline begins.
   if (view.hasServers || view.awaits !== undefined) recordUnchecked(record, view, at);
+  record.isEmpty = view.awaits === 'new';
   recordHealth(record, view, at);
   record.text = view.text;
   record.shown = view.shown;
@@ -241,7 +244,7 @@ export function summarize(timeline: Timeline, at: number): readonly ServiceSumma
     changes: record.changes,
     outages: record.outages,
     ...timeWithoutHealthy(record, at),
-    uncheckedMs: record.uncheckedMs + at - (record.uncheckedSince ?? at),
+    uncheckedMs: record.isEmpty ? 0 : record.uncheckedMs + at - (record.uncheckedSince ?? at),
     answer: record.shown,
     ...(record.behind !== undefined && { behind: record.behind }),
   }));
@@ -266,6 +269,7 @@ function newServiceTimeline(): ServiceTimeline {
     beforeFirstHealthyMs: null,
     uncheckedSince: null,
     uncheckedMs: 0,
+    isEmpty: false,
     outages: 0,
     isOutage: false,
     isOutageDue: false,
@@ -277,6 +281,7 @@ function newServiceTimeline(): ServiceTimeline {
 /** Only a new service awaits its first checks, and one that was healthy before the node started. */
 function recordUnchecked(record: ServiceTimeline, view: AnswerView | null, at: number): void {
   const { uncheckedSince, shown: before } = record;
+  record.isEmpty &&= view?.awaits === 'new';
   if (uncheckedSince === null && before !== null && !(view?.awaits === 'start' && record.hadHealthy)) return;
   record.uncheckedMs += at - (uncheckedSince ?? at);
   record.uncheckedSince = view?.health === 'unchecked' ? at : null;

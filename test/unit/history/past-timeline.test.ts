@@ -79,6 +79,11 @@ test('a period that begins before the first server of a name has no outage, unli
   assert.equal(await withoutHealthyMs(start, at(2_000, registered(b), checked(b, 'ok'), deregistered(b)), first), 6_000);
 });
 
+test('a name that has no server throughout a period is without a healthy one', async () => {
+  const { services } = await timelineOf([at(1_000, ...configured(oneDomain([]))), at(9_000, started())], 100, 3_000);
+  assert.deepEqual(services, [{ service: app, changes: 0, outages: 0, without_healthy_ms: 6_000 }]);
+});
+
 test('the wait for the agents of containers after a start is no outage, unless it ends without a healthy server', async () => {
   const running = [at(1_000, ...configured(oneDomain([])), ...joinedWithContainer(claimed(a)), checked(a, 'ok')), at(2_000, started())];
   const heard = [...running, at(5_000, received(heartbeat(2)))];
