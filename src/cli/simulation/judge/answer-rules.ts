@@ -1,5 +1,6 @@
 /** The laws that one answer must keep at one moment: 1, 2 and 5, and 6 for overrides, drains and domains. */
 import type { Address } from './addresses.ts';
+import { mayBeWithheld } from './containers.ts';
 import type { Results } from './laws.ts';
 import { addressIn, clientText, mayWaitForPrimary, type SeenName, secondsText, settingOf, takeoverMs, type View } from './names.ts';
 
@@ -34,8 +35,10 @@ export function checkAnswer(answer: Answer, defaultTtl: number): void {
 
 const workedText = ({ address, passingMs }: Address): string => `${address} has passed its checks for ${secondsText(passingMs)}`;
 
-function checkAvailability({ view, usable: [working], results }: Answer): void {
-  if (working === undefined) return;
+function checkAvailability({ name, view, usable: [working], results }: Answer): void {
+  // A primary is answered until its standby takes over, unless it is an unconfirmed container.
+  const leavesGap = (each: Address): boolean => mayBeWithheld(each) && each.failingMs >= 0 && each.failingMs <= takeoverMs(name);
+  if (working === undefined || (mayWaitForPrimary(name) && view.possible.some(leavesGap))) return;
   const reason = `no address${clientText(view)} (${view.responses.A.rcode}), although ${workedText(working)}`;
   results.check('answer-while-available', view.answered.length === 0 && reason);
 }

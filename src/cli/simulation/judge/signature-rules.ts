@@ -18,11 +18,12 @@ export function createSignatureCheck(truth: Truth, links: Links, lasting: Lastin
   const verified = new Map<string, Set<string>>();
   const misled = new Set<string>();
 
-  /** A clock that is wrong at a start looks like a long downtime, until it is corrected or a peer shows another time. */
+  /** A clock that is wrong at a start looks like a long downtime, until it is corrected or a peer shows another time. Two wrong ones agree. */
   function mayLackTime(overwatch: string): boolean {
     const isNew = now() - (truth.runningSince(overwatch) ?? 0) <= 2_000;
     const hasPeer = overwatches.some((peer) => peer !== overwatch && hasRightClock(peer) && links(peer, overwatch) > comparedWithinMs);
-    if (hasRightClock(overwatch) || hasPeer) misled.delete(overwatch);
+    if (overwatches.filter((each) => !hasRightClock(each)).length > 1) misled.add(overwatch);
+    else if (hasRightClock(overwatch) || hasPeer) misled.delete(overwatch);
     else if (isNew) misled.add(overwatch);
     return lasting(`${overwatch} knows the time`, !misled.has(overwatch)) < comparedWithinMs;
   }
