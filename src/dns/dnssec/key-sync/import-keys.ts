@@ -6,7 +6,7 @@
 
 import { createPrivateKey, createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { assertNever } from '../../../base/assert-never.ts';
-import { PeerError } from '../../../cluster/peers/operation.ts';
+import { NotStoredError, PeerError } from '../../../cluster/peers/operation.ts';
 import { isRejection, type Rejection } from '../../../commands/command.ts';
 import type { ImportKey } from '../../../commands/keys/key-commands.ts';
 import { importKey } from '../../../commands/keys/zone-keys.ts';
@@ -37,6 +37,8 @@ export async function importKeys(parts: ImportOptions, listed: readonly ListedZo
     const privateKeys = await fetchPrivateKeys(parts, wanted);
     for (const [index, { offer }] of wanted.entries()) {
       const outcome = await parts.keys.importKey(offer, privateKeys[index] as NonNullable<(typeof privateKeys)[number]>);
+      // The peer must not take its announcement as followed, or the key is missing until the next poll.
+      if (isRejection(outcome) && outcome.rejected === 'log-unavailable') throw new NotStoredError(`cannot store a key of ${offer.zone}`);
       if (isRejection(outcome)) reportRejection(parts, offer, outcome);
       else if (outcome.events.some(({ type }) => type === 'key.imported')) imported += 1;
     }
