@@ -3,6 +3,7 @@
  * `only-primary.ts` keeps the other servers out of the answers.
  */
 
+import { isAtLeast } from '../../base/compatibility/versions.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
@@ -74,8 +75,12 @@ function determineGroup(state: State, { domain, candidates, allowed = domain.reg
   const orderOf = ({ regions: [region = ''] }: Candidate) => domain.regions.indexOf(region);
   const leading = candidates.filter(({ family, regions }) => family === 'A' || !regions.some((region) => withIpv4.has(region)));
   const isIpv4Out = !leading.some(isUsable) && candidates.some(isUsable);
-  const competing = isIpv4Out ? ofFamily('AAAA') : leading.sort((one, other) => orderOf(one) - orderOf(other));
   const remembered = families.flatMap((family) => candidates.find(({ address }) => address === before.primary[family]) ?? []);
+  // A primary whose region has no IPv6 still competes, or the first IPv6 address would replace it without a wait.
+  const lacksIpv6 =
+    hasOnePrimary(domain) && isAtLeast(state.version, '0.4') && !ofFamily('AAAA').some((each) => sharesRegion(each, remembered[0]));
+  const withoutIpv4 = [...(lacksIpv6 ? remembered.slice(0, 1) : []), ...ofFamily('AAAA')];
+  const competing = isIpv4Out ? withoutIpv4 : leading.sort((one, other) => orderOf(one) - orderOf(other));
   const primary = remembered.find((each) => competing.includes(each)) ?? competing.find((each) => sharesRegion(each, remembered[0]));
   const takeoverSince = before.takeoverSince[(primary ?? competing[0])?.family ?? 'A'];
   const decision = determinePrimary(state, competing, domain, { primary: primary?.address, takeoverSince }, allowed);

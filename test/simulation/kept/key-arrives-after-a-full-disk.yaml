@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 3048
-description: A peer fetches the new key of a rotation when its disk has space again
+description: "Law 6: a peer whose disk was full lacks the new key of a rotation"
 configuration:
   regions: [{ name: eu, servers: [{ service: app.gslb.example.com, address: 10.0.1.1 }] }]
   domains: [{ name: app.gslb.example.com, regions: [eu] }]
