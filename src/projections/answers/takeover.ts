@@ -1,6 +1,6 @@
 /**
  * Decides whether a standby replaces a primary that is not healthy at once, or after a wait. If this overwatch reaches neither, the
- * order in which it sees them again is chance, and must not select the primary:
+ * order in which their checks pass again is chance, and must not select the primary:
  *
  *     the primary is                                    the standby                                            takeover
  *     overridden, draining, or unhealthy by its agent   any                                                    at once

@@ -1,4 +1,4 @@
-/** Law 5 for a resolver that validates: each answer and each denial in a signed zone is proven by the keys that its overwatch publishes. */
+/** Law 5 for a resolver that validates: the responses for load-balanced names are proven by the keys that their overwatch publishes. */
 import { getOrCreate } from '../../../base/maps.ts';
 import { type Anchors, validated } from './dnssec-validator.ts';
 import type { Results } from './laws.ts';
@@ -14,11 +14,11 @@ const comparedWithinMs = 10_000;
 export function createSignatureCheck(truth: Truth, links: Links, lasting: Lasting): SignatureCheck {
   const { configuration, now, overwatches, hasRightClock } = truth;
   const zones = configuration.dns.zones.map(({ name }) => name).sort((one, other) => other.length - one.length);
-  /** By zone and key tags. A verification takes as long as a simulated second, so each packet gets one. */
+  /** The valid packets, by zone and key tags. The judge reads the same packets every second, and verifies each only once. */
   const verified = new Map<string, Set<string>>();
   const misled = new Set<string>();
 
-  /** A clock that is wrong at a start looks like a long downtime, until it is corrected or a peer shows another time. Two wrong ones agree. */
+  /** A clock that is wrong at a start looks like a long downtime, until it is corrected or a peer shows another time. Wrong clocks can agree. */
   function mayLackTime(overwatch: string): boolean {
     const isNew = now() - (truth.runningSince(overwatch) ?? 0) <= 2_000;
     const hasPeer = overwatches.some((peer) => peer !== overwatch && hasRightClock(peer) && links(peer, overwatch) > comparedWithinMs);
