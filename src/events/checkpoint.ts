@@ -16,7 +16,7 @@ import { agentPinned, mark } from './agents/agents.ts';
 import { clusterName, clusterReported, clusterUid, firstClusterName, reportProgress } from './agents/clusters.ts';
 import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
 import { geoDatabaseFields, mappingFields } from './clients/geo.ts';
-import { domainChanged, recordChange, regionChanged, zoneChange } from './configuration/runtime-changes.ts';
+import { domainChanged, firstRecordChange, recordChange, regionChanged, zoneChange } from './configuration/runtime-changes.ts';
 import { defineEvent } from './define-event.ts';
 import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
@@ -330,7 +330,7 @@ const version9 = {
     .optional(),
   runtimeChanges: version7.runtimeChanges
     .unwrap()
-    .extend({ records: z.array(z.strictObject({ ...recordChange.shape, ...eventPosition.shape, suspended })).optional() })
+    .extend({ records: z.array(z.strictObject({ ...firstRecordChange.shape, ...eventPosition.shape, suspended })).optional() })
     .optional(),
   regionDrains: z.array(z.strictObject({ ...drainFields, to: z.literal([0, 1]), actor: actor.optional(), position })).optional(),
   shifts: z
@@ -429,6 +429,10 @@ const version11 = {
       outside: z.strictObject({ fails: z.array(z.string()), ...eventPosition.shape }).optional(),
     }),
   ),
+  runtimeChanges: version10.runtimeChanges
+    .unwrap()
+    .extend({ records: z.array(z.strictObject({ ...recordChange.shape, ...eventPosition.shape, suspended })).optional() })
+    .optional(),
   emptiedAt: version1.changedAt.optional(),
   clusterNames: z.array(clusterName.extend({ agent: agentName })).optional(),
   discovered: z.array(version10.discovered.unwrap().element.extend({ yields: z.literal(true).optional() })).optional(),

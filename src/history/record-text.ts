@@ -8,6 +8,7 @@ const binding = ['priority', 'target', 'params'];
 const fieldsByType: Readonly<Record<string, readonly string[]>> = {
   A: ['address'],
   AAAA: ['address'],
+  ALIAS: ['target'],
   CNAME: ['target'],
   NS: ['target'],
   PTR: ['target'],

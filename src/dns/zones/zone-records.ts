@@ -24,7 +24,10 @@ export interface Problem {
   readonly problem: string;
 }
 
-export function zoneRecord(record: StaticRecord, zone: Name, defaultTtlSeconds: number): ZoneRecord | Problem {
+/** An alias has no form in DNS: its name gets the records of its target. */
+export type ServedRecord = Exclude<StaticRecord, { readonly type: 'ALIAS' }>;
+
+export function zoneRecord(record: ServedRecord, zone: Name, defaultTtlSeconds: number): ZoneRecord | Problem {
   const owner = ownerOf(record.name, zone);
   if (typeof owner !== 'string') return owner;
   const rdata = rdataOf(record, zone);
@@ -51,7 +54,7 @@ function targetOf({ target }: { readonly target: string }, zone: Name): string |
   return { problem: `the target "${target}" is not a complete name; use ${target}.${textOf(zone)}` };
 }
 
-function rdataOf(record: StaticRecord, zone: Name): Buffer | Problem {
+function rdataOf(record: ServedRecord, zone: Name): Buffer | Problem {
   if ('data' in record) return Buffer.from(genericBytes(record.data));
   if ('params' in record) {
     const target = targetOf(record, zone);
@@ -61,7 +64,7 @@ function rdataOf(record: StaticRecord, zone: Name): Buffer | Problem {
   return 'problem' in body ? body : encodeRdata(body);
 }
 
-function bodyOf(record: Exclude<StaticRecord, { readonly data: string } | { readonly params: object }>, zone: Name): RecordBody | Problem {
+function bodyOf(record: Exclude<ServedRecord, { readonly data: string } | { readonly params: object }>, zone: Name): RecordBody | Problem {
   switch (record.type) {
     case 'A':
     case 'AAAA':

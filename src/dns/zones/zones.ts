@@ -6,7 +6,7 @@ import ipaddr from 'ipaddr.js';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import type { StaticRecord, Zone as ZoneConfiguration } from '../../events/settings/zones.ts';
+import type { Zone as ZoneConfiguration } from '../../events/settings/zones.ts';
 import { type ListenSetting, listenSettings, parseListenAddress } from '../../platform/listen.ts';
 import { namesOf, zoneOfDomain } from '../../projections/configuration/configuration.ts';
 import { challengePrefix } from '../../projections/intent/challenges.ts';
@@ -16,7 +16,7 @@ import { isWildcard, type Name, nameOf, parentOf, suffixesOf, textOf } from '../
 import { encodeRdata } from '../protocol/rdata.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { closestZone, cutAbove, nameserverHostsOf, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
-import { type Problem, type ZoneRecord, zoneRecord } from './zone-records.ts';
+import { type Problem, type ServedRecord, type ZoneRecord, zoneRecord } from './zone-records.ts';
 
 interface NodeDraft {
   rrsets: ReadonlyMap<number, RRset>;
@@ -93,6 +93,7 @@ function draftZone(
   for (const nameserver of nameservers) addNameserver(draft, nameserver);
 
   zone.records.forEach((configured, index) => {
+    if (configured.type === 'ALIAS') return;
     const record = encodedRecord(configured, apex, defaultTtlSeconds);
     if ('problem' in record) diagnostics.problems.push(`${path}.records[${index}]: ${record.problem}`);
     else if (record.type === types.NS && record.owner === apex) {
@@ -116,9 +117,9 @@ interface EncodedRecord extends ZoneRecord {
 }
 
 /** A change at run time keeps the objects of all other records. So they are not encoded again, and their nodes compare by identity. */
-const encodedRecords = createMemo<StaticRecord, EncodedRecord>();
+const encodedRecords = createMemo<ServedRecord, EncodedRecord>();
 
-function encodedRecord(configured: StaticRecord, apex: Name, defaultTtlSeconds: number): EncodedRecord | Problem {
+function encodedRecord(configured: ServedRecord, apex: Name, defaultTtlSeconds: number): EncodedRecord | Problem {
   const known = encodedRecords.get(configured);
   if (known?.apex === apex && known.defaultTtlSeconds === defaultTtlSeconds) return known;
   const record = zoneRecord(configured, apex, defaultTtlSeconds);

@@ -4,7 +4,7 @@ import { domainName, serviceName } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 import { domain } from '../settings/domains.ts';
 import { region } from '../settings/regions.ts';
-import { staticRecord } from '../settings/zones.ts';
+import { firstStaticRecord, staticRecord } from '../settings/zones.ts';
 
 /** All settings of a domain except its name, as in the configuration file. */
 export const domainSettings = domain.omit({ name: true });
@@ -18,11 +18,13 @@ export type RegionSettings = z.output<typeof regionSettings>;
 export const recordSettings = z.strictObject({ records: z.array(staticRecord).min(1) });
 export type RecordSettings = z.output<typeof recordSettings>;
 
+const firstRecordSettings = z.strictObject({ records: z.array(firstStaticRecord).min(1) });
+
 export const recordType = z
   .string()
   .toUpperCase()
   .regex(
-    /^(?:A|AAAA|CAA|CNAME|DS|HTTPS|MX|NS|PTR|SRV|SVCB|TLSA|TXT|TYPE[1-9]\d{0,4})$/,
+    /^(?:A|AAAA|ALIAS|CAA|CNAME|DS|HTTPS|MX|NS|PTR|SRV|SVCB|TLSA|TXT|TYPE[1-9]\d{0,4})$/,
     'expected a record type such as A, TXT or TYPE65280',
   );
 
@@ -86,21 +88,24 @@ function editsOf<S extends z.ZodType>(name: z.ZodType<string, string>, settings:
 
 /** `name`: the owner and the type, such as `www.example.com TXT`. */
 export const recordChange = z.strictObject({ name: z.string().max(300), settings: recordSettings.nullable() });
+/** The same with the types of releases up to 0.3.0. */
+export const firstRecordChange = recordChange.extend({ settings: firstRecordSettings.nullable() });
 
 /** An added zone has no settings: its nameservers are those of the first zone of the file. */
 export const zoneChange = z.strictObject({ name: domainName, settings: z.strictObject({}).nullable() });
 
-const withoutZones = z.strictObject({
+const version1 = z.strictObject({
   domains: editsOf(serviceName, domainSettings),
   regions: editsOf(regionName, regionSettings),
-  records: editsOf(recordChange.shape.name, recordSettings).optional(),
+  records: editsOf(recordChange.shape.name, firstRecordSettings).optional(),
 });
+const version2 = version1.extend({ zones: editsOf(domainName, zoneChange.shape.settings.unwrap()).optional() });
 
 export const configurationChanged = defineEvent({
   type: 'configuration.changed',
   code: 98,
   meaning:
     'Zones or static records changed, or several domains and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
-  data: withoutZones.extend({ zones: editsOf(domainName, zoneChange.shape.settings.unwrap()).optional() }),
-  older: [{ data: withoutZones, upcast: (data: never) => data }],
+  data: version2.extend({ records: editsOf(recordChange.shape.name, recordSettings).optional() }),
+  older: [version1, version2].map((data) => ({ data, upcast: (stored: never) => stored })),
 });

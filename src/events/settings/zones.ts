@@ -74,8 +74,8 @@ const serviceBinding = {
   params: serviceParameters.default({}),
 };
 
-/** Records whose fields are validated. */
-const recordWithFields = z.discriminatedUnion('type', [
+/** The types with fields of releases up to 0.3.0. Stored events contain this list, so a new type goes into `recordWithFields`. */
+const firstTypes = [
   z.strictObject({ ...recordBase, type: z.literal('A'), address: z.ipv4('expected an IPv4 address such as 192.0.2.7') }),
   z.strictObject({ ...recordBase, type: z.literal('AAAA'), address: z.ipv6('expected an IPv6 address such as 2001:db8::7') }),
   z.strictObject({ ...recordBase, type: z.literal('CNAME'), target: hostTarget }),
@@ -139,22 +139,29 @@ const recordWithFields = z.discriminatedUnion('type', [
   }),
   z.strictObject({ ...serviceBinding, type: z.literal('SVCB') }),
   z.strictObject({ ...serviceBinding, type: z.literal('HTTPS') }),
+] as const;
+
+/** Records whose fields are validated. */
+const recordWithFields = z.discriminatedUnion('type', [
+  ...firstTypes,
+  /** Answers A and AAAA queries with the addresses of the target. Unlike a CNAME, it may be at the apex and beside other records. */
+  z.strictObject({ ...recordBase, type: z.literal('ALIAS'), target: hostTarget }),
 ]);
 
+const genericRecord = z.strictObject({
+  ...recordBase,
+  /** Other types by their number, such as `TYPE65280`, with `data`. */
+  type: genericType,
+  /** Value of a type such as `TYPE65`: `\#`, the number of bytes, and the bytes in hexadecimal. */
+  data: genericData,
+});
+const recordExpected = 'expected a record such as { name: www, type: A, address: 192.0.2.7 }';
+
+/** A static record in the events of releases up to 0.3.0. */
+export const firstStaticRecord = z.union([z.discriminatedUnion('type', firstTypes), genericRecord], recordExpected);
+
 /** Static records, beside the load-balanced names. Types without fields have the generic form of RFC 3597. */
-export const staticRecord = z.union(
-  [
-    recordWithFields,
-    z.strictObject({
-      ...recordBase,
-      /** Other types by their number, such as `TYPE65280`, with `data`. */
-      type: genericType,
-      /** Value of a type such as `TYPE65`: `\#`, the number of bytes, and the bytes in hexadecimal. */
-      data: genericData,
-    }),
-  ],
-  'expected a record such as { name: www, type: A, address: 192.0.2.7 }',
-);
+export const staticRecord = z.union([recordWithFields, genericRecord], recordExpected);
 export type StaticRecord = z.output<typeof staticRecord>;
 
 const fullZone = z.strictObject({
