@@ -164,6 +164,10 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'A subject of the plan has changed since the dry run, or the plan is for another request',
     'Make a new plan, and review it',
   ],
+  'unsupported-by-peer': [
+    'A peer runs a release without this type of record, or has not responded since the start of this node',
+    'Upgrade or start the peer, or remove one that is gone for good',
+  ],
   'would-hide-wildcard': [
     'A new name would take the addresses from names that a wildcard serves',
     'Give these names addresses, such as with `aliases` of the wildcard, or use `force` with a reason',

@@ -36,11 +36,12 @@ declare module 'fastify' {
 }
 
 type ChangeContext = Pick<RouteContext, 'engine' | 'sharing' | 'compatibility' | 'recentQueries'>;
-type DryRunContext = Pick<RouteContext, 'engine' | 'previewReadiness' | 'recentQueries'>;
+type DryRunContext = Pick<RouteContext, 'engine' | 'sharing' | 'previewReadiness' | 'recentQueries'>;
 
 /** Throws if the token of the client does not permit the command. */
 export function commandEnvelope(identity: Identity, key: string | undefined, command: Command): CommandEnvelope {
-  return { command: permitted(command, identity.limits, identity.actor.name), ...senderOf(identity, key) };
+  const { limits, actor, role } = identity;
+  return { command: permitted(command, limits, actor.name), ...senderOf(identity, key), ...(role !== 'admin' && { isOperator: true }) };
 }
 
 export function senderOf({ actor, byToken }: Identity, key: string | undefined): Sender {
@@ -97,7 +98,8 @@ async function executeShared(
   const primaries = primariesBefore(envelope.command, engine);
   const ofAgent = agentWarnings(envelope.command, engine.state);
   const reason = reasonText.safeParse(Object(request.body).reason ?? Object(request.query).reason).data;
-  const outcome = await executeCommand(engine, { ...envelope, origin: sharing.origin, ...(reason !== undefined && { reason }) });
+  const shared = { ...withPeers(envelope, sharing), origin: sharing.origin };
+  const outcome = await executeCommand(engine, { ...shared, ...(reason !== undefined && { reason }) });
   const recorded = changesIn(outcome.events.at(-1)).find(
     (each) => each.request?.key === envelope.idempotencyKey && !each.entries.every(isAssertion),
   );
@@ -114,6 +116,10 @@ async function executeShared(
     ...(trial && { trial: [...trial] }),
   };
   return { ...outcome, change };
+}
+
+function withPeers(envelope: CommandEnvelope, sharing: ChangeContext['sharing']): CommandEnvelope {
+  return { ...envelope, peers: sharing?.releases?.() ?? [] };
 }
 
 function changesIn(event: Event | undefined): readonly IntentChange[] {
@@ -148,11 +154,11 @@ export async function executeDryRun(context: DryRunContext, envelope: CommandEnv
 
 /** Lists at most `changesMax` changed answers, and counts all. */
 export async function executeBoundedDryRun(
-  { engine, previewReadiness, recentQueries }: DryRunContext,
+  { engine, sharing, previewReadiness, recentQueries }: DryRunContext,
   envelope: CommandEnvelope,
   changesMax: number,
 ): Promise<{ readonly dryRun: z.output<typeof dryRunSchema>; readonly changed: number }> {
-  const outcome = await engine.dryRun(envelope, changesMax);
+  const outcome = await engine.dryRun(withPeers(envelope, sharing), changesMax);
   if (isRejection(outcome)) throw rejectionError(outcome);
   const { shift, changes, changed, trial } = outcome;
   const warnings = zoneWarnings(envelope.command, outcome.newEvents, engine.state, recentQueries);

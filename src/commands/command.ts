@@ -254,6 +254,16 @@ export interface CommandEnvelope {
   readonly reason?: string;
   /** For overrides: peers do not receive it. */
   readonly onlyThisNode?: boolean;
+  /** Set if the client lacks the role `admin`, which some entries require. */
+  readonly isOperator?: true;
+  /** The peers that will receive the change. Omitted: none. */
+  readonly peers?: readonly PeerRelease[];
+}
+
+export interface PeerRelease {
+  readonly name: string;
+  /** Of its program. Undefined: it has not responded since the start of this node. */
+  readonly version?: string | undefined;
 }
 
 export type Sender = Pick<CommandEnvelope, 'actor' | 'idempotencyKey' | 'token'>;

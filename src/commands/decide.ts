@@ -35,12 +35,14 @@ import { zoneGuard } from './configuration/zone-warnings.ts';
 import { zoneEntries } from './configuration/zones.ts';
 import { endFreezeEntries, freezeEntries } from './freezes/freezes.ts';
 import { guard, unguardedPlan } from './guard.ts';
+import { administratorOnly } from './intent/administrator-records.ts';
 import { apiTokenEntries, apiTokenRevocations } from './intent/api-tokens.ts';
 import { challengeEntries } from './intent/challenges.ts';
 import { changeEvent, commitEntries, mergeIntent, onlyHere, resumeIntent, serialEntry, undoEntries } from './intent/intent.ts';
 import { type Local, type SharedRule, sharedRules } from './intent/intent-entries.ts';
 import { beyondLimit, compactIntent } from './intent/intent-size.ts';
 import type { Configured, IntentDecision } from './intent/intent-values.ts';
+import { unsupportedByPeers } from './intent/peer-support.ts';
 import { addFirstKeys, confirmDs, enterKeyStage, importKey, removeRetiredKey, startRotation } from './keys/zone-keys.ts';
 import { defineMonitors } from './monitors/monitors.ts';
 import { attestAnswers, recordPrimaries, startNode, stopNode } from './node/node.ts';
@@ -114,12 +116,15 @@ function* decideUntried(
   return plan === undefined ? { facts } : { facts, plan, position: state.position };
 }
 
-function* effectsAndEntries({ command, origin, onlyThisNode }: CommandEnvelope, state: Configured): Steps<IntentDecision | Rejection> {
+function* effectsAndEntries(envelope: CommandEnvelope, state: Configured): Steps<IntentDecision | Rejection> {
+  const { command, origin, onlyThisNode, isOperator, peers = [] } = envelope;
   const kind = kinds[command.kind] as CommandKind<Command>;
   if ('entries' in kind) {
     const wanted = kind.entries(command, state);
     const entries = 'next' in wanted ? yield* wanted : wanted;
-    return isRejection(entries) ? entries : yield* commitEntries(entries, isForced(command), state);
+    if (isRejection(entries)) return entries;
+    const rejection = (isOperator && administratorOnly(command, entries)) ?? unsupportedByPeers(entries, peers, state);
+    return rejection ?? (yield* commitEntries(entries, isForced(command), state));
   }
   const { rule } = 'shared' in kind ? kind.shared : kind;
   const decision = rule(command, state);

@@ -17,6 +17,7 @@ const fieldsByType: Readonly<Record<string, readonly string[]>> = {
   TXT: ['text'],
   CAA: ['flags', 'tag', 'value'],
   DS: ['key_tag', 'algorithm', 'digest_type', 'digest'],
+  DNSKEY: ['flags', 'protocol', 'algorithm', 'public_key'],
   TLSA: ['usage', 'selector', 'matching_type', 'certificate'],
   SVCB: binding,
   HTTPS: binding,

@@ -216,6 +216,16 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'peer ams: outdated: it runs 0.1.0',
     row: 'Overwatch ams runs an earlier release',
   },
+  'peer-lacks-records': {
+    state: () => {
+      const records = [{ type: 'DNSKEY', flags: 256, algorithm: 13, public_key: Buffer.alloc(64, 1).toString('base64') }] as const;
+      return healthyWith(oneDomain(servers, {}, { dns: { zones: [{ name: 'example.com', records }] } }));
+    },
+    facts: { peers: [peer('ams', { version: '0.3.0' })] },
+    severity: 'critical',
+    line: 'peer ams: runs 0.3.0, and answers without the record example.com DNSKEY',
+    row: 'Overwatch ams cannot serve all records',
+  },
   'overwatch-not-joined': {
     facts: { unjoinedOverwatches: [{ name: 'ams', address: '100.64.0.2' }] },
     line: 'overwatch ams: runs at 100.64.0.2, but is no peer, so drains and other changes do not reach it',

@@ -29,7 +29,6 @@ const apiStatuses = {
   'address-not-allowed': 403,
   'host-not-allowed': 403,
   'cross-site': 403,
-  'role-insufficient': 403,
   'unknown-peer': 404,
   'unknown-node': 404,
   'unknown-entry': 404,
@@ -57,6 +56,7 @@ const apiStatuses = {
 /** HTTP status of each command rejection. */
 const rejectionStatuses: Readonly<Record<RejectionReason, number>> = {
   outranked: 403,
+  'role-insufficient': 403,
   'cannot-invite': 409,
   'cluster-server': 409,
   'service-alias': 404,
@@ -108,6 +108,7 @@ const rejectionStatuses: Readonly<Record<RejectionReason, number>> = {
   'would-break-zone': 409,
   'would-revert-change': 409,
   'plan-outdated': 409,
+  'unsupported-by-peer': 409,
   'zone-served': 409,
   'check-inconsistent': 422,
   'no-service-proven': 422,

@@ -13,9 +13,10 @@ import { z } from 'zod';
  *     email        `ops@example.com`                          `n1@n2.n3`
  *     hexadecimal  bytes                                      as many random bytes
  *     base64       bytes                                      32 random bytes
+ *     key          bytes in base64                            as many random bytes
  *     condition    `$.status == UP`                           `body == text-1`
  */
-export type RedactedAs = 'kept' | 'pseudonym' | 'word' | 'qualified' | 'email' | 'hexadecimal' | 'base64' | 'condition';
+export type RedactedAs = 'kept' | 'pseudonym' | 'word' | 'qualified' | 'email' | 'hexadecimal' | 'base64' | 'key' | 'condition';
 
 type Redaction =
   /** `except`: words of this program, which stay. */

@@ -3,7 +3,7 @@ import { characterStrings } from '../../base/values/record-data.ts';
 import { type Fields, fieldsOfRecordType } from '../../history/record-text.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 
-const textFields: ReadonlySet<string> = new Set(['address', 'target', 'tag', 'digest', 'certificate', 'data']);
+const textFields: ReadonlySet<string> = new Set(['address', 'target', 'tag', 'digest', 'certificate', 'public_key', 'data']);
 
 /** The text of a TXT record is taken as it is. The node validates the fields. */
 export function recordFields(type: string, text: string): Fields {

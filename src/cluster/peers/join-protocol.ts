@@ -42,6 +42,8 @@ const request = z.discriminatedUnion('role', [
     containers: z.literal(true).optional(),
     /** Omitted by 0.2.0, which would answer at the address of a replaced overwatch before it is whole. */
     canReplace: z.literal(true).optional(),
+    /** Of its program. Releases up to 0.3.0 send none, and ignore it. */
+    version: z.string().max(64).optional(),
   }),
   z.object({ role: z.literal('agent'), secret, region: z.string().max(100).optional() }),
   z.object({

@@ -52,6 +52,7 @@ export function peerFactsOf(peer: PeerDrift): PeerFacts {
     error,
     hasRemovedThisNode,
     isLogWritable,
+    version: peer.version,
     localOverrides: peer.localOverrides,
     wrongClockMs: wrongClockMsOf(peer.clockOffsetMs),
     differing: differs === undefined ? null : sectionNames.filter((each) => differs.get(each)),

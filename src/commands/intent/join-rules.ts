@@ -2,6 +2,7 @@
 
 import { ProgramError } from '../../base/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import { unmetRequirement } from '../../projections/configuration/record-releases.ts';
 import { subjectKey } from '../../projections/intent/intent.ts';
 import { nameserverClaims } from '../../projections/intent/nameserver-names.ts';
 import { isRemoved, type Member, membersOf, retiredSeats, type Seat } from '../../projections/intent/peers.ts';
@@ -92,6 +93,14 @@ export function newMember(state: Configured, members: readonly Member[], name: s
   }
   if (members.length >= membersMax) throw new ProgramError(`there are already ${membersMax} overwatches`, 'remove one');
   return { name, url, fingerprint };
+}
+
+/** Throws if an overwatch of this version would answer without some of the records. */
+export function requireRecordTypes({ configuration }: Configured, version: string): void {
+  const unmet = unmetRequirement(configuration, version);
+  if (unmet === undefined) return;
+  const error = `record ${unmet.set} requires release ${unmet.release} on every overwatch, and this host runs ${version}`;
+  throw new ProgramError(error, 'install the release of the inviter, and use the same token again');
 }
 
 /** The file without the publisher that a host of containers writes itself. Throws unless its agent can add containers. */

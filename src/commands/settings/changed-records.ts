@@ -59,6 +59,7 @@ function dataBytes(record: StaticRecord, zone: string): number {
   if ('address' in record) return record.type === 'A' ? 4 : 16;
   if ('text' in record) return [characterStrings(record.text)].flat().reduce((sum, text) => sum + 1 + textBytes(text), 0);
   if ('digest' in record) return 4 + record.digest.length / 2;
+  if ('public_key' in record) return 4 + record.public_key.length;
   if ('certificate' in record) return 3 + record.certificate.length / 2;
   if ('tag' in record) return 2 + record.tag.length + textBytes(record.value);
   const parameters = 'params' in record ? textBytes(JSON.stringify(record.params)) + 16 * (record.params.ipv6hint?.length ?? 0) : 0;

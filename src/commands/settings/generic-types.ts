@@ -14,12 +14,13 @@ const typesWithFields: ReadonlyMap<number, string> = new Map([
   [28, 'AAAA'],
   [33, 'SRV'],
   [43, 'DS'],
+  [48, 'DNSKEY'],
   [52, 'TLSA'],
   [257, 'CAA'],
 ]);
 
-/** SOA, DNAME, OPT, RRSIG, NSEC, DNSKEY, NSEC3, NSEC3PARAM, CDS and CDNSKEY. */
-const specialTypes: ReadonlySet<number> = new Set([0, 6, 39, 41, 46, 47, 48, 50, 51, 59, 60]);
+/** SOA, DNAME, OPT, RRSIG, NSEC, NSEC3, NSEC3PARAM, CDS and CDNSKEY. */
+const specialTypes: ReadonlySet<number> = new Set([0, 6, 39, 41, 46, 47, 50, 51, 59, 60]);
 
 /** Why a type cannot have the generic form, and the remedy; undefined: it can. */
 export function genericTypeProblem(type: number): { readonly message: string; readonly remedy: string } | undefined {

@@ -40,6 +40,7 @@ import { regionFamilies } from './region-families.ts';
 import { traefikProblems } from './traefik.ts';
 import { unusableAddressProblem } from './unusable-addresses.ts';
 import { doubtfulValues } from './values/doubtful-values.ts';
+import { foreignKeyProblems } from './values/foreign-keys.ts';
 import { webhookProblems } from './webhooks.ts';
 import { wildcardProblems } from './wildcards.ts';
 import { zoneProblems } from './zones.ts';
@@ -100,6 +101,7 @@ const rules: readonly ConfigurationRule[] = [
   healthCheckProblems,
   connectionProblems,
   zoneProblems,
+  foreignKeyProblems,
   doubtfulValues,
   cnameProblems,
   wildcardProblems,

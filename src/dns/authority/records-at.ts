@@ -9,7 +9,7 @@ import { hasServersOf, type ServiceAnswer } from '../../projections/answers/answ
 import { answerSetKey } from '../../projections/answers/client-answers.ts';
 import { type AnswerSet, hasOnlyCnames } from '../../projections/routing/answer-variants.ts';
 import { cachedNsecRing, type NsecChain, nsecChain } from '../dnssec/nsec.ts';
-import { dsRRset } from '../dnssec/signing-key.ts';
+import { dsRRset, entryPointDs } from '../dnssec/signing-key.ts';
 import type { Dnssec, Signatures, ZoneSigning } from '../dnssec/zone-signing.ts';
 import type { ClientMap } from '../geography/client-map.ts';
 import { types } from '../protocol/codes.ts';
@@ -65,18 +65,24 @@ export function recordsAt(
 export function fixedRecords(existingName: ExistingName, type: number, source: AnswerSource): RRset | undefined {
   const { zone, node, name } = existingName;
   if (type === types.SOA && name === zone.apex) return soaOf(zone, source.serialOf(zone), 'answer');
+  if (type === types.DNSKEY) return signingRecords(existingName, type, source) ?? node.rrsets.get(type);
   return node.rrsets.get(type) ?? signingRecords(existingName, type, source);
 }
 
 /**
  * | type                  | exists at                    | contents                                                  |
  * |-----------------------|------------------------------|-----------------------------------------------------------|
- * | DNSKEY, CDS, CDNSKEY  | the apex of a signed zone    | its keys, and the DS records that its parent should have  |
+ * | DNSKEY                | the apex of a signed zone    | its keys, and those of other signers                      |
+ * | CDS, CDNSKEY          | the same, without other signers | the DS records that its parent should have; a parent would remove those of the others |
  * | DS                    | a signed zone within another | digests of the inner zone's keys; DS records of other operators' zones are in the configuration |
  * | NSEC                  | every name with records      | the types at the name, and the next name                  |
  * | RRSIG                 | every name with records      | the signature of its NSEC record (similar to RFC 8482)    |
  */
-function signingRecords({ zone, name }: ExistingName, type: number, source: Pick<AnswerSource, 'zones' | 'dnssec'>): RRset | undefined {
+function signingRecords(
+  { zone, node, name }: ExistingName,
+  type: number,
+  source: Pick<AnswerSource, 'zones' | 'dnssec'>,
+): RRset | undefined {
   const { dnssec } = source;
   const signing = dnssec?.signingOf(zone);
   if (dnssec === undefined || signing === undefined) return undefined;
@@ -87,6 +93,8 @@ function signingRecords({ zone, name }: ExistingName, type: number, source: Pick
   }
   if (type === types.DS) return ownDs(zone, name, source);
   if (name !== zone.apex) return undefined;
+  const foreign = node.rrsets.get(types.DNSKEY);
+  if (foreign !== undefined) return type === types.DNSKEY ? withRdata(signing.dnskey, foreign.rdata) : undefined;
   const ofApex: Readonly<Record<number, RRset | undefined>> = {
     [types.DNSKEY]: signing.dnskey,
     [types.CDS]: signing.cds,
@@ -95,16 +103,23 @@ function signingRecords({ zone, name }: ExistingName, type: number, source: Pick
   return ofApex[type];
 }
 
+/** An operator may copy all keys of the other signer, and ours is among them. An RRset has no duplicates (RFC 2181 section 5). */
+function withRdata(rrset: RRset, more: readonly Uint8Array[]): RRset {
+  const added = more.filter((rdata) => rrset.rdata.every((own) => Buffer.compare(own, rdata) !== 0));
+  return { ...rrset, rdata: [...rrset.rdata, ...added] };
+}
+
 /** The RRSIG records of an RRset, with the same owner and TTL. */
 export function signatureRecords(rrset: RRset, signatures: readonly Uint8Array[]): RRset {
   return { owner: rrset.owner, type: types.RRSIG, ttlSeconds: rrset.ttlSeconds, rdata: signatures };
 }
 
-/** The DS records of a delegation to another zone of this server. */
+/** The DS records of a delegation to another zone of this server. Resolvers may still ask another signer of that zone for its keys. */
 function ownDs(zone: Zone, name: Name, { zones, dnssec }: Pick<AnswerSource, 'zones' | 'dnssec'>): RRset | undefined {
   const child = name === zone.apex ? undefined : zones.zones.get(name);
   const signing = child === undefined ? undefined : dnssec?.signingOf(child);
-  return signing === undefined ? undefined : dsRRset(name, signing);
+  const foreign = child?.nodes.get(name)?.rrsets.get(types.DNSKEY)?.rdata ?? [];
+  return signing && withRdata(dsRRset(name, signing), entryPointDs(name, foreign));
 }
 
 /** The types that exist at a name except NSEC and RRSIG, lowest first. At a delegation the zone has only NS and DS. */
@@ -114,7 +129,7 @@ export function typesAt(existingName: ExistingName, source: Pick<AnswerSource, '
   const signedOnly = ofZones.filter((type) => signingRecords(existingName, type, source) !== undefined);
   if (cutAbove(zone, name) === name) return [types.NS, ...(node.rrsets.has(types.DS) ? [types.DS] : signedOnly)];
 
-  const existing = [...node.rrsets.keys(), ...signedOnly];
+  const existing = [...node.rrsets.keys(), ...signedOnly.filter((type) => !node.rrsets.has(type))];
   if (name === zone.apex) existing.push(types.SOA);
   if (node.service !== undefined) existing.push(...typesOfService(source.answerOf(node.service)));
   return existing.sort((a, b) => a - b);

@@ -74,13 +74,20 @@ export function keyTagOf(dnskey: Uint8Array): number {
 }
 
 /** Rdata of the DS and CDS records for a key of `zone`. */
-export function dsRdata(zone: Name, key: Pick<SigningKey, 'dnskey' | 'keyTag' | 'algorithm'>): Uint8Array {
+export function dsRdata(zone: Name, key: Pick<SigningKey, 'dnskey' | 'keyTag'> & { readonly algorithm: number }): Uint8Array {
   const digest = createHash('sha256').update(zone, 'latin1').update(key.dnskey).digest();
   const fixed = Buffer.alloc(4);
   fixed.writeUInt16BE(key.keyTag, 0);
   fixed.writeUInt8(key.algorithm, 2);
   fixed.writeUInt8(digestSha256, 3);
   return Buffer.concat([fixed, digest]);
+}
+
+/** Rdata of the DS records for those of the DNSKEY records that are secure entry points. */
+export function entryPointDs(zone: Name, dnskeys: readonly Uint8Array[]): readonly Uint8Array[] {
+  return dnskeys
+    .filter((dnskey) => Buffer.from(dnskey).readUInt16BE(0) === combinedKeyFlags)
+    .map((dnskey) => dsRdata(zone, { dnskey, keyTag: keyTagOf(dnskey), algorithm: dnskey[3] as number }));
 }
 
 /** The DNSKEY RRset of a zone with these keys. A rotation waits for its TTL. */

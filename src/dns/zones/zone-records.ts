@@ -99,6 +99,8 @@ function bodyOf(record: Exclude<ServedRecord, { readonly data: string } | { read
       const { key_tag: keyTag, algorithm, digest_type: digestType, digest } = record;
       return { type: 'DS', data: { keyTag, algorithm, digestType, digest: Buffer.from(digest, 'hex') } };
     }
+    case 'DNSKEY':
+      return { type: 'DNSKEY', data: { flags: record.flags, algorithm: record.algorithm, key: Buffer.from(record.public_key, 'base64') } };
     case 'TLSA': {
       const { usage, selector, matching_type: matchingType, certificate } = record;
       return { type: 'TLSA', data: { usage, selector, matchingType, certificate: Buffer.from(certificate, 'hex') } };

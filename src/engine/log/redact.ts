@@ -163,6 +163,7 @@ function createPseudonyms(key: Uint8Array): Readonly<Record<RedactedAs, (text: s
     email: (text) => text.split('@').map(nameFor).join('@'),
     hexadecimal: hexFor,
     base64: (text) => bytesFor(text).toString('base64'),
+    key: (text) => Buffer.from(hexFor(Buffer.from(text, 'base64').toString('hex')), 'hex').toString('base64'),
     condition: (text) => `body == ${numbered(text)}`,
   };
 }

@@ -144,6 +144,23 @@ const firstTypes = [
 /** Records whose fields are validated. */
 const recordWithFields = z.discriminatedUnion('type', [
   ...firstTypes,
+  /** Public key of another signer of the zone, at the apex. It joins the keys of the zone, and has their TTL. */
+  z.strictObject({
+    ...recordBase,
+    type: z.literal('DNSKEY'),
+    /** 257 for a key that a DS record refers to, 256 for one that only signs the zone. */
+    flags: z.literal([256, 257], 'expected 256 or 257'),
+    /** Always 3. */
+    protocol: z.literal(3, 'expected 3').default(3),
+    /** Algorithm of the key: 13 is ECDSA P-256, 14 ECDSA P-384, 15 Ed25519, 8 RSA. */
+    algorithm: z.int().min(1).max(255),
+    /** The key in base64, as `dig` prints it. */
+    public_key: z
+      .string({ error: 'expected base64' })
+      .overwrite((text) => text.replace(/\s+/g, ''))
+      .regex(/^(?:[A-Za-z0-9+/]{4}){1,256}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/, 'expected a complete key in base64')
+      .register(redaction, { as: 'key' }),
+  }),
   /** Answers A and AAAA queries with the addresses of the target. Unlike a CNAME, it may be at the apex and beside other records. */
   z.strictObject({ ...recordBase, type: z.literal('ALIAS'), target: hostTarget }),
 ]);

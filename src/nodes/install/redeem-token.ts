@@ -13,6 +13,7 @@ import {
 } from '../../cluster/peers/join-protocol.ts';
 import { PeerError } from '../../cluster/peers/operation.ts';
 import type { Host } from '../../platform/host/host.ts';
+import { version } from '../../platform/version.ts';
 import type { NewNode } from './new-node.ts';
 
 export { type OverwatchAdmission, parseJoinToken } from '../../cluster/peers/join-protocol.ts';
@@ -36,7 +37,7 @@ export async function redeemToken(
   const certificate = makeCertificate(host.randomness, { role, id: node.name, now: host.time.wall() });
   const url = `https://${joinHostPort(node.address, node.ports.peer)}`;
   const request: JoinRequest =
-    role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url, containers, canReplace: true };
+    role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url, containers, canReplace: true, version };
   const admission = await requestAdmission(host, token, request, certificate);
   if (admission.role === 'cluster') throw new TokenRejected('the token is for a Kubernetes cluster', 'use it unchanged');
   return { admission, certificate };

@@ -22,6 +22,7 @@ const commonCodes: readonly ProblemCode[] = [
   'peer-unreachable',
   'peer-log-not-writable',
   'peer-outdated',
+  'peer-lacks-records',
   'primaries-differ',
   'dns-name-unresolved',
   'vantage-point-unreachable',

@@ -115,6 +115,8 @@ export interface PeerFacts {
   readonly connection: 'connected' | 'unreachable' | 'outdated';
   readonly error: string | null;
   readonly hasRemovedThisNode: boolean;
+  /** Of its program, by its last response. */
+  readonly version?: string | undefined;
   /** By its last response, so it counts only while the peer is connected. Omitted: true. */
   readonly isLogWritable?: boolean;
   /** Its clock minus that of this node; null: within the limit, or unknown. */

@@ -1,6 +1,7 @@
 /** Problems of changes at run time, and of the peers that share them. */
 
 import { durationText } from '../../base/values/duration.ts';
+import { unmetRequirement } from '../configuration/record-releases.ts';
 import { suspendedChanges } from '../configuration/runtime-changes.ts';
 import { authorText, conflictsIn } from '../intent/assertions.ts';
 import { subjectKey } from '../intent/intent.ts';
@@ -96,6 +97,20 @@ export const peerRules = {
     remedy: 'Upgrade the peer.',
     runbook: 'upgrading.md',
     find: (evidence) => unconnected(evidence, 'outdated', 'runs an earlier release'),
+  },
+  'peer-lacks-records': {
+    meaning: 'A peer runs a release without a type of record that a zone has, so it answers without these records',
+    severities: ['critical'],
+    remedy: 'Upgrade the peer, or stop it.',
+    runbook: 'upgrading.md#new-types-of-records',
+    find: (evidence) =>
+      peersOf(evidence).flatMap(({ name, connection, version }) => {
+        const { configuration } = evidence.state;
+        const unmet = connection !== 'unreachable' && version && configuration && unmetRequirement(configuration, version);
+        if (!unmet) return [];
+        const text = `runs ${version}, and answers without the record ${unmet.set}, which requires ${unmet.release}`;
+        return { subject: `peer ${name}`, title: `Overwatch ${name} cannot serve all records`, text, command: 'opengslb peers list' };
+      }),
   },
   'overwatch-not-joined': {
     meaning: 'An overwatch in the tailnet shares the gossip, but is no peer, so drains and other changes do not reach it',

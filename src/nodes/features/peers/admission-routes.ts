@@ -22,7 +22,14 @@ import type { Caller } from '../../../cluster/peers/operation.ts';
 import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
-import { agentRegion, forContainerHost, inviterUrl, newMember, replacedMember } from '../../../commands/intent/join-rules.ts';
+import {
+  agentRegion,
+  forContainerHost,
+  inviterUrl,
+  newMember,
+  replacedMember,
+  requireRecordTypes,
+} from '../../../commands/intent/join-rules.ts';
 import { isSelf, joinEntries, removalEntries, type Self } from '../../../commands/intent/member-entries.ts';
 import type { IntentEntry } from '../../../events/intent/intent.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
@@ -72,9 +79,10 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
     request: Extract<JoinRequest, { role: 'overwatch' }>,
     { fingerprint }: Caller,
   ): Promise<OverwatchAdmission> {
-    const { name, url, containers, canReplace } = request;
+    const { name, url, containers, canReplace, version = canReplace ? '0.3.0' : '0.2.0' } = request;
     if (seat !== undefined && !canReplace)
       throw new ProgramError(`this release cannot replace ${seat.name}`, 'install the release of the inviter');
+    requireRecordTypes(state, version);
     const replaced = seat && replacedMember(state, seat);
     const own = self();
     const inviter = { url: inviterUrl(state, own), fingerprint: own.fingerprints[0] as string, name: own.name };

@@ -80,6 +80,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
     propagate,
     unconfirmedPeers,
     unrecorded,
+    releases: exchange.views,
     isPublished: exchange.isPublished,
     channel,
     exchange,

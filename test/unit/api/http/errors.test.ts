@@ -27,6 +27,7 @@ import { until } from '../../../support/until.ts';
 describe('a rejected command', () => {
   const statuses: Readonly<Record<RejectionReason, number>> = {
     outranked: 403,
+    'role-insufficient': 403,
     'service-alias': 404,
     'unknown-agent': 404,
     'unknown-change': 404,
@@ -77,6 +78,7 @@ describe('a rejected command', () => {
     'would-break-zone': 409,
     'would-revert-change': 409,
     'plan-outdated': 409,
+    'unsupported-by-peer': 409,
     'check-fails': 409,
     'zone-served': 409,
     'check-inconsistent': 422,
