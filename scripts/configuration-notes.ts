@@ -104,6 +104,7 @@ export const ownSettings: readonly string[] = [
   'dns.workers',
   'dns.acme_keys',
   'dns.cookies',
+  'dns.nsid',
   'dns.rate_limit',
   'dns.query_log',
   'dns.dnstap',

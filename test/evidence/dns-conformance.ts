@@ -18,6 +18,7 @@ const files = {
   cookies: 'test/unit/dns/protocol/cookies.test.ts',
   limits: 'test/unit/dns/server/rate-limit.test.ts',
   tsig: 'test/unit/dns/server/signed-queries.test.ts',
+  diagnostics: 'test/unit/dns/server/diagnostic-options.test.ts',
   connection: 'test/unit/dns/server/tcp.test.ts',
   dnskey: 'test/unit/dns/dnssec/signing-key.test.ts',
   nsec: 'test/unit/dns/dnssec/nsec.test.ts',
@@ -859,6 +860,18 @@ export const dnsConformance: Evidence<keyof typeof files> = {
         },
       },
     ],
+    'RFC 8914: extended errors': [
+      {
+        section: '2, 4',
+        claim: 'SERVFAIL and REFUSED to a query with EDNS have one extended error, with the cause',
+        tests: { diagnostics: ['names the cause'] },
+      },
+      {
+        section: '3',
+        claim: 'The extended error is omitted before a response is truncated',
+        tests: { diagnostics: ['is omitted beyond the rate limit', 'are omitted before a signed response is truncated'] },
+      },
+    ],
     'RFC 8945: TSIG': [
       {
         section: '5.2',
@@ -906,6 +919,11 @@ export const dnsConformance: Evidence<keyof typeof files> = {
         section: '4343',
         claim: 'ASCII letters are compared case-insensitively',
         tests: { responder: ['copy the ID and the case of the question'] },
+      },
+      {
+        section: '5001 2.2',
+        claim: 'With `dns.nsid`, a query with the NSID option gets the name of the node, if it fits',
+        tests: { diagnostics: ['is sent only on request, and only while it is set', 'never costs a record'] },
       },
       {
         section: '6698 2.1',

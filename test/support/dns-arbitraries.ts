@@ -77,6 +77,8 @@ const fixedOption = fc.constantFrom(
   subnetOption(1, 24, 1, [1, 2, 3]),
   subnetOption(3, 0, 0, []),
   Buffer.from([1]),
+  Buffer.from([0, 3, 0, 0]),
+  Buffer.from([0, 3, 0, 1, 7]),
   Buffer.from([0, 12, 0, 3, 0, 0, 0]),
 );
 const option = fc.oneof({ arbitrary: fixedOption, weight: 3 }, { arbitrary: cookie, weight: 1 });

@@ -6,7 +6,7 @@ import type { Steps } from '../../src/base/steps.ts';
 import { createResponder } from '../../src/dns/authority/responder.ts';
 import { answer } from '../../src/dns/compiled/answer.ts';
 import type { AnswerTable } from '../../src/dns/compiled/answer-table.ts';
-import { controlOf, cookieSecretsIn } from '../../src/dns/compiled/control.ts';
+import { controlOf, cookieSecretsIn, setNsidIn } from '../../src/dns/compiled/control.ts';
 import { packetBufferOf } from '../../src/dns/compiled/parsed-query.ts';
 import { createPrefetch } from '../../src/dns/compiled/prefetch.ts';
 import type { InitialSizes } from '../../src/dns/compiled/table-memory.ts';
@@ -84,6 +84,7 @@ const roomBytes = { udp: 4096 + 600, tcp: 70_000 };
 
 /** Secrets of DNS cookies, and the time: of the examples of RFC 9018 appendix A.2. */
 const cookieSecrets = Buffer.from('e5e973e5a6b2a43f48e7dc849e37bfcfdd3bdf9344b678b185a6f5cb60fca715', 'hex');
+export const nodeName = 'ns1.eu-west';
 const wallMs = () => 1_559_734_385_000;
 
 export function pairOver(
@@ -94,7 +95,8 @@ export function pairOver(
   const writer = createTableWriter(source, { workers: surroundings.length, sizes: smallestSizes, ...options });
   const secrets = cookieSecretsIn(controlOf(writer.control, writer.workers));
   cookieSecrets.forEach((byte, at) => void secrets.setUint8(at, byte));
-  const responder = createResponder(source, createServerCookies(secrets, wallMs));
+  setNsidIn(controlOf(writer.control, writer.workers), nodeName);
+  const responder = createResponder(source, createServerCookies(secrets, wallMs), true, Buffer.from(nodeName));
   const draw = createVariantSelector(chanceFrom(seed));
   const sides = surroundings.map((filler, worker) => ({
     filler,
@@ -106,7 +108,10 @@ export function pairOver(
     writer,
     readers: sides.map(({ reader }) => reader),
     compare(packet, transport, address = '192.0.2.200') {
-      const { reply } = responder.respond(packet, { address, port: 1024, transport }, draw);
+      const outcome = responder.respond(packet, { address, port: 1024, transport }, draw);
+      const { reply } = outcome;
+      if (outcome.reply !== null)
+        assert.equal(outcome.failure !== undefined, /SERVFAIL|REFUSED/.test(outcome.rcode), 'each failure has a cause');
       const peer = Uint8Array.from([7, ...ipaddr.parse(address).toByteArray()]);
       for (const { reader } of sides) Object.assign(reader, { peer, peerAt: 1, peerBytes: peer.length - 1 });
       for (const side of sides) checkSide(side, packet, transport, writer, reply);

@@ -13,9 +13,11 @@ import { dsRRset, entryPointDs } from '../dnssec/signing-key.ts';
 import type { Dnssec, Signatures, ZoneSigning } from '../dnssec/zone-signing.ts';
 import type { ClientMap } from '../geography/client-map.ts';
 import { types } from '../protocol/codes.ts';
+import type { Failure } from '../protocol/failures.ts';
 import { type Name, nameOf } from '../protocol/names.ts';
 import { addressRdata } from '../protocol/rdata.ts';
 import type { RRset, Unavailable } from '../protocol/reply.ts';
+import { unreported } from '../zones/unreported-names.ts';
 import { cutAbove, soaOf, type Zone, type ZoneNode, type ZoneSet } from '../zones/zone.ts';
 import type { ClientAddress } from './client-address.ts';
 import { answerSetFor, withheld } from './client-answer-set.ts';
@@ -181,12 +183,15 @@ function loadBalancedRecords(
   selector: VariantSelector,
 ): RRset | Unavailable | undefined {
   const answer = source.answerOf(service);
-  if (answer === undefined) return { service, family, isNodata: false, scopePrefix: 0 };
+  if (answer === undefined) return { service, family, failure: failureOfService(service, answer), scopePrefix: 0 };
   const ofFamily = answer.families[family];
   if (ofFamily === undefined) return undefined;
   const { view, region, scope, answerSet, clientNumber } = answerSetFor(answer, ofFamily, source.clients, client, selector);
   const variant = selectVariant(answerSet, service, family, answerSetKey(view, region), clientNumber, selector);
-  if (variant === undefined) return { service, family, isNodata: answerSet.isNodata === true, scopePrefix: scope };
+  if (variant === undefined) {
+    const failure = answerSet === withheld ? 'noLocations' : failureOfService(service, answer);
+    return { service, family, failure: answerSet.isNodata ? undefined : failure, scopePrefix: scope };
+  }
   const { cname, addresses } = variant;
   if (cname !== undefined) {
     return {
@@ -195,9 +200,15 @@ function loadBalancedRecords(
       ...cnameRecord(owner, cname, answer.ttlSeconds),
     };
   }
-  if (addresses.length === 0) return { service, family, isNodata: true, scopePrefix: scope };
+  if (addresses.length === 0) return { service, family, failure: undefined, scopePrefix: scope };
   const decision = { service, algorithm: answer.algorithm, addresses: variant.addresses };
   return { decision, scopePrefix: scope, ...variantRecords(owner, family, variant.addresses, answer.ttlSeconds) };
+}
+
+/** Why a service without addresses has SERVFAIL. */
+export function failureOfService(service: string, answer: ServiceAnswer | undefined): Failure {
+  if (service === unreported) return 'noReport';
+  return answer === undefined || answer.isIncomplete ? 'starting' : 'noHealthyServer';
 }
 
 /** Selects nothing, and leaves the turn of the addresses as it is. */
@@ -225,7 +236,8 @@ function cnameForOtherTypes(
   const { view, region, scope, answerSet, clientNumber } = answerSetFor(answer, answer.families.A, source.clients, client, selector);
   const used = answerSet.selection === 'client' || hasOnlyCnames(answerSet) ? answerSet : noCname;
   const cname = selectVariant(used, service, 'A', answerSetKey(view, region), clientNumber, selector)?.cname;
-  if (cname === undefined) return { service, family: undefined, isNodata: answerSet !== withheld, scopePrefix: scope };
+  if (cname === undefined)
+    return { service, family: undefined, failure: answerSet === withheld ? 'noLocations' : undefined, scopePrefix: scope };
   return { scopePrefix: scope, ...cnameRecord(owner, cname, answer.ttlSeconds) };
 }
 

@@ -8,9 +8,19 @@ import ipaddr from 'ipaddr.js';
 import { type NsecChain, nameDenial, typeDenial } from '../dnssec/nsec.ts';
 import { classIn, type Rcode, types } from '../protocol/codes.ts';
 import { cookieBytesMax, fullCookieBytes, type ServerCookies } from '../protocol/cookies.ts';
+import type { Failure } from '../protocol/failures.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { type Name, nameOfWire, parentOf } from '../protocol/names.ts';
-import { type Decision, emptyReply, encodeReply, type Reply, type RRset, replyBytesMax, type Unavailable } from '../protocol/reply.ts';
+import {
+  type Decision,
+  emptyReply,
+  encodeReply,
+  failureReply,
+  type Reply,
+  type RRset,
+  replyBytesMax,
+  type Unavailable,
+} from '../protocol/reply.ts';
 import type { Transport } from '../protocol/statistics.ts';
 import { type Heading, parsePacket, type Question } from '../protocol/wire.ts';
 import { addressesOf, closestEncloser, closestZone, cutAbove, matchingNode, nameserverHostsOf, soaOf, type Zone } from '../zones/zone.ts';
@@ -34,6 +44,7 @@ export type Outcome =
       readonly rcode: Rcode;
       readonly decision?: Decision | undefined;
       readonly unavailable?: Unavailable | undefined;
+      readonly failure?: Failure | undefined;
     }
   | { readonly reply: null; readonly reason: 'short' | 'response' };
 
@@ -43,9 +54,9 @@ export interface Responder {
 
 /**
  * Without `cookies`, responses have none. `provesQuestion`: whether an answer from a wildcard includes the NSEC record that covers the
- * name in the question. The compiler omits it, because it differs for each name.
+ * name in the question. The compiler omits it, because it differs for each name. `nsid`: the name of the node, for queries that request it.
  */
-export function createResponder(source: AnswerSource, cookies?: ServerCookies, provesQuestion = true): Responder {
+export function createResponder(source: AnswerSource, cookies?: ServerCookies, provesQuestion = true, nsid?: Uint8Array): Responder {
   return {
     respond(packet, client, selector) {
       const reading = parsePacket(packet);
@@ -54,13 +65,14 @@ export function createResponder(source: AnswerSource, cookies?: ServerCookies, p
       const clientAddress = { address: client.address, subnet: reading.heading.edns?.clientSubnet };
       const query = { source, clientAddress, selector, dnssecOk, provesQuestion };
       const reply = reading.kind === 'rejected' ? emptyReply(reading.rcode) : replyTo(reading.question, query);
-      const { unavailable } = reply;
+      const { rcode, unavailable, failure } = reply;
       const selected = reply.answer.find((rrset) => rrset.scopePrefix !== undefined);
       const scopePrefix = (selected ?? unavailable)?.scopePrefix;
       const heading = withServerCookie(reading.heading, client, cookies);
-      const bytes = encodeReply(heading, reply, replyBytesMax(client.transport, heading), scopePrefix);
+      const bytesMax = replyBytesMax(client.transport, heading);
+      const bytes = encodeReply(heading, reply, bytesMax, scopePrefix, heading.edns?.requestsNsid ? nsid : undefined);
       const { question } = heading;
-      return { reply: bytes, name: question?.name, type: question?.type, rcode: reply.rcode, decision: selected?.decision, unavailable };
+      return { reply: bytes, name: question?.name, type: question?.type, rcode, decision: selected?.decision, unavailable, failure };
     },
   };
 }
@@ -87,8 +99,7 @@ interface QueryContext {
 }
 
 function replyTo(question: Question, context: QueryContext): Reply {
-  const rejection = rejectionOf(question);
-  return rejection === undefined ? follow(question, context) : emptyReply(rejection);
+  return rejectionOf(question) ?? follow(question, context);
 }
 
 /** Pseudo-types, which are never valid query types. */
@@ -106,12 +117,12 @@ const transfers: ReadonlySet<number> = new Set([types.AXFR, types.IXFR]);
  * | ANY                           | -        | answered with one type (`typeForAny`)                            |
  * | any other meta type, 128..254 | NOTIMP   | RFC 8906 section 3.1.2 allows it for these only                  |
  */
-function rejectionOf(question: Question): Rcode | undefined {
+function rejectionOf(question: Question): Reply | undefined {
   const { type } = question;
-  if (question.class !== classIn) return 'REFUSED';
-  if (invalidQueryTypes.has(type)) return 'FORMERR';
-  if (transfers.has(type)) return 'REFUSED';
-  if (type >= 128 && type < types.ANY) return 'NOTIMP';
+  if (question.class !== classIn) return failureReply('unsupported');
+  if (invalidQueryTypes.has(type)) return emptyReply('FORMERR');
+  if (transfers.has(type)) return failureReply('unsupported');
+  if (type >= 128 && type < types.ANY) return emptyReply('NOTIMP');
   return undefined;
 }
 
@@ -156,11 +167,12 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
   let name = question.name;
   for (;;) {
     const zone = zoneFor(zones, name, question.type);
-    if (zone === undefined) return aliases.size === 0 ? emptyReply('REFUSED') : answered({});
-    if (withheld === 'everything' || waitsForKey(source, zone, name, question.type)) return emptyReply('SERVFAIL');
+    if (zone === undefined) return aliases.size === 0 ? failureReply('otherZone') : answered({});
+    if (withheld === 'everything') return failureReply('recovering');
+    if (waitsForKey(source, zone, name, question.type)) return failureReply('noKey');
     const denials = dnssecOk ? source.dnssec?.denialOf(zone) : undefined;
     const denied = (proof: (denials: NsecChain) => readonly RRset[], rcode: Rcode = 'NOERROR'): Reply => {
-      if (withheld !== undefined) return emptyReply('SERVFAIL');
+      if (withheld !== undefined) return failureReply('restored');
       const records = [soaOf(zone, source.serialOf(zone), 'denial'), ...(denials === undefined ? [] : proof(denials))];
       return answered({ rcode, authority: records.flatMap((rrset) => signed(zone, rrset)) });
     };
@@ -172,12 +184,12 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
       return answered({ authoritative: aliases.size > 0, authority, ...addressesFor(delegation, zones, signed) });
     }
     // A resolver may deny names by an NSEC record that it has cached (RFC 8198).
-    if (withheld !== undefined && question.type === types.NSEC) return emptyReply('SERVFAIL');
+    if (withheld !== undefined && question.type === types.NSEC) return failureReply('restored');
     const match = matchingNode(zone, name);
     if (match === undefined) return denied((chain) => nameDenial(chain, name, closestEncloser(zone, name)), 'NXDOMAIN');
 
     const { node, owner } = match;
-    if (node.isWithheld) return emptyReply('SERVFAIL');
+    if (node.isWithheld) return failureReply(withheld === undefined ? 'noReport' : 'restored');
     const isSynthesized = owner !== name;
     if (isSynthesized && denials !== undefined && (provesQuestion || aliases.size > 0)) {
       wildcardProofs.unshift(signed(zone, denials.atOrBefore(name)));
@@ -187,10 +199,10 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
     const isFollowed = alias !== undefined && !isBesideAlias(existingName, question.type, source);
     const atOwner = isFollowed ? alias : recordsAt(existingName, question.type, source, clientAddress, selector);
     if (atOwner === undefined) return denied((chain) => typeDenial(chain, owner));
-    if ('isNodata' in atOwner) {
-      const { family } = atOwner;
+    if ('failure' in atOwner) {
+      const { family, failure } = atOwner;
       const proof = (chain: NsecChain) => (family === undefined ? typeDenial(chain, owner) : [chain.without(owner, types[family])]);
-      return { ...(atOwner.isNodata ? denied(proof) : emptyReply('SERVFAIL')), unavailable: atOwner };
+      return { ...(failure === undefined ? denied(proof) : failureReply(failure)), unavailable: atOwner };
     }
     const found = isSynthesized ? { ...atOwner, owner: name, wildcard: owner } : atOwner;
     const answer = [...chain, ...signed(zone, found)];

@@ -75,6 +75,7 @@ export function createAnswerTable(initialZones: ZoneSet, signed?: ZoneSigningSou
 
 export function isSameAnswer(one: ServiceAnswer, other: ServiceAnswer): boolean {
   if (one.ttlSeconds !== other.ttlSeconds || one.algorithm !== other.algorithm || one.cname !== other.cname) return false;
+  if (one.isIncomplete !== other.isIncomplete) return false;
   if (one.clientRegions?.usesSubnet !== other.clientRegions?.usesSubnet) return false;
   if (one.clientRegions?.explorations !== other.clientRegions?.explorations) return false;
   return families.every((family) => isSameFamily(one.families[family], other.families[family]));
@@ -111,7 +112,7 @@ type PackedFamily =
   | readonly [tier: FamilyAnswer['tier'] | null, selection: AnswerSet['selection'], ...variants: PackedVariant[]]
   | 'nodata'
   | null;
-type PackedFields = readonly [ServiceAnswer['ttlSeconds'], PackedFamily, PackedFamily, ServiceAnswer['algorithm']];
+type PackedFields = readonly [ServiceAnswer['ttlSeconds'], PackedFamily, PackedFamily, ServiceAnswer['algorithm'], isIncomplete?: true];
 
 const noCandidates: ServiceAnswer['candidates'] = [];
 
@@ -124,15 +125,16 @@ export function packAnswer(answer: ServiceAnswer): PackedAnswer {
     clients === undefined && candidates.length === 0 && [families.A, families.AAAA].every((of) => !of?.regionAnswerSets && !of?.views);
   if (!isPlain || answer.cname !== undefined || isLarge(families.A) || isLarge(families.AAAA)) return answer;
   const fields: PackedFields = [ttlSeconds, packFamily(families.A), packFamily(families.AAAA), algorithm];
-  return JSON.stringify(fields) as PackedAnswer;
+  return JSON.stringify(answer.isIncomplete ? [...fields, true] : fields) as PackedAnswer;
 }
 
 const isLarge = (family: FamilyAnswer | undefined) => family !== undefined && family.answerSet.variants.length > packedVariantsMax;
 
 export function unpackAnswer(service: string, answer: PackedAnswer): ServiceAnswer {
   if (typeof answer !== 'string') return answer;
-  const [ttlSeconds, a, aaaa, algorithm] = JSON.parse(answer) as PackedFields;
-  return { service, ttlSeconds, algorithm, families: { A: unpackFamily(a), AAAA: unpackFamily(aaaa) }, candidates: noCandidates };
+  const [ttlSeconds, a, aaaa, algorithm, isIncomplete] = JSON.parse(answer) as PackedFields;
+  const unpacked = { service, ttlSeconds, algorithm, families: { A: unpackFamily(a), AAAA: unpackFamily(aaaa) }, candidates: noCandidates };
+  return isIncomplete ? { ...unpacked, isIncomplete } : unpacked;
 }
 
 function packFamily(answer: FamilyAnswer | undefined): PackedFamily {

@@ -23,9 +23,12 @@ import type { Transport } from '../protocol/statistics.ts';
 import { type Heading, headerBytes, isUpdate, parsePacket } from '../protocol/wire.ts';
 import { type QueryKeys, readSignedQuery } from '../update/signed-query.ts';
 import { answerSetForClient } from './client-regions.ts';
+import { answerFailure, appendNsid, failureNumbers, optPositionOf } from './diagnostic-options.ts';
 import {
   answerSetPart,
   answersPart,
+  failureBits,
+  failureShift,
   firstEntry,
   indexEntryWords,
   linkPart,
@@ -38,7 +41,7 @@ import {
 import { writeLinked } from './linked-response.ts';
 import type { PacketBuffer } from './parsed-query.ts';
 import { hashFrom, type ParsedQuery, packetBufferOf, parseQuery } from './parsed-query.ts';
-import { responseBytesMax, truncated, writeEmptyResponse, writeNameError, writeTemplate } from './response-writer.ts';
+import { responseBytesMax, truncated, writeEmptyResponse, writeNameError, writeOpt, writeTemplate } from './response-writer.ts';
 import type { TableReader } from './table-reader.ts';
 import { countDropped, countResponse } from './table-reader.ts';
 import type { TableVariantSelector } from './table-variant-selector.ts';
@@ -79,7 +82,10 @@ function answerPlain(buffer: PacketBuffer, overTcp: boolean, table: TableReader,
   const { query } = table;
   if (query.cookieBytes !== 0) completeCookie(table);
   const rejection = rejectionOf(query);
-  if (rejection !== 0) return writeEmptyReply(buffer, overTcp, table, rejection);
+  if (rejection !== 0) {
+    if (rejection === rcodes.REFUSED) return answerFailure(buffer, overTcp, table, failureNumbers.unsupported);
+    return writeEmptyReply(buffer, overTcp, table, rejection);
+  }
   const bytesMax = responseBytesMax(query, overTcp);
   table.lastName = query.hash;
 
@@ -103,7 +109,7 @@ function answerPlain(buffer: PacketBuffer, overTcp: boolean, table: TableReader,
     countResponse(table, overTcp, query.type, rcodes.NXDOMAIN);
     return writeNameError(buffer, table, zone, table.words[encloser + nameBlock.wildcard]!, bytesMax);
   }
-  return writeEmptyReply(buffer, overTcp, table, rcodes.REFUSED);
+  return answerFailure(buffer, overTcp, table, failureNumbers.otherZone);
 }
 
 /** Puts the cookie of the response in place of that of the query. */
@@ -177,13 +183,13 @@ function writeAnswer(
   const link = words[at + answerSetPart.selection] === selectionKind.link ? at : 0;
   if (link !== 0) {
     block = targetOf(table, link);
-    if (block === 0) return writeEmptyReply(buffer, overTcp, table, rcodes.SERVFAIL);
+    if (block === 0) return answerFailure(buffer, overTcp, table, failureNumbers.starting);
     const pairsOfTarget = block + nameBlock.bytes + ((words[block + nameBlock.length]! + 3) >> 2);
     at = answerSetAt(words, block, block + nameBlock.answers, pairsOfTarget, table.query.type);
   }
   table.lastAnswerSet = at;
   if (words[at + answerSetPart.regions] !== 0) at = answerSetForClient(table, selector, block, at);
-  if (at === 0) return writeEmptyReply(buffer, overTcp, table, rcodes.SERVFAIL);
+  if (at === 0) return answerFailure(buffer, overTcp, table, failureNumbers.noLocations);
   const kind = words[at + answerSetPart.selection]!;
   const variant = kind === selectionKind.none ? 0 : selectVariant(table, selector, block, at, kind);
   const variantAt = at + answerSetPart.firstVariant + answerSetPart.variantWords * variant;
@@ -191,7 +197,9 @@ function writeAnswer(
   table.lastCounter = counter;
   if (counter >= 0 && counter < table.counterCapacity) table.counters[table.countersAt + counter]! += 1;
   const template = block + words[table.query.dnssecOk ? variantAt + 1 : variantAt]!;
-  countResponse(table, overTcp, table.query.type, words[template + templatePart.flags]! & 0xf);
+  const flags = words[template + templatePart.flags]!;
+  if ((flags & failureBits) !== 0) return answerFailure(buffer, overTcp, table, (flags & failureBits) >> failureShift);
+  countResponse(table, overTcp, table.query.type, flags & 0xf);
   if (link !== 0) return writeLinked(buffer, table, own, link, template, bytesMax, zoneAbove);
   return writeTemplate(buffer, table, template, bytesMax, zoneAbove);
 }
@@ -272,8 +280,8 @@ function writeEmptyReply(buffer: PacketBuffer, overTcp: boolean, table: TableRea
 }
 
 /*
- * The slow path: malformed packets, other opcodes, signatures and unusual records. The reference parser reads them; errors get their
- * rcode, and valid queries are normalized and answered from the table. It may allocate.
+ * The slow path: malformed packets, other opcodes, signatures, NSID and unusual records. The reference parser reads them; errors get
+ * their rcode, and valid queries are normalized and answered from the table. It may allocate.
  */
 
 function answerBySlowPath(
@@ -301,10 +309,31 @@ function answerBySlowPath(
     table.query.cookieBytes = 0;
     return signInPlace(buffer, writeEmptyReply(buffer, overTcp, table, rcodes[rcode]), table);
   }
-  const signed = signInPlace(buffer, answerPlain(buffer, overTcp, table, selector), table);
-  if (signed <= responseBytesMax(table.query, overTcp)) return signed;
-  // The TSIG does not fit: RFC 8945 section 5.3.
-  return signInPlace(buffer, writeEmptyResponse(buffer, truncated, table.query), table);
+  const answered = answerPlain(buffer, overTcp, table, selector);
+  const bytesMax = responseBytesMax(table.query, overTcp);
+  const optAt = optPositionOf(table, answered);
+  const complete = heading.edns?.requestsNsid ? appendNsid(buffer, optAt, answered, table, bytesMax) : answered;
+  return signWithin(buffer, complete, optAt, table, bytesMax);
+}
+
+/**
+ * | fits with its TSIG                           | sent                                     |
+ * |----------------------------------------------|------------------------------------------|
+ * | the whole response                           | the whole response                       |
+ * | the response without extended error and NSID | that                                     |
+ * | neither                                      | TC and no records (RFC 8945 section 5.3) |
+ */
+function signWithin(buffer: PacketBuffer, length: number, optAt: number, table: TableReader, bytesMax: number): number {
+  const { lastSign, query } = table;
+  if (lastSign === undefined) return length;
+  const signed = lastSign(Buffer.from(buffer.bytes.subarray(0, length)));
+  if (signed.length <= bytesMax) {
+    buffer.bytes.set(signed);
+    return signed.length;
+  }
+  const shorter = writeOpt(buffer, optAt, query);
+  const fits = shorter + signed.length - length <= bytesMax;
+  return signInPlace(buffer, fits ? shorter : writeEmptyResponse(buffer, truncated, query), table);
 }
 
 function writeRejection(buffer: PacketBuffer, heading: Heading, rcode: Rcode, transport: Transport, table: TableReader): number {

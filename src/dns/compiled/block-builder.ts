@@ -17,12 +17,14 @@ import type {
   CompiledVariant,
   ResponseTemplate,
 } from './compiled-name.ts';
+import { failureNumbers } from './diagnostic-options.ts';
 import {
   additionalNeeded,
   answerSetPart,
   answersPart,
   clientsBlock,
   denialBlock,
+  failureShift,
   hashOfName,
   linkPart,
   nameBlock,
@@ -273,7 +275,7 @@ function buildTemplate(builder: BlockBuilder, parts: ResponseTemplate, numbers: 
   const at = builder.add(templatePart.data + wordsFor(fixedBytes + (shared === undefined ? body.length : 0)));
   const use = soa === undefined ? soaUse.none : soaUse[soa.use];
   const flags = parts.flags | (parts.additionalNeeded ? additionalNeeded : 0) | (use << soaShift) | (nsecs.length << nsecsShift);
-  builder.setWord(at + templatePart.flags, flags);
+  builder.setWord(at + templatePart.flags, parts.failure === undefined ? flags : flags | (failureNumbers[parts.failure] << failureShift));
   builder.setWord(at + templatePart.counts, counts[0] | (counts[1] << 16));
   builder.setWord(at + templatePart.additionals, counts[2] | (patches.length << 16));
   builder.setWord(at + templatePart.soa, soa === undefined ? 0 : numbers.zone(soa.apex) | (ownerBytes << 24));

@@ -9,12 +9,11 @@ import { answerSetKey, answerSetsOf } from '../../projections/answers/client-ans
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import { typeForAny } from '../authority/records-at.ts';
-import { createResponder, type Responder } from '../authority/responder.ts';
+import { createResponder, type Outcome, type Responder } from '../authority/responder.ts';
 import type { VariantSelector } from '../authority/variant-selector.ts';
 import { classIn, types } from '../protocol/codes.ts';
 import { encodeOpt } from '../protocol/edns.ts';
 import { type Name, suffixesOf, wildcardBelow, wireNameOf } from '../protocol/names.ts';
-import type { Decision } from '../protocol/reply.ts';
 import { headerBytes } from '../protocol/wire.ts';
 import { cutAbove, matchingNode, type Zone, type ZoneNode } from '../zones/zone.ts';
 import type { CompiledAnswerSet, CompiledAnswers, CompiledName, CompiledVariant, SelectionKey } from './compiled-name.ts';
@@ -22,7 +21,7 @@ import { type ResponseTemplate, responseTemplateOf } from './compiled-name.ts';
 import { type Dependency, dependencyOn } from './contents/dependents.ts';
 import { aliasChain, type OnRead, readNodes, reportingDnssec } from './contents/read-names.ts';
 import { linkFrom } from './linked-aliases.ts';
-import { compileLoadBalancedName, isPlainLoadBalancedName, withheldName } from './load-balanced-names.ts';
+import { compileLoadBalancedName, isPlainLoadBalancedName, withheldNames } from './load-balanced-names.ts';
 import { withRegions } from './with-regions.ts';
 
 export interface Compiler {
@@ -58,8 +57,10 @@ export function createCompiler(source: AnswerSource): Compiler {
   const responder = createResponder(trackedSource, undefined, false);
   const compiler: Compiler = {
     compile(zone, name) {
-      if (source.zones.withheld === 'everything') return withheldName;
-      if (zone.nodes.get(name)?.isWithheld) return { ...withheldName, below: undefined };
+      const { withheld } = source.zones;
+      if (withheld === 'everything') return withheldNames.recovering;
+      if (zone.nodes.get(name)?.isWithheld && withheld === undefined && !source.dnssec?.waitsForKey(zone))
+        return { ...withheldNames.noReport, below: undefined };
       const service = isPlainLoadBalancedName(zone, name, source) ? zone.nodes.get(name)?.service : undefined;
       return service === undefined ? compiler.compileFromReference(zone, name) : compileLoadBalancedName(zone, name, service, source);
     },
@@ -93,7 +94,7 @@ export function createCompiler(source: AnswerSource): Compiler {
         const isSameForAll = cutAbove(zone, name) !== undefined || source.dnssec?.waitsForKey(zone) === true;
         if (isSameForAll) return { entries: [], otherTypes: compileType(typeOfOthers, below) };
         if (zone.nodes.has(wildcard)) return answersOf(wildcard, below);
-        return source.zones.withheld === undefined ? undefined : withheldName.below;
+        return source.zones.withheld === undefined ? undefined : withheldNames.restored.below;
       };
       return { ...answersOf(name, name), below: answersBelow(), dependsOn: current.dependsOn };
     },
@@ -216,22 +217,18 @@ function variantFor(
   selector: VariantSelector,
   weight: number,
 ): CompiledVariant {
-  const { reply: bytes, decision } = queryResponder(responder, question(name, type, Buffer.alloc(0)), selector);
-  const plain = responseTemplateOf(bytes, false);
+  const { reply: bytes, decision, failure } = queryResponder(responder, question(name, type, Buffer.alloc(0)), selector);
+  const plain = responseTemplateOf(bytes, false, failure);
   if (source.dnssec === undefined) return { weight, plain, signed: plain, decision };
-  const signed = responseTemplateOf(queryResponder(responder, question(name, type, optBytes), selector).reply, true);
+  const signed = responseTemplateOf(queryResponder(responder, question(name, type, optBytes), selector).reply, true, failure);
   return { weight, plain, signed: sameParts(plain, signed) ? plain : signed, decision };
 }
 
-function queryResponder(
-  responder: Responder,
-  packet: Buffer,
-  selector: VariantSelector,
-): { readonly reply: Buffer; readonly decision: Decision | undefined } {
+function queryResponder(responder: Responder, packet: Buffer, selector: VariantSelector): Extract<Outcome, { readonly reply: Buffer }> {
   const outcome = responder.respond(packet, client, selector);
   // The question is valid, so there is always a reply.
   if (outcome.reply === null) throw new Error(`the reference responder did not answer: ${outcome.reason}`);
-  return { reply: outcome.reply, decision: outcome.decision };
+  return outcome;
 }
 
 function question(name: Name, type: number, opt: Buffer): Buffer {
@@ -255,6 +252,7 @@ function areEqual(one: CompiledAnswerSet, other: CompiledAnswerSet): boolean {
 function sameParts(one: ResponseTemplate, other: ResponseTemplate): boolean {
   return (
     one.flags === other.flags &&
+    one.failure === other.failure &&
     one.counts.every((count, section) => count === other.counts[section]) &&
     one.soa?.use === other.soa?.use &&
     one.soa?.apex === other.soa?.apex &&

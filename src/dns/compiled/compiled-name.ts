@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import type { Family } from '../../projections/answers/address-family.ts';
 import type { AnswerSet, Substitute } from '../../projections/routing/answer-variants.ts';
 import { types } from '../protocol/codes.ts';
+import type { Failure } from '../protocol/failures.ts';
 import type { Name } from '../protocol/names.ts';
 import type { Decision, RRset } from '../protocol/reply.ts';
 import { headerBytes } from '../protocol/wire.ts';
@@ -80,6 +81,8 @@ export interface Proof {
 export interface ResponseTemplate {
   /** AA, TC and rcode, as in the header. */
   readonly flags: number;
+  /** The cause of SERVFAIL. */
+  readonly failure: Failure | undefined;
   /** Records in answer, authority and additional, without the SOA, its signatures and the OPT. */
   readonly counts: readonly [number, number, number];
   readonly answerBytes: number;
@@ -114,7 +117,7 @@ interface Record {
   readonly covered: number;
 }
 
-export function responseTemplateOf(reply: Buffer, hasOpt: boolean): ResponseTemplate {
+export function responseTemplateOf(reply: Buffer, hasOpt: boolean, failure?: Failure): ResponseTemplate {
   const records = recordsOf(reply, hasOpt);
   const soa = records.find(({ type }) => type === types.SOA);
   const isOfSoa = (record: Record) => record === soa || (record.type === types.RRSIG && record.covered === types.SOA && soa !== undefined);
@@ -127,6 +130,7 @@ export function responseTemplateOf(reply: Buffer, hasOpt: boolean): ResponseTemp
   const [answer, authority, additional] = [bodyOf(0), bodyOf(1), bodyOf(2)];
   return {
     flags: reply.readUInt16BE(2) & 0x060f,
+    failure,
     counts: [bySection[0]?.length ?? 0, bySection[1]?.length ?? 0, bySection[2]?.length ?? 0],
     answerBytes: answer.length,
     additionalAt: answer.length + authority.length,

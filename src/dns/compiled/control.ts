@@ -1,13 +1,14 @@
 /**
- * The control buffer: current table generation, last publication, secrets of cookies, rate limit, and epoch and counters of each reader. It outlives
- * tables. Replaced blocks are freed by epoch: a reader stores the current epoch before it reads and 0 before it blocks;
- * the writer retires blocks under the current epoch, then increments it. They are free once every reader is offline or in
+ * The control buffer: current table generation, last publication, secrets of cookies, rate limit, NSID, and epoch and counters of each
+ * reader. It outlives tables. Replaced blocks are freed by epoch: a reader stores the current epoch before it reads and 0 before it
+ * blocks; the writer retires blocks under the current epoch, then increments it. They are free once every reader is offline or in
  * a later epoch. A returning reader stores its epoch before it reads, so it finds the new block, never the old one.
  */
 import { rcodes, types } from '../protocol/codes.ts';
 import { cookieSecretsBytes } from '../protocol/cookies.ts';
+import { dnsLimits } from '../protocol/limits.ts';
 
-const words = { generation: 0, epoch: 1, publication: 2, cookieSecrets: 8, rateLimit: 16, slots: 32 } as const;
+const words = { generation: 0, epoch: 1, publication: 2, cookieSecrets: 8, rateLimit: 16, nsidLength: 32, nsid: 33, slots: 224 } as const;
 /** One cache line each, so that workers do not slow each other down. */
 const slotWords = 16;
 
@@ -107,6 +108,18 @@ export function publicationOf({ publication }: Control): Publication {
 /** The secrets that `createServerCookies` reads. */
 export function cookieSecretsIn({ buffer }: Control): DataView {
   return new DataView(buffer, 4 * words.cookieSecrets, cookieSecretsBytes);
+}
+
+/** The name that queries with the NSID option get; undefined: none. */
+export function nsidIn({ buffer, words: shared }: Control): Uint8Array | undefined {
+  const length = Atomics.load(shared, words.nsidLength);
+  return length === 0 ? undefined : new Uint8Array(buffer, 4 * words.nsid, length);
+}
+
+/** The length is written last, and the name of a running node never changes, so no reader sees half of one. */
+export function setNsidIn({ buffer, words: shared }: Control, name: string | undefined): void {
+  const { written } = new TextEncoder().encodeInto(name ?? '', new Uint8Array(buffer, 4 * words.nsid, dnsLimits.nsidBytesMax));
+  Atomics.store(shared, words.nsidLength, written);
 }
 
 /** Words of the rate limit: its mode, and how many responses a client network gets in a second. */

@@ -21,7 +21,7 @@
  */
 
 /** Incremented with every change of the format: readers of another format stop instead of misreading. */
-export const tableFormat = 8;
+export const tableFormat = 9;
 
 /** Words of the header. */
 export const header = {
@@ -174,7 +174,7 @@ export const clientLayersMax = 2;
 
 /** A response template: everything after the question except SOA and OPT. */
 export const templatePart = {
-  /** The flags of the message, without QR and RD, in the lower half; `additionalNeeded`; `soaUse` and the number of `nsecs` shifted. */
+  /** The flags of the message, without QR and RD, in the lower half; `additionalNeeded`; `soaUse`, failure and count of `nsecs` shifted. */
   flags: 0,
   /** Records in answer, and in authority above. The SOA and its signatures are not counted. */
   counts: 1,
@@ -196,7 +196,10 @@ export const templatePart = {
 
 export const additionalNeeded = 1 << 16;
 export const soaShift = 17;
-export const nsecsShift = 19;
+/** One of `failureNumbers`; 0: the response is neither SERVFAIL nor REFUSED. */
+export const failureShift = 19;
+export const failureBits = 0x1f << failureShift;
+export const nsecsShift = 24;
 export const soaUse = { none: 0, answer: 1, denial: 2 } as const;
 
 /** A zone's SOA without its owner (type, class, TTL, length, rdata), and the same for each of its signatures. */

@@ -22,8 +22,9 @@ import { type Family, families } from '../../projections/answers/address-family.
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSet, AnswerVariant } from '../../projections/routing/answer-variants.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
-import { isDenied, signatureRecords, variantRecords } from '../authority/records-at.ts';
+import { failureOfService, isDenied, signatureRecords, variantRecords } from '../authority/records-at.ts';
 import { classIn, rcodes, types } from '../protocol/codes.ts';
+import type { Failure } from '../protocol/failures.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { type Name, rootName, wildcardBelow } from '../protocol/names.ts';
 import { addressRdata } from '../protocol/rdata.ts';
@@ -46,14 +47,12 @@ export function isPlainLoadBalancedName(zone: Zone, name: Name, source: AnswerSo
 /** `isPlainLoadBalancedName` must be true for the name. */
 export function compileLoadBalancedName(zone: Zone, name: Name, service: string, source: AnswerSource): CompiledName {
   const proof = proofAt(zone, name, source);
-  const isDenying = source.zones.withheld === undefined;
-  const otherTypes = isDenying ? nodata(zone, name, proof) : failure;
   const entries = addressEntries(zone, name, service, source);
   // Before ANY.
   if (proof !== undefined) entries.splice(-1, 0, ...proofEntries(proof, source));
-  const below = zone.nodes.has(wildcardBelow(name)) ? withheldName.below : undefined;
-  if (isDenying) return { entries, otherTypes, below, dependsOn: nothing, proof };
-  return { ...withheldName, entries: entries.filter(({ answerSet }) => answerSet !== failure), proof };
+  if (source.zones.withheld !== undefined) return { ...withheldNames.restored, entries, proof };
+  const below = zone.nodes.has(wildcardBelow(name)) ? withheldNames.noReport.below : undefined;
+  return { entries, otherTypes: nodata(zone, name, proof), below, dependsOn: nothing, proof };
 }
 
 /** The answers for RRSIG and NSEC; the second only while denials are served. */
@@ -89,7 +88,7 @@ export function addressEntries(
   const answer = source.answerOf(service);
   const entries: { readonly type: number; readonly answerSet: CompiledAnswerSet }[] = [];
   for (const family of families) {
-    if (answer === undefined) entries.push({ type: types[family], answerSet: failure });
+    if (answer === undefined) entries.push({ type: types[family], answerSet: failedAnswer(failureOfService(service, answer)) });
     else if (answer.families[family] !== undefined) {
       entries.push({ type: types[family], answerSet: compileFamily(zone, name, service, family, answer, source) });
     }
@@ -114,7 +113,8 @@ function compileFamily(
   const templatesByAddresses = new Map<string, Pick<CompiledVariant, 'plain' | 'signed'>>();
   /** The order of records does not affect their signature. */
   const signaturesBySet = new Map<string, readonly Uint8Array[]>();
-  const denied = () => (source.zones.withheld === undefined ? nodata(zone, name, proofAt(zone, name, source, types[family])) : failure);
+  const denied = () =>
+    source.zones.withheld === undefined ? nodata(zone, name, proofAt(zone, name, source, types[family])) : failedAnswer('restored');
   const compileVariant = ({ addresses, weight }: AnswerVariant): CompiledVariant => {
     const { plain, signed } = getOrCreate(templatesByAddresses, addresses.join(), () => {
       if (addresses.length === 0) return denied().variants[0] as CompiledVariant;
@@ -129,7 +129,7 @@ function compileFamily(
     });
     return { weight, plain, signed, decision: addresses.length === 0 ? undefined : { service, algorithm, addresses } };
   };
-  const withoutAddresses = ({ isNodata }: AnswerSet) => (isNodata ? denied() : failure);
+  const withoutAddresses = ({ isNodata }: AnswerSet) => (isNodata ? denied() : failedAnswer(failureOfService(service, answer)));
   let counters = 0;
   const compileSet = (region: string | undefined, answerSet: AnswerSet): CompiledAnswerSet => {
     const firstCounter = counters;
@@ -148,15 +148,22 @@ function fixedAnswer(plain: ResponseTemplate, signed = plain): CompiledAnswerSet
 }
 
 const noBytes = new Uint8Array(0);
-const failure = fixedAnswer(partsOf(rcodes.SERVFAIL, { body: noBytes }));
+
+function failedAnswer(failure: Failure): CompiledAnswerSet {
+  return fixedAnswer({ ...partsOf(rcodes.SERVFAIL, { body: noBytes }), failure });
+}
 
 /** SERVFAIL for every type, and for all names below. */
-export const withheldName: CompiledName = {
-  entries: [],
-  otherTypes: failure,
-  below: { entries: [], otherTypes: failure },
-  dependsOn: nothing,
-};
+export const withheldNames = {
+  recovering: withheldName('recovering'),
+  restored: withheldName('restored'),
+  noReport: withheldName('noReport'),
+} as const;
+
+function withheldName(failure: Failure): CompiledName {
+  const answers = { entries: [], otherTypes: failedAnswer(failure) };
+  return { ...answers, below: answers, dependsOn: nothing };
+}
 
 function answered(rrsets: readonly RRset[]): ResponseTemplate {
   const body = bodyOf(rrsets);
@@ -184,7 +191,8 @@ interface Contents {
 
 function partsOf(flags: number, { answers = 0, authorities = 0, answerBytes = 0, body, soa }: Contents): ResponseTemplate {
   const counts = [answers, authorities, 0] as const;
-  return { flags, counts, answerBytes, additionalAt: body.length, body, additionalNeeded: false, soa, patches: [], nsecs: [] };
+  const additionalAt = body.length;
+  return { flags, failure: undefined, counts, answerBytes, additionalAt, body, additionalNeeded: false, soa, patches: [], nsecs: [] };
 }
 
 function recordsIn(rrsets: readonly RRset[]): number {

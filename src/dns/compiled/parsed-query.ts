@@ -4,6 +4,7 @@
  */
 import { types } from '../protocol/codes.ts';
 import { cookieBytesMax, cookieOption, isCookieLength } from '../protocol/cookies.ts';
+import { nsidOption } from '../protocol/edns.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { headerBytes } from '../protocol/wire.ts';
 import { hashEnd, hashSeed, hashStep } from './layout.ts';
@@ -155,7 +156,8 @@ function readOptions(packet: Uint8Array, from: number, length: number, query: Pa
     if (at + 4 > length) return false;
     const code = (packet[at]! << 8) | packet[at + 1]!;
     const bytes = (packet[at + 2]! << 8) | packet[at + 3]!;
-    if (at + 4 + bytes > length) return false;
+    // Few queries request the NSID, so the slow path adds it, and no other query has to reset or read a field for it.
+    if (at + 4 + bytes > length || code === nsidOption) return false;
     if (code === clientSubnetOption && !readSubnet(packet, at + 4, bytes, query)) return false;
     if (code === cookieOption && query.cookieBytes === 0 && !readCookie(packet, at + 4, bytes, query)) return false;
     at += 4 + bytes;

@@ -268,8 +268,8 @@ function isBefore({ words, memory, query }: TableReader, block: number, keyBytes
  * protocol/reply.ts.
  */
 
-const optBytes = 11;
-const optionHeaderBytes = 4;
+export const optBytes = 11;
+export const optionHeaderBytes = 4;
 const clientSubnetOption = 8;
 const dnssecOkFlag = 0x8000;
 
@@ -318,7 +318,7 @@ export function writeOpt(buffer: PacketBuffer, at: number, query: ParsedQuery): 
   return cookieBytes === 0 ? end : writeOption(buffer, end, cookieOption, cookie, cookieBytes);
 }
 
-function writeOption(buffer: PacketBuffer, at: number, code: number, contents: PacketBuffer, bytes: number): number {
+export function writeOption(buffer: PacketBuffer, at: number, code: number, contents: PacketBuffer, bytes: number): number {
   buffer.view.setUint16(at, code);
   buffer.view.setUint16(at + 2, bytes);
   copyInto(buffer, at + optionHeaderBytes, contents, 0, bytes);

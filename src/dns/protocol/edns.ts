@@ -1,12 +1,14 @@
 /**
- * The OPT pseudo-record (RFC 6891) with its options client subnet (RFC 7871) and cookie (RFC 7873): strict parsing of queries,
- * and encoding of responses. Other options are ignored.
+ * The OPT pseudo-record (RFC 6891) with its options client subnet (RFC 7871), cookie (RFC 7873), NSID (RFC 5001) and extended error
+ * (RFC 8914): strict parsing of queries, and encoding of responses. Other options are ignored.
  */
 
 import { types } from './codes.ts';
 import { cookieOption, isCookieLength } from './cookies.ts';
+import { extendedErrorOf, extendedErrorOption, type Failure } from './failures.ts';
 import { dnsLimits } from './limits.ts';
 
+export const nsidOption = 3;
 const clientSubnetOption = 8;
 const dnssecOkFlag = 0x8000;
 
@@ -26,6 +28,14 @@ export interface Edns {
   readonly clientSubnet?: ClientSubnet;
   /** Of the client, with or without one of a server; in a response always with it. */
   readonly cookie?: Uint8Array;
+  /** Set if the client asks for the name of the server. */
+  readonly requestsNsid?: true;
+}
+
+/** The options of a response that are for people, and repeat nothing of the query. */
+export interface Diagnostics {
+  readonly failure?: Failure | undefined;
+  readonly nsid?: Uint8Array | undefined;
 }
 
 /** The contents of an OPT record, and the rcode if it is invalid. The reply has an OPT record in either case. */
@@ -42,6 +52,7 @@ export function parseOpt(record: { readonly udpSizeBytes: number; readonly ttl: 
 
   let clientSubnet: ClientSubnet | undefined;
   let cookie: Uint8Array | undefined;
+  let requestsNsid = false;
   for (let at = 0; at < record.rdata.length; ) {
     if (at + 4 > record.rdata.length) return { edns, rcode: 'FORMERR' };
     const code = record.rdata.readUInt16BE(at);
@@ -57,9 +68,11 @@ export function parseOpt(record: { readonly udpSizeBytes: number; readonly ttl: 
       if (!isCookieLength(end - at - 4)) return { edns, rcode: 'FORMERR' };
       cookie = record.rdata.subarray(at + 4, end);
     }
+    // A payload in the query is ignored (RFC 5001 section 2.2).
+    if (code === nsidOption) requestsNsid = true;
     at = end;
   }
-  return { edns: { ...edns, ...(clientSubnet && { clientSubnet }), ...(cookie && { cookie }) } };
+  return { edns: { ...edns, ...(clientSubnet && { clientSubnet }), ...(cookie && { cookie }), ...(requestsNsid && { requestsNsid }) } };
 }
 
 /** Address bits by family. Family 0 opts out without an address. */
@@ -89,10 +102,12 @@ function readClientSubnet(option: Buffer): ClientSubnet | undefined {
 }
 
 /** The OPT record of a reply. `extendedRcode`: the complete rcode, whose upper eight bits are in this record. */
-export function encodeOpt(edns: Edns, extendedRcode: number, scopePrefix: number): Buffer {
+export function encodeOpt(edns: Edns, extendedRcode: number, scopePrefix: number, { failure, nsid }: Diagnostics = {}): Buffer {
   const options = Buffer.concat([
     ...(edns.clientSubnet === undefined ? [] : [encodeClientSubnet(edns.clientSubnet, scopePrefix)]),
-    ...(edns.cookie === undefined ? [] : [Buffer.from([0, cookieOption, 0, edns.cookie.length]), edns.cookie]),
+    ...(edns.cookie === undefined ? [] : [encodeOption(cookieOption, edns.cookie)]),
+    ...(failure === undefined ? [] : [encodeOption(extendedErrorOption, extendedErrorOf(failure))]),
+    ...(nsid === undefined ? [] : [encodeOption(nsidOption, nsid)]),
   ]);
   const record = Buffer.alloc(11 + options.length);
   record.writeUInt16BE(types.OPT, 1);
@@ -102,6 +117,10 @@ export function encodeOpt(edns: Edns, extendedRcode: number, scopePrefix: number
   record.writeUInt16BE(options.length, 9);
   options.copy(record, 11);
   return record;
+}
+
+function encodeOption(code: number, contents: Uint8Array): Buffer {
+  return Buffer.concat([Buffer.of(0, code, contents.length >> 8, contents.length & 0xff), contents]);
 }
 
 function encodeClientSubnet(subnet: ClientSubnet, scopePrefix: number): Buffer {

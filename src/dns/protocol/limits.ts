@@ -18,6 +18,8 @@ export const dnsLimits = {
   udpReplyBytesMax: 1232,
   /** Longest reply over TCP, limited by its length field of two bytes. */
   tcpReplyBytesMax: 65_535,
+  /** Longest NSID: a node name has at most 253 characters, of up to three bytes each. */
+  nsidBytesMax: 759,
   /** CNAMEs followed for one question. */
   aliasesMax: 8,
   /** Largest RRset of a zone, so that every reply fits into one message over TCP. */

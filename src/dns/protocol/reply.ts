@@ -5,6 +5,7 @@
  */
 import { classIn, type Rcode, rcodes } from './codes.ts';
 import { encodeOpt } from './edns.ts';
+import { type Failure, failures } from './failures.ts';
 import { dnsLimits } from './limits.ts';
 import { isAtOrBelow, type Name, rootName } from './names.ts';
 import { type Heading, headerBytes } from './wire.ts';
@@ -51,8 +52,8 @@ export interface Unavailable {
   readonly service: string;
   /** Undefined: another type, at a name that answers other clients with a CNAME. */
   readonly family: 'A' | 'AAAA' | undefined;
-  /** Whether the response is NODATA; otherwise it is SERVFAIL. */
-  readonly isNodata: boolean;
+  /** Why the response is SERVFAIL; undefined: it is NODATA. */
+  readonly failure: Failure | undefined;
   readonly scopePrefix: number;
 }
 
@@ -68,11 +69,18 @@ export interface Reply {
   readonly zone?: Name;
   /** Defined if the response is negative because no server is available. */
   readonly unavailable?: Unavailable | undefined;
+  /** The cause of SERVFAIL or REFUSED. */
+  readonly failure?: Failure;
 }
 
 /** A reply with only an rcode. */
 export function emptyReply(rcode: Rcode): Reply {
   return { rcode, authoritative: false, answer: [], authority: [], additional: [], additionalNeeded: false };
+}
+
+/** SERVFAIL or REFUSED, with its cause. */
+export function failureReply(failure: Failure): Reply {
+  return { ...emptyReply(failures[failure].rcode), failure };
 }
 
 /** Limit for the length of a reply. */
@@ -90,23 +98,29 @@ export function replyBytesMax(transport: 'udp' | 'tcp', heading: Heading): numbe
  * | all except optional additional records | all except these, without TC (RFC 2181 section 9) |
  * | neither                        | TC and no records, so that the client retries over TCP |
  *
- * `scopePrefix`: the client subnet prefix for which the answer is valid; 0: for all clients.
+ * `scopePrefix`: the client subnet prefix for which the answer is valid; 0: for all clients. `nsid` is added to
+ * what is sent if room remains, so it never costs a record.
  */
-export function encodeReply(heading: Heading, reply: Reply, bytesMax: number, scopePrefix = 0): Buffer {
-  const complete = encodeMessage(heading, reply, scopePrefix, false);
+export function encodeReply(heading: Heading, reply: Reply, bytesMax: number, scopePrefix = 0, nsid?: Uint8Array): Buffer {
+  const encode = (sent: Reply, truncated: boolean): Buffer => {
+    const named = encodeMessage(heading, sent, scopePrefix, truncated, nsid);
+    return nsid === undefined || named.length <= bytesMax ? named : encodeMessage(heading, sent, scopePrefix, truncated, undefined);
+  };
+  const complete = encode(reply, false);
   if (complete.length <= bytesMax) return complete;
   if (!reply.additionalNeeded) {
-    const withoutAdditional = encodeMessage(heading, { ...reply, additional: [] }, scopePrefix, false);
+    const withoutAdditional = encode({ ...reply, additional: [] }, false);
     if (withoutAdditional.length <= bytesMax) return withoutAdditional;
   }
-  return encodeMessage(heading, { ...reply, answer: [], authority: [], additional: [] }, scopePrefix, true);
+  return encode({ ...reply, answer: [], authority: [], additional: [] }, true);
 }
 
-function encodeMessage(heading: Heading, reply: Reply, scopePrefix: number, truncated: boolean): Buffer {
+function encodeMessage(heading: Heading, reply: Reply, scopePrefix: number, truncated: boolean, nsid: Uint8Array | undefined): Buffer {
   const zone = zoneWithin(heading, reply.zone);
   const encode = (section: readonly RRset[]) => section.flatMap((rrset) => encodeRRset(rrset, heading.question?.name, zone));
   const [answer, authority, additional] = [encode(reply.answer), encode(reply.authority), encode(reply.additional)];
-  if (heading.edns !== undefined) additional.push(encodeOpt(heading.edns, rcodes[reply.rcode], scopePrefix));
+  if (heading.edns !== undefined)
+    additional.push(encodeOpt(heading.edns, rcodes[reply.rcode], scopePrefix, { failure: reply.failure, nsid }));
 
   const header = Buffer.alloc(headerBytes);
   header.writeUInt16BE(heading.id, 0);

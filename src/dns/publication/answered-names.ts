@@ -81,10 +81,10 @@ export function createAnsweredNames(network: Network, state: State, incomplete: 
 
 const noCandidates: ServiceAnswer['candidates'] = [];
 
-/** As for a service without servers. */
+/** As for a service without servers, but with another extended error. */
 function servfailAnswer({ service, ttlSeconds, algorithm }: ServiceAnswer): ServiceAnswer {
   const empty = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } } as const;
-  return { service, ttlSeconds, algorithm, families: { A: empty, AAAA: empty }, candidates: noCandidates };
+  return { service, ttlSeconds, algorithm, families: { A: empty, AAAA: empty }, candidates: noCandidates, isIncomplete: true };
 }
 
 /** The other names with the answer of a service: its aliases, and the copies of wildcards among all of them. */

@@ -8,9 +8,10 @@ import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Client } from '../authority/responder.ts';
 import { answer, signInPlace, type TableClient } from '../compiled/answer.ts';
 import { generationOf, rateLimitModes } from '../compiled/control.ts';
+import { failureNumbers, isFailureResponse, writeFailureResponse } from '../compiled/diagnostic-options.ts';
 import { outageCounter } from '../compiled/layout.ts';
-import { type PacketBuffer, packetBufferOf } from '../compiled/parsed-query.ts';
-import { truncateResponse } from '../compiled/response-writer.ts';
+import { type PacketBuffer, type ParsedQuery, packetBufferOf, parseQuery } from '../compiled/parsed-query.ts';
+import { optBytesOf, truncateResponse, writeEmptyResponse } from '../compiled/response-writer.ts';
 import {
   beginReading,
   countResponse,
@@ -87,25 +88,31 @@ export function createQueryProcessor(options: QueryProcessorOptions): QueryProce
     counts.services = update.domains;
     return update.buffers;
   };
-  const failed = (packetBuffer: PacketBuffer, error: unknown): number => {
+  const failed = (packetBuffer: PacketBuffer, length: number, error: unknown): number => {
     counts.words[words.failed]! += 1;
     reader.lastService = -1;
     reader.lastAnswerSet = 0;
     countResponse(reader, transport === 'tcp', -1, rcodes.SERVFAIL);
     onError(error);
-    return writeFailure(packetBuffer);
+    return writeFailure(packetBuffer, length, reader.query);
   };
 
-  const limited = (limiter: RateLimiter, packetBuffer: PacketBuffer, replied: number): number => {
+  const limited = (limiter: RateLimiter, packetBuffer: PacketBuffer, length: number, replied: number): number => {
     const mode = limiter.exceeded(reader, second);
     if (mode === rateLimitModes.off) return replied;
+    const { query, lastRcode } = reader;
+    // Without its extended error and NSID such a failure is exempt. Truncating it would bring resolvers to TCP during an outage.
+    if (isFailureResponse(reader) && query.questionEnd + optBytesOf(query) <= length) {
+      if (mode === rateLimitModes.report) return replied;
+      return signInPlace(packetBuffer, writeEmptyResponse(packetBuffer, lastRcode, query), reader);
+    }
     onLimited();
     if (mode === rateLimitModes.report) {
       counts.words[words.limitReported]! += reportSample;
       return replied;
     }
     counts.words[words.limitTruncated]! += 1;
-    return signInPlace(packetBuffer, truncateResponse(packetBuffer, reader.query), reader);
+    return signInPlace(packetBuffer, truncateResponse(packetBuffer, query), reader);
   };
 
   return {
@@ -125,7 +132,7 @@ export function createQueryProcessor(options: QueryProcessorOptions): QueryProce
       try {
         replied = answer(packetBuffer, length, client, reader, selector);
       } catch (error) {
-        replied = failed(packetBuffer, error);
+        replied = failed(packetBuffer, length, error);
       }
       if (replied === 0) return 0;
       answered += 1;
@@ -136,7 +143,7 @@ export function createQueryProcessor(options: QueryProcessorOptions): QueryProce
       const hasFailed = lastRcode === rcodes.SERVFAIL || lastCounter === outageCounter;
       if (hasFailed || (reader.lastClient !== 0 && lastCounter >= 0)) countClient(counts.clients, reader, hasFailed);
       // A response that is not longer than its query makes no attack stronger.
-      return rateLimiter === undefined || replied <= length ? replied : limited(rateLimiter, packetBuffer, replied);
+      return rateLimiter === undefined || replied <= length ? replied : limited(rateLimiter, packetBuffer, length, replied);
     },
     endBatch() {
       if (answered > 0) {
@@ -157,8 +164,14 @@ export function createQueryProcessor(options: QueryProcessorOptions): QueryProce
   };
 }
 
-/** Writes SERVFAIL, which needs only the id of the packet. */
-function writeFailure({ view }: PacketBuffer): number {
+/** Writes SERVFAIL. The error may have damaged the query; then only its id is repeated. */
+function writeFailure(buffer: PacketBuffer, length: number, query: ParsedQuery): number {
+  if (parseQuery(buffer, length, query) && query.hasOpt) {
+    // It is the cookie of the client, which a response must not repeat alone.
+    query.cookieBytes = 0;
+    return writeFailureResponse(buffer, query, failureNumbers.internal);
+  }
+  const { view } = buffer;
   view.setUint16(2, 0x8000 | rcodes.SERVFAIL);
   for (let at = 4; at < headerBytes; at += 2) view.setUint16(at, 0);
   return headerBytes;

@@ -11,6 +11,7 @@
  * | from a wildcard, or a referral             | as the next, with the closest existing name                        |
  * | any other                                  | for the network, and with those of the same name, type and client subnet |
  *
+ * SERVFAIL and REFUSED that only their extended error makes longer are counted, and lose it beyond a limit (query-processor.ts).
  * Where nothing is limited, one response of `reportSample` is counted, for all of them: counting costs a fifth of an answer.
  */
 import ipaddr from 'ipaddr.js';

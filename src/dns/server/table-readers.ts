@@ -5,7 +5,7 @@
 import { type Udp, udpCounterAt } from '../../native/udp-batch.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 import type { AnswerTable } from '../compiled/answer-table.ts';
-import { controlOf, cookieSecretsIn, rateLimitModes, rateLimitWords } from '../compiled/control.ts';
+import { controlOf, cookieSecretsIn, rateLimitModes, rateLimitWords, setNsidIn } from '../compiled/control.ts';
 import type { RegionsOf } from '../compiled/counters/region-tally.ts';
 import type { TableBuffers } from '../compiled/table-reader.ts';
 import { createTableVariantSelector } from '../compiled/table-variant-selector.ts';
@@ -32,6 +32,8 @@ export interface TableReaders {
   setCookieSecrets(secrets: Uint8Array): void;
   /** Sets the rate limit of responses over UDP, for all threads and at any time. Default: off. */
   setRateLimit(limit: RateLimit): void;
+  /** Sets the name for queries with the NSID option, for all threads and at any time. Default: none. */
+  setNsid(name: string | undefined): void;
   /** Answers on the main thread. */
   answerTcp(options: TcpAnswerOptions): Answer;
   /** Adds up the counters; call it periodically. */
@@ -128,6 +130,7 @@ export function createTableReaders(
       shared[rateLimitWords.network] = networkResponsesPerSecond;
       shared[rateLimitWords.mode] = rateLimitModes[mode];
     },
+    setNsid: (name) => setNsidIn(controlOf(writer.control, readers), name),
     collectCounts() {
       totals.collect();
       writer.counters.gather(reportDecision);

@@ -60,6 +60,8 @@ export const dns = z.strictObject({
       previous_secret: cookieSecret.optional(),
     })
     .prefault({}),
+  /** Whether a query with the NSID option (RFC 5001), as of `dig +nsid`, gets the name of this node. Any client can ask. Default `false`. */
+  nsid: z.boolean().optional(),
   /** Limits for responses over UDP, against attacks with forged client addresses. See `docs/dns.md`. */
   rate_limit: z
     .strictObject({

@@ -1,4 +1,4 @@
-/** DNS settings that a reload replaces while the DNS workers run: secrets of cookies, and the rate limit. */
+/** DNS settings that a reload replaces while the DNS workers run: secrets of cookies, NSID, and the rate limit. */
 
 import type { RateLimit } from '../../dns/server/table-readers.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
@@ -16,6 +16,10 @@ export function cookieSecretsOf(state: Pick<State, 'configuration'>, secrets: Ac
   const { secret, previous_secret: previous = secret } = dnsOf(state).cookies;
   if (secret === undefined || previous === undefined) return stored;
   return Buffer.from(restoreSecrets(secret + previous, secrets.current), 'hex');
+}
+
+export function answersNsid(state: Pick<State, 'configuration'>): boolean {
+  return dnsOf(state).nsid === true;
 }
 
 export function rateLimitOf(state: Pick<State, 'configuration'>): RateLimit {

@@ -63,6 +63,7 @@ const ofHost: ReadonlySet<string> = new Set([
   'publishers',
   'metrics',
   'dns.dnstap',
+  'dns.nsid',
   'dns.workers',
   'api.tokens',
   'api.trust_proxy_headers',

@@ -56,6 +56,8 @@ export interface ServiceAnswer {
   readonly cname?: 'always' | 'possible';
   /** Set if a shift gives all clients to healthy servers of weight 0, whose tier is `draining`: their addresses. */
   readonly canaries?: readonly string[];
+  /** Set on the empty answer that DNS publishes while the node may not know all servers yet. */
+  readonly isIncomplete?: true;
 }
 
 const noAnswer: FamilyAnswer = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } };

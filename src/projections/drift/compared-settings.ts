@@ -51,6 +51,7 @@ const treatments: Treatments<Configuration> = {
     workers: 'of-node',
     acme_keys: 'compared',
     cookies: 'of-node',
+    nsid: 'of-node',
     rate_limit: 'of-node',
     query_log: 'no-answers',
     dnstap: 'no-answers',

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import ipaddr from 'ipaddr.js';
 import { createResponder } from '../../../src/dns/authority/responder.ts';
 import type { answer } from '../../../src/dns/compiled/answer.ts';
-import { controlOf, cookieSecretsIn } from '../../../src/dns/compiled/control.ts';
+import { controlOf, cookieSecretsIn, setNsidIn } from '../../../src/dns/compiled/control.ts';
 import { packetBufferOf } from '../../../src/dns/compiled/parsed-query.ts';
 import { beginReading, createTableReader, endReading } from '../../../src/dns/compiled/table-reader.ts';
 import { createTableVariantSelector } from '../../../src/dns/compiled/table-variant-selector.ts';
@@ -52,7 +52,11 @@ function reference({ source, writer }: World, secrets: Secrets, seed: number, pr
   secrets.cookies.forEach((byte, at) => void shared.setUint8(at, byte));
   const cookies = createServerCookies(shared, () => 1_000 * secrets.nowSeconds);
   let isCookieValid: boolean | undefined;
-  const responder = createResponder(source, { ...cookies, complete: (...given) => (isCookieValid = cookies.complete(...given)) });
+  // A long name often lacks room.
+  const nodeName = 'n'.repeat(200);
+  setNsidIn(controlOf(writer.control, writer.workers), nodeName);
+  const watched: typeof cookies = { ...cookies, complete: (...given) => (isCookieValid = cookies.complete(...given)) };
+  const responder = createResponder(source, watched, true, Buffer.from(nodeName));
   const draw = createVariantSelector(drawsFrom(seed).fraction);
   const count = (kind: keyof Proofs) => (proofs[kind] = (proofs[kind] ?? 0) + 1);
   return (packet: Buffer, transport: Transport, asker: Asker) => {

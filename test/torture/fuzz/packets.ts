@@ -95,7 +95,7 @@ export function packetMaker(draws: Draws, names: Names, secrets: Secrets): Packe
     if (happens(0.6)) return putSubnet();
     if (happens(0.5)) return putCookie();
     const length = happens(0.05) ? whole(3_900) : whole(12);
-    put16(happens(0.5) ? 10 : whole(20));
+    put16(happens(0.5) ? pick([3, 10]) : whole(20));
     put16(happens(0.05) ? whole(65_536) : length);
     if (at + length > packetBytesMax) return;
     for (let octet = 0; octet < length; octet += 1) bytes[at++] = whole(256);

@@ -148,7 +148,17 @@ export function expectedOf(packet: Buffer, transport: Transport, { result, sign 
   const { reply, rcode } = respond();
   const signed = sign(reply!);
   if (signed.length <= bytesMax || reading.kind === 'rejected') return { reply: signed, rcode };
-  return { reply: sign(truncated(reply!)), rcode, discardedBytes: signed.length };
+  const shorter = withoutDiagnostics(reply!);
+  return { reply: sign(sign(shorter).length <= bytesMax ? shorter : truncated(shorter)), rcode, discardedBytes: signed.length };
+}
+
+/** Without the extended error and the NSID, which are the last options. */
+function withoutDiagnostics(reply: Buffer): Buffer {
+  const opt = recordStarts(reply).find((at) => reply.readUInt16BE(skipName(reply, at)!) === types.OPT);
+  if (opt === undefined) return reply;
+  let end = opt + 11;
+  while (end < reply.length && ![3, 15].includes(reply.readUInt16BE(end))) end += 4 + reply.readUInt16BE(end + 2);
+  return Buffer.concat([reply.subarray(0, opt + 9), counted(reply.subarray(opt + 11, end))]);
 }
 
 function withoutCookie(heading: Heading): Heading {

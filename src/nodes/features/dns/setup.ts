@@ -17,7 +17,7 @@ import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { createTableReaders } from '../../../dns/server/table-readers.ts';
 import { startTableServer } from '../../../dns/server/table-server.ts';
 import type { UpdateService } from '../../../dns/update/received-update.ts';
-import { cookieSecretsOf, rateLimitOf } from '../../../inputs/configuration/dns-settings.ts';
+import { answersNsid, cookieSecretsOf, rateLimitOf } from '../../../inputs/configuration/dns-settings.ts';
 import { openKeyFile } from '../../../platform/secrets-folder.ts';
 import type { Node } from '../../node.ts';
 import type { Countries } from '../geography/setup.ts';
@@ -77,6 +77,7 @@ export async function setupAnswers(
   const applySettings = () => {
     readers.setCookieSecrets(cookieSecretsOf(state, node.secrets, storedSecrets));
     readers.setRateLimit(rateLimitOf(state));
+    readers.setNsid(answersNsid(state) ? node.world.log.node : undefined);
   };
   applySettings();
   node.onReload(applySettings);

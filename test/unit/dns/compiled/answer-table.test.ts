@@ -37,6 +37,7 @@ describe('isSameAnswer returns false', () => {
   const rows: readonly (readonly [what: string, other: ServiceAnswer, from?: ServiceAnswer])[] = [
     ['TTL', answer({ ttlSeconds: 21 })],
     ['algorithm', answer({ algorithm: 'weighted' })],
+    ['cause of SERVFAIL', answer({ isIncomplete: true })],
     [
       'response without servers',
       answer({}, {}, { answerSet: { ...unavailable, isNodata: true } }),
@@ -96,6 +97,7 @@ const rows: readonly (readonly [what: string, answerWith: ServiceAnswer, isText:
   ['a withheld family', answerWith({ A: nodataAnswer, AAAA: { tier: 'healthy', answerSet: plain } }), true],
   ['a missing family', answerWith({ AAAA: { tier: 'healthy', answerSet: plain } }), true],
   ['no available servers', answerWith({ A: { tier: undefined, answerSet: setOf() }, AAAA: { tier: undefined, answerSet: setOf() } }), true],
+  ['unknown servers', answerWith({ A: { tier: undefined, answerSet: setOf() } }, { isIncomplete: true }), true],
   [
     'many variants',
     answerWith({ A: { tier: 'healthy', answerSet: setOf(...Array.from({ length: 300 }, (_, last) => [1, `${last}`] as const)) } }),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../../../../src/commands/decide.ts';
 import { createResponder } from '../../../../src/dns/authority/responder.ts';
+import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
 import { createCompiler } from '../../../../src/dns/compiled/compile.ts';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
 import { nsecRing, rankAtOrBefore } from '../../../../src/dns/dnssec/nsec.ts';
@@ -16,7 +17,9 @@ import { evolve } from '../../../../src/projections/evolve.ts';
 import { apps, hostOfCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { at, c, events, order } from '../../../support/given.ts';
+import { pairOver } from '../../../support/table-beside-reference.ts';
 import { until } from '../../../support/until.ts';
+import { query } from '../authority/demo.ts';
 
 const records = [
   { name: 'www.apps', type: 'A', address: c },
@@ -64,6 +67,22 @@ test('responds with SERVFAIL for each name that the cluster may have, until it h
     unknown.map((name) => ask(name)),
     ['NXDOMAIN', 'NXDOMAIN', 'NODATA', 'NODATA', 'NODATA', 'NXDOMAIN', 'NODATA', 'NXDOMAIN'],
   );
+});
+
+test('names the missing report as the cause, unless the node withholds more or lacks the key', async () => {
+  const { zones } = (await withoutOneList()).writer;
+  const withoutKey = { ...signedZones([]), waitsForKey: () => true };
+  for (const [withheld, signed, text] of [
+    [undefined, undefined, 'waiting for a report'],
+    ['denials', undefined, 'recovering from a backup'],
+    [undefined, withoutKey, 'no key'],
+  ] as const) {
+    const pair = pairOver(createAnswerTable({ ...zones, withheld }, signed));
+    for (const name of [...unknown, 'alias.example.com', `*.${shop}`, `a.*.${shop}`]) {
+      for (const type of [types.A, types.TXT, types.NSEC]) pair.compare(query(name, { type, edns: {} }), 'udp');
+    }
+    assert.ok(pair.ask(query(`api.${shop}`, { edns: {} }))?.includes(text), text);
+  }
 });
 
 test('covers those names only by NSEC records that no denial of a name contains', async () => {
