@@ -3,6 +3,7 @@
 import { runSteps } from '../base/steps.ts';
 import type { Databases } from '../dns/geography/databases.ts';
 import { createGeography } from '../dns/geography/geography.ts';
+import { type ExportedConfiguration, exportedConfiguration } from '../inputs/configuration/exported-configuration.ts';
 import { causesOf } from '../projections/causes/causes.ts';
 import { problemsOf } from '../projections/problems/problems.ts';
 import type { State } from '../projections/state.ts';
@@ -30,6 +31,8 @@ export interface HistoryQueries {
   /** Those that follow from the log alone. `limit`: for each code and severity. */
   problems(at: Moment, limit: number): Promise<ProblemList>;
   regions(at: Moment, withHosts: boolean): Promise<RegionSummaries>;
+  /** As a file for `apply`. Undefined: the node had no configuration yet. */
+  configuration(at: Moment, changed: boolean): Promise<ExportedConfiguration | undefined>;
   /** `limit`: of each list. */
   differences(from: Moment, to: Moment, limit: number): Promise<Differences>;
   timeline(from: Moment, to: Moment, options: Pick<TimelineOptions, 'service' | 'answersOnly' | 'entriesMax'>): Promise<PastTimeline>;
@@ -77,6 +80,10 @@ export function createHistoryQueries(
     async regions(moment, withHosts) {
       const state = await at(moment);
       return withMarks(runSteps(regionSummariesOf(state, runSteps(causesOf(state, {})), withHosts)), state);
+    },
+    async configuration(moment, changed) {
+      const state = await at(moment);
+      return state.configuration && runSteps(exportedConfiguration(state, changed, true));
     },
     differences: async (from, to, limit) => differencesBetween(await compared(from), await compared(to), limit),
     timeline: (from, to, limits) => timelineBetween(source, from, to, { ...options, ...limits }),

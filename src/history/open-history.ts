@@ -172,6 +172,7 @@ export function openHistory(
         overview: ask('overview'),
         problems: ask('problems'),
         regions: ask('regions'),
+        configuration: ask('configuration'),
         differences: ask('differences'),
         timeline: ask('timeline'),
         availability: ask('availability'),

@@ -23,15 +23,17 @@ type Settings = Readonly<Record<string, unknown>>;
 export interface ExportedConfiguration {
   readonly regions: readonly Settings[];
   readonly domains: readonly Settings[];
-  /** Only if zones or records were changed at run time: a file that includes the export may define the zones itself. */
+  /** For the present only if zones or records were changed at run time: a file that includes the export may define the zones itself. */
   readonly dns?: { readonly zones: Settings[] };
   /** Settings with secrets. */
   readonly omitted: readonly string[];
 }
 
-/** `changed`: only what the configuration file does not contain. */
-/** Settings and servers are read in the first step, so they are of one moment. */
-export function* exportedConfiguration(state: State, changed: boolean): Steps<ExportedConfiguration> {
+/**
+ * `changed`: only what the configuration file does not contain. `isPast`: the zones are always listed, or `apply --prune` would keep the
+ * records that were added since. Settings and servers are read in the first step, so they are of one moment.
+ */
+export function* exportedConfiguration(state: State, changed: boolean, isPast = false): Steps<ExportedConfiguration> {
   const { configuration: active, runtimeChanges } = state;
   const discovered = new Set(state.discovered.keys());
   if (active === undefined) return { regions: [], domains: [], omitted: [] };
@@ -59,7 +61,8 @@ export function* exportedConfiguration(state: State, changed: boolean): Steps<Ex
     yield;
   }
   const zones = zonesWith(active, changed ? active.changedRecords : undefined);
-  return { regions, domains, ...((changes.records?.length || changes.zones?.length) && { dns: { zones } }), omitted };
+  const hasZones = changes.records?.length || changes.zones?.length || (isPast && zones.length);
+  return { regions, domains, ...(hasZones && { dns: { zones } }), omitted };
 }
 
 /** `names`: of the record sets; undefined: all. */

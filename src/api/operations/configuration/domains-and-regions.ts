@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { later } from '../../../base/compatibility/response-marks.ts';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
-import { flag, regionName } from '../fields.ts';
+import { flag, momentText, regionName } from '../fields.ts';
 import { operation } from '../operation.ts';
 
 const common = {
@@ -165,12 +165,15 @@ export const exportConfiguration = operation({
   summary: 'Get the active domains and regions as in a configuration file',
   access: 'viewer',
   takesTurns: true,
-  query: z.strictObject({ changed: flag.describe('Only what the configuration file does not contain.') }),
+  query: z.strictObject({
+    changed: flag.describe('Only what the configuration file does not contain.'),
+    at: momentText.optional().describe('Moment: a time, `-10m` or a position. Default: now.'),
+  }),
   responses: {
     200: z.strictObject({
       regions: inFile,
       domains: inFile,
-      dns: z.strictObject({ zones: inFile }).optional().describe('Omitted: no record was changed at run time.'),
+      dns: z.strictObject({ zones: inFile }).optional().describe('Omitted: no record was changed at run time, and `at` is not given.'),
       omitted: z.array(z.string()).describe('Settings with secrets.'),
     }),
   },

@@ -1,24 +1,32 @@
-/** `opengslb config export`: the active domains and regions of a node, to move changes at run time into its configuration file. */
+/** `opengslb config export`: the domains, regions and records of a node, to move them into its configuration file, or to restore a moment. */
 
 import type { Command } from 'commander';
 import { fetchExport } from '../../client/domains.ts';
 import type { Io } from '../../io.ts';
 import { restores } from '../../terminal/compatibility.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 
 interface ExportFlags extends NodeFlags {
   readonly changed?: true;
+  readonly at?: string;
 }
 
 export function configExportCommand(io: Io): Command {
   return withNodeFlags(commandWith('export', 'Print the active domains and regions', 'opengslb config export --changed'))
     .option('--changed', 'only what the configuration file does not contain')
-    .action(async ({ changed = false, ...flags }: Omit<ExportFlags, 'changed'> & { readonly changed?: boolean }) => {
-      const { regions, domains, dns, omitted } = await requestOne(io, flags, (client) => fetchExport(client, changed));
+    .option('--at <moment>', 'time, duration before now, or position; default: now', momentArgument)
+    .action(async ({ changed, at, ...flags }: ExportFlags) => {
+      const moment = nodeMoment(io.time, at);
+      // A search in a long log takes longer than other requests.
+      const timed = at === undefined ? flags : { timeout: '2m', ...flags };
+      const { regions, domains, dns, omitted } = await requestOne(io, timed, (client) => fetchExport(client, changed === true, moment));
       for (const setting of omitted) warn(io, `secret not exported: ${setting}`);
+      if (at !== undefined && !changed) warn(io, 'to restore that moment, run "opengslb apply FILE --prune", first with --dry-run');
       if (flags.json) return printJson(io, { regions, domains, dns, omitted });
       const { yamlText } = await io.time.waitFor(import('../../../inputs/configuration/yaml/yaml-text.ts'));
-      io.stdout.write(yamlText({ regions, domains, ...(dns && !restores(io, 'short-output') && { dns }) }));
+      const showsZones = at !== undefined || !restores(io, 'short-output');
+      io.stdout.write(yamlText({ regions, domains, ...(dns && showsZones && { dns }) }));
     });
 }

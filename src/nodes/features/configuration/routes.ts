@@ -10,6 +10,7 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
+import { readMoment } from '../../../api/moment-parameter.ts';
 import type { dryRunSchema } from '../../../api/operations/command-fields.ts';
 import {
   addDomain,
@@ -114,8 +115,14 @@ function unlistedChanges({ runtimeChanges }: State, section: Section): Pick<Resp
 export function domainAndRegionRoutes(api: Api, context: OverwatchContext): void {
   domainRoutes(api, context);
   regionRoutes(api, context);
-  serve(api, exportConfiguration, async ({ query: { changed } }) => {
-    const { regions, domains, dns, omitted } = await runInSlices(context.host.time, exportedConfiguration(context.engine.state, changed));
+  serve(api, exportConfiguration, async (request) => {
+    const { changed, at } = request.query;
+    const exported = await (at === undefined
+      ? runInSlices(context.host.time, exportedConfiguration(context.engine.state, changed))
+      : context.history(identityOf(request), request.socket, (past) => past.configuration(readMoment(at, context), changed)));
+    // With `apply --prune`, an empty file would remove everything.
+    if (exported === undefined) throw new ApiError('request-invalid', `this node had no configuration at ${at}`, 'request a later moment');
+    const { regions, domains, dns, omitted } = exported;
     return { regions: [...regions], domains: [...domains], dns, omitted: [...omitted] };
   });
 }
