@@ -97,6 +97,37 @@ export const checkDelegation = operation({
   },
 });
 
+export const listZoneRecords = operation({
+  method: 'GET',
+  path: '/zones/:zone/records',
+  summary: 'List the records of a zone as DNS serves them',
+  access: 'viewer',
+  takesTurns: true,
+  params: z.strictObject({ zone: domainName }),
+  responses: {
+    200: z.strictObject({
+      zone: z.string(),
+      complete: z.boolean().describe('False: names may be missing, because the node lacks its data or the list of a cluster.'),
+      nameservers,
+      port: z.int().describe('DNS port at the addresses of the nameservers.'),
+      record_sets: z
+        .array(
+          z.strictObject({
+            name: z.string().describe('With the final dot.'),
+            type: z.string(),
+            ttl: z.int(),
+            data: z.array(z.string()).describe('As in a zone file. Empty: the name has no address at present.'),
+            source: z.string().describe('`static`, `load-balanced`, `alias`, or `nested-zone` for the delegation to a zone of this node.'),
+            target: z.string().optional().describe('Of an alias.'),
+            others: z.array(z.string()).optional().describe('Types and data that only some clients receive.'),
+          }),
+        )
+        .describe('Without keys and signatures.'),
+      generated_at: isoTime,
+    }),
+  },
+});
+
 export const findOrigins = operation({
   method: 'GET',
   path: '/names/:name/origins',

@@ -127,7 +127,7 @@ function exchangeUdp(network: Network, { address, port }: ServerAddress, query: 
   }).finally(() => socket.close());
 }
 
-function exchangeTcp(network: Network, { address, port }: ServerAddress, query: Buffer, signal: AbortSignal): Promise<Buffer> {
+export function exchangeTcp(network: Network, { address, port }: ServerAddress, query: Buffer, signal: AbortSignal): Promise<Buffer> {
   const socket = network.connect({ host: address, port });
   return new Promise<Buffer>((resolve, reject) => {
     let received = Buffer.alloc(0);

@@ -67,6 +67,7 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'PUT /zones/{zone}': 'admin',
   'DELETE /zones/{zone}': 'admin',
   'GET /zones/{zone}/delegation': 'viewer',
+  'GET /zones/{zone}/records': 'viewer',
   'GET /names/{name}/origins': 'viewer',
   'GET /traffic': 'viewer',
   'GET /traffic/history': 'viewer',

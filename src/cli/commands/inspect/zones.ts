@@ -12,6 +12,8 @@ import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../ter
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, minuteOf, plain } from '../../terminal/table.ts';
 import { zoneChangeCommand } from '../change/zone-changes.ts';
+import { zonesCompareCommand } from './zones-compare.ts';
+import { zonesExportCommand } from './zones-export.ts';
 import { checkResolver, resolverArgument, resolverText } from './zones-resolver.ts';
 
 interface CheckFlags extends NodeFlags {
@@ -38,6 +40,8 @@ export function zonesCommand(io: Io): Command {
     .addCommand(withNodeFlags(commandWith('list', 'List zones', 'opengslb zones list')).action((flags: NodeFlags) => list(io, flags)))
     .addCommand(zoneChangeCommand(io, 'add', zoneArgument))
     .addCommand(zoneChangeCommand(io, 'remove', zoneArgument))
+    .addCommand(zonesExportCommand(io, zoneArgument))
+    .addCommand(zonesCompareCommand(io, zoneArgument))
     .addCommand(
       withNodeFlags(commandWith('check', 'Check the delegation of zones', ...examples))
         .argument('[zone]', 'zone name; with --resolver also a name in a zone (default: all zones)', zoneArgument)

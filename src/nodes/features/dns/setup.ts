@@ -24,6 +24,7 @@ import type { Countries } from '../geography/setup.ts';
 import type { Recovery } from '../recovery/setup.ts';
 import { dnsMetrics } from './metrics.ts';
 import { trafficRoutes } from './routes.ts';
+import { zoneRecordsRoute } from './zone-record-routes.ts';
 
 export interface Answers {
   readonly readers: TableReaders;
@@ -110,6 +111,8 @@ export async function setupDns(node: Node, { readers, publisher }: Answers, work
   node.onStop(recentQueries.follow(dns.numbers));
   node.readiness('dns', () => dns.pool.isAnswering());
   node.routes((api, context) => trafficRoutes(api, context, recentQueries.mix));
+  const served = { source: () => readers.writer, isCurrent: publisher.isCurrent, port: dns.port };
+  node.routes((api, context) => zoneRecordsRoute(api, context, served));
   node.metrics((exposition) => dnsMetrics(exposition, dns.numbers, engine.state));
   return dns.port;
 }

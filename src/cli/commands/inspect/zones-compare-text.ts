@@ -1,0 +1,84 @@
+/** The result of `opengslb zones compare` for a terminal. Long lists are cut, because `--json` has them whole. */
+import { getOrCreate } from '../../../base/maps.ts';
+import type { ZoneComparison } from '../../../dns/comparison/compare-zone.ts';
+import { leavesUnknown, type NameDifference, type NotCompared, type ShownOutcome } from '../../../dns/comparison/judge-name.ts';
+import { counted, firstOf } from '../../../projections/problems/words.ts';
+import { style } from '../../terminal/colours.ts';
+import { plain } from '../../terminal/table.ts';
+
+const differencesMax = 200;
+/** For the lists that need no action. */
+const othersMax = 20;
+
+const meanings: Readonly<Record<NameDifference['kind'], string>> = {
+  missing: 'missing on the new side',
+  extra: 'only on the new side',
+  changed: 'other records',
+  response: 'another response',
+  ttl: 'another TTL',
+  apex: 'each provider has its own',
+  nameserver: 'a new nameserver',
+  'nested-zone': 'a zone of these overwatches',
+  'empty-name': 'a name without records, which the old side denies',
+};
+
+export function comparisonText(zone: string, compared: ZoneComparison): string {
+  const { result, differences, ttl_differences: ofTtl, expected, not_compared: notCompared } = compared;
+  const summary = {
+    matches: style.good('no difference that matters'),
+    differs: style.bad(counted(differences.length, 'difference')),
+    unknown: style.odd(compared.names === 0 ? 'unknown, because nothing was compared' : 'unknown, because not everything was compared'),
+  }[result];
+  const head = [
+    `${style.strong(zone)}: ${summary}`,
+    `  ${style.dim('old')}    ${compared.old_servers.join(', ') || 'none'}`,
+    `  ${style.dim('new')}    ${compared.new_servers.join(', ') || 'none'}`,
+    `  ${style.dim('asked')}  ${counted(compared.questions, 'question')} about ${counted(compared.names, 'name')}`,
+  ];
+  const remedy = 'correct these records with "opengslb apply" or "opengslb records set", and compare again before the delegation changes';
+  return [
+    head,
+    section('Differences', cut(differences, differencesMax, differenceLines)),
+    section('Differences of TTL only', cut(ofTtl, othersMax, ttlLines)),
+    section('Expected differences', cut(expected, othersMax, differenceLines)),
+    section('Not compared', [...notComparedLines(notCompared), 'keys and signatures, because each signer has its own']),
+    result === 'differs' ? [`${style.dim('what to do:')} ${remedy}`] : [],
+  ]
+    .flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n')))
+    .join('\n\n');
+}
+
+function section(title: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : [style.strong(title), ...lines.map((line) => `  ${line}`)];
+}
+
+function cut(all: readonly NameDifference[], count: number, linesOf: (each: NameDifference) => readonly string[]): readonly string[] {
+  return [...all.slice(0, count).flatMap(linesOf), ...(all.length > count ? [`${all.length - count} more; --json lists all`] : [])];
+}
+
+function differenceLines({ name, type, kind, old, new: current }: NameDifference): readonly string[] {
+  return [`${name} ${type}: ${meanings[kind]}`, ...sideLines('old', old), ...sideLines('new', current)];
+}
+
+/** The servers are named only if those of one side disagree. */
+function sideLines(side: string, groups: readonly ShownOutcome[]): readonly string[] {
+  return groups.flatMap(({ servers, response, records }) =>
+    [...(response === 'NOERROR' ? [] : [response]), ...records].map(
+      (text) => `  ${style.dim(side)}  ${plain(text)}${groups.length > 1 ? style.dim(`  at ${servers.join(', ')}`) : ''}`,
+    ),
+  );
+}
+
+function ttlLines({ name, type, old, new: current }: NameDifference): readonly string[] {
+  const seconds = (groups: readonly ShownOutcome[]): string => [...new Set(groups.flatMap(({ ttl }) => ttl ?? []))].join(' or ');
+  return [`${name} ${type}: old ${seconds(old)} s, new ${seconds(current)} s`];
+}
+
+function notComparedLines(all: readonly NotCompared[]): readonly string[] {
+  const names = new Map<string, string[]>();
+  for (const { name, reason, message } of all) {
+    const list = getOrCreate(names, leavesUnknown[reason] ? style.odd(plain(message)) : plain(message), () => []);
+    if (name !== null) list.push(name);
+  }
+  return Array.from(names, ([message, list]) => (list.length === 0 ? message : `${firstOf(list)}: ${message}`));
+}

@@ -1,0 +1,125 @@
+/**
+ * Decides which questions a comparison asks. ANY is incomplete (RFC 8482), so each name is asked for its own types and the common ones.
+ *
+ *     name                                       asked for
+ *     a delegation                               NS, which gives the referral, and DS
+ *     below a delegation                         nothing: the referral has its glue
+ *     a nameserver with only addresses           A and AAAA
+ *     any other of the zone, also an empty one   its own and the common types
+ *     the wildcard below each of these           the same, for a random label; that also finds a wildcard that the zone lacks
+ *     a further one of the list                  its listed and the common types
+ */
+import { getOrCreate } from '../../base/maps.ts';
+import { typeOfMnemonic } from '../export/record-text.ts';
+import type { ServedSet } from '../export/served-sets.ts';
+import { types } from '../protocol/codes.ts';
+import { isWildcard, type Name, parentOf, suffixesOf, wildcardBelow } from '../protocol/names.ts';
+import { type ListedName, nameOfEscapedText } from './name-list.ts';
+
+/** `changing`: load-balanced, or an alias. `empty`: it only has names below it. */
+export type NameRole = 'static' | 'changing' | 'empty' | 'nameserver' | 'delegation' | 'nested-zone';
+
+export interface PlannedName {
+  readonly name: Name;
+  /** Differs from the name for a wildcard. */
+  readonly asked: Name;
+  readonly types: readonly number[];
+  readonly role: NameRole;
+  readonly isApex: boolean;
+}
+
+export interface NamePlan {
+  readonly names: readonly PlannedName[];
+  /** Names with addresses below a delegation that are no nameservers of it. */
+  readonly occluded: readonly Name[];
+}
+
+export interface ComparedZone {
+  readonly apex: Name;
+  readonly sets: readonly ServedSet[];
+  /** The hosts of the NS records at the apex. */
+  readonly nameservers: ReadonlySet<Name>;
+}
+
+const [naptr, sshfp] = [35, 44];
+const addressTypes = [types.A, types.AAAA];
+const hostTypes = [...addressTypes, types.MX, types.TXT, types.CAA, types.SRV, types.HTTPS, sshfp, naptr];
+const serviceTypes = [...hostTypes, types.TLSA, types.SVCB, types.PTR];
+
+/** Each signer has its own: RRSIG, NSEC, DNSKEY, NSEC3, NSEC3PARAM, CDS and CDNSKEY. Every question finds a CNAME, and OPT is no type. */
+const unaskedTypes: ReadonlySet<number> = new Set([0, types.CNAME, types.OPT, 46, 47, 48, 50, 51, 59, 60]);
+/** 128 to 255 are types of queries (RFC 6895 section 3.1). */
+const isAsked = (type: number): boolean => !unaskedTypes.has(type) && (type < 128 || type > 255) && type < 65_536;
+
+/** `label`: a random one, which no zone has. */
+export function planNames(zone: ComparedZone, listed: readonly ListedName[], label: string): NamePlan {
+  const { apex } = zone;
+  const setsOf = new Map<Name, ServedSet[]>();
+  for (const set of zone.sets) getOrCreate(setsOf, nameOfEscapedText(set.name) as Name, () => []).push(set);
+  const roles = rolesOf(zone, setsOf);
+  const cutAbove = (name: Name): Name | undefined => suffixesOf(name).findLast((suffix) => suffix !== name && isCut(roles.get(suffix)));
+
+  const wanted = new Map<Name, number[]>();
+  const want = (name: Name): number[] => getOrCreate(wanted, name, () => []);
+  for (const [name, role] of roles) {
+    want(name).push(...(setsOf.get(name) ?? []).flatMap(({ type }) => typeOfMnemonic(type) ?? []));
+    if (!isCut(role) && role !== 'nameserver' && !isWildcard(name) && name.length <= 253) want(wildcardBelow(name));
+  }
+  for (const { name, type } of listed) want(name).push(...(type === undefined || want(name).includes(type) ? [] : [type]));
+
+  const names: PlannedName[] = [];
+  const occluded: Name[] = [];
+  for (const [name, own] of wanted) {
+    const cut = cutAbove(name);
+    if (cut === undefined) {
+      const role = roles.get(name) ?? roleByWildcard(roles, name);
+      names.push({ name, asked: askedFor(name, label), types: typesFor(name, role, own), role, isApex: name === apex });
+    } else if (roles.get(cut) === 'delegation' && isOccluded(setsOf.get(name), setsOf.get(cut))) occluded.push(name);
+  }
+  return { names, occluded };
+}
+
+const isCut = (role: NameRole | undefined): boolean => role === 'delegation' || role === 'nested-zone';
+
+function isOccluded([set]: readonly ServedSet[] = [], ofCut: readonly ServedSet[] = []): boolean {
+  return set !== undefined && !ofCut.some(({ type, data }) => type === 'NS' && data.includes(set.name));
+}
+
+/** Of every name that exists. An empty name that only leads to a nameserver is left out, because the old zone need not have it. */
+function rolesOf({ apex, nameservers }: ComparedZone, setsOf: ReadonlyMap<Name, readonly ServedSet[]>): ReadonlyMap<Name, NameRole> {
+  const roles = new Map<Name, NameRole>();
+  for (const [name, sets] of setsOf) {
+    const role = roleOf(sets, name === apex, nameservers.has(name));
+    roles.set(name, role);
+    for (const above of role === 'nameserver' ? [] : suffixesOf(name))
+      if (above.length > apex.length && !roles.has(above)) roles.set(above, 'empty');
+  }
+  return roles;
+}
+
+function roleOf(sets: readonly ServedSet[], isApex: boolean, isNameserver: boolean): NameRole {
+  const delegation = isApex ? undefined : sets.find(({ type }) => type === 'NS');
+  if (delegation !== undefined) return delegation.source === 'nested-zone' ? 'nested-zone' : 'delegation';
+  if (sets.some(({ source }) => source === 'load-balanced' || source === 'alias')) return 'changing';
+  return isNameserver && sets.every(({ type }) => type === 'A' || type === 'AAAA') ? 'nameserver' : 'static';
+}
+
+/** A name that does not exist has the records of the wildcard below its closest encloser (RFC 4592 section 3.3.1). */
+function roleByWildcard(roles: ReadonlyMap<Name, NameRole>, name: Name): NameRole {
+  const encloser = suffixesOf(name).find((suffix) => roles.has(suffix));
+  return encloser !== undefined && roles.get(wildcardBelow(encloser)) === 'changing' ? 'changing' : 'static';
+}
+
+function askedFor(name: Name, label: string): Name {
+  const random = `${String.fromCharCode(label.length)}${label}${parentOf(name)}` as Name;
+  return isWildcard(name) && random.length <= 255 ? random : name;
+}
+
+function typesFor(name: Name, role: NameRole, own: readonly number[]): readonly number[] {
+  if (role === 'nested-zone') return [types.NS];
+  if (role === 'delegation') return [types.NS, types.DS];
+  if (role === 'nameserver') return addressTypes;
+  const common = name.includes('_') || name.endsWith('\x04arpa\0') ? serviceTypes : hostTypes;
+  const further = own.filter((type) => isAsked(type) && !common.includes(type));
+  return further.length === 0 ? common : [...common, ...new Set(further)];
+}
