@@ -532,6 +532,13 @@ export const dnsConformance: Evidence<keyof typeof files> = {
         tests: { signatures: ['all sign DNSKEY, CDS and CDNSKEY'] },
       },
     ],
+    'RFC 5001: NSID': [
+      {
+        section: '2.2',
+        claim: 'With `dns.nsid`, a query with the NSID option gets the name of the node, if it fits',
+        tests: { diagnostics: ['is sent only on request, and only while it is set', 'never costs a record'] },
+      },
+    ],
     'RFC 6891: EDNS': [
       {
         section: '6.1.1',
@@ -919,11 +926,6 @@ export const dnsConformance: Evidence<keyof typeof files> = {
         section: '4343',
         claim: 'ASCII letters are compared case-insensitively',
         tests: { responder: ['copy the ID and the case of the question'] },
-      },
-      {
-        section: '5001 2.2',
-        claim: 'With `dns.nsid`, a query with the NSID option gets the name of the node, if it fits',
-        tests: { diagnostics: ['is sent only on request, and only while it is set', 'never costs a record'] },
       },
       {
         section: '6698 2.1',

@@ -119,7 +119,9 @@ describe('answers by client region', () => {
           createVariantSelector(() => 0),
         );
         assert.ok('rcode' in outcome);
-        return [outcome.rcode, read(outcome).answers.length, outcome.reply?.[outcome.reply.length - (option.length - 8) - 1]];
+        const { answers, additionals } = read(outcome);
+        const options = additionals.flatMap((record) => (record.type === 'OPT' ? record.options : []));
+        return [outcome.rcode, answers.length, ...options.flatMap((each) => ('scopePrefixLength' in each ? [each.scopePrefixLength] : []))];
       };
       assert.deepEqual(ask('app.demo.local', 10, 1, 2), [rcode, 0, 10]);
       assert.deepEqual(ask('www.demo.local', 10, 1, 2), [rcode, what === 'NODATA' ? 1 : 0, 10]);
