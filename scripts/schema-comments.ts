@@ -44,6 +44,7 @@ export function schemaComments(files: readonly URL[]): ReadonlyMap<string, Sourc
   function visit(expression: ts.Node | undefined, path: string): void {
     if (expression === undefined) return;
     if (ts.isIdentifier(expression)) visit(constants.get(expression.text), path);
+    else if (ts.isAsExpression(expression) || ts.isSpreadElement(expression)) visit(expression.expression, path);
     else if (ts.isObjectLiteralExpression(expression)) visitObject(expression, path);
     else if (ts.isArrayLiteralExpression(expression)) for (const element of expression.elements) visit(element, path);
     else if (ts.isCallExpression(expression) && ts.isPropertyAccessExpression(expression.expression)) visitCall(expression, path);

@@ -35,7 +35,7 @@ import { zoneGuard } from './configuration/zone-warnings.ts';
 import { zoneEntries } from './configuration/zones.ts';
 import { endFreezeEntries, freezeEntries } from './freezes/freezes.ts';
 import { guard, unguardedPlan } from './guard.ts';
-import { administratorOnly } from './intent/administrator-records.ts';
+import { operatorEntries } from './intent/administrator-records.ts';
 import { apiTokenEntries, apiTokenRevocations } from './intent/api-tokens.ts';
 import { challengeEntries } from './intent/challenges.ts';
 import { changeEvent, commitEntries, mergeIntent, onlyHere, resumeIntent, serialEntry, undoEntries } from './intent/intent.ts';
@@ -121,10 +121,10 @@ function* effectsAndEntries(envelope: CommandEnvelope, state: Configured): Steps
   const kind = kinds[command.kind] as CommandKind<Command>;
   if ('entries' in kind) {
     const wanted = kind.entries(command, state);
-    const entries = 'next' in wanted ? yield* wanted : wanted;
+    const requested = 'next' in wanted ? yield* wanted : wanted;
+    const entries = isOperator && !isRejection(requested) ? operatorEntries(command, requested, state) : requested;
     if (isRejection(entries)) return entries;
-    const rejection = (isOperator && administratorOnly(command, entries)) ?? unsupportedByPeers(entries, peers, state);
-    return rejection ?? (yield* commitEntries(entries, isForced(command), state));
+    return unsupportedByPeers(entries, peers, state) ?? (yield* commitEntries(entries, isForced(command), state));
   }
   const { rule } = 'shared' in kind ? kind.shared : kind;
   const decision = rule(command, state);

@@ -528,7 +528,8 @@ export const dnsConformance: Evidence<keyof typeof files> = {
       { section: '5.9', claim: 'CD in a query has no effect', tests: { rfc8906: ['8.1.3.1 CD=1 queries'] } },
       {
         section: '5.11',
-        claim: 'Each DS algorithm has a signature over DNSKEY: there is only one algorithm, and rotations keep it',
+        claim:
+          'Each DS algorithm has a signature over DNSKEY: rotations keep the algorithm. Another signer with another one gets a warning',
         tests: { signatures: ['all sign DNSKEY, CDS and CDNSKEY'] },
       },
     ],

@@ -51,7 +51,10 @@ export const zoneSchema = z.strictObject({
     .strictObject({ result: z.enum(['published', 'waiting', 'failed']), message: z.string(), at: isoTime })
     .nullable()
     .describe('Latest DS query to the parent zone while the new key is announced.'),
-  blocked_by: z.string().nullable().describe('Peer that delays the next step, because it does not have the key yet; null: none.'),
+  blocked_by: z
+    .string()
+    .nullable()
+    .describe('Peer or other signer that delays the next step, because it may not have the key yet; null: none.'),
   key_error: later(z.string().nullable().describe('Why this node cannot use the keys of the zone, with the remedy; null: no error.')),
 });
 

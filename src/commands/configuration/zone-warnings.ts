@@ -14,10 +14,13 @@ import type { AnyCheck } from '../../projections/health/check-parts.ts';
 import { serverName } from '../../projections/intent/intent-subjects.ts';
 import { nameserverLabels } from '../../projections/intent/nameserver-names.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
+import { foreignKeysOf } from '../../projections/keys/foreign-keys.ts';
+import { activeKeyOf, keysOf } from '../../projections/keys/key-rotation.ts';
 import type { State } from '../../projections/state.ts';
 import type { Command, Rejection } from '../command.ts';
 import type { ConfigurationProblem } from '../settings/problem.ts';
 import { doubtfulCheck, doubtfulRecord } from '../settings/values/doubtful-values.ts';
+import { doubtfulKeys } from '../settings/values/foreign-keys.ts';
 import {
   type ComparedZones,
   comparedZones,
@@ -38,7 +41,7 @@ export interface ZoneWarning extends Pick<Finding, 'name' | 'message' | 'remedy'
 }
 
 /** The state before the events. A shallow copy stays valid after them, as far as it is used here. */
-type Before = Pick<State, 'configuration' | 'runtimeChanges' | 'intent' | 'registry' | 'position' | 'at'>;
+type Before = Pick<State, 'configuration' | 'runtimeChanges' | 'intent' | 'registry' | 'keys' | 'position' | 'at'>;
 
 /** The guarded ones first, then by their queries. `recentQueries` is called only if it is needed; undefined: the node counts none. */
 export function zoneWarnings(
@@ -60,6 +63,7 @@ export function zoneWarnings(
   const added = new Set(events.flatMap(({ type, data }) => (type === 'server.registered' ? [data.service] : [])));
   const findings = [
     ...wrongRecords(change),
+    ...wrongKeys(change, state),
     ...emptiedZones(change, kind === 'applyFile' || kind === 'applyConfiguration'),
     ...mailFindings(change),
     ...strayAddresses(change, nameserverAddresses({ ...state, configuration: next })),
@@ -139,6 +143,16 @@ function* wrongRecords({ before, after, owners }: ZoneChange): Iterable<Finding>
     const found = findingsIn(after);
     const known = new Set(found.length === 0 ? [] : findingsIn(before).map(({ key }) => key));
     for (const { finding, key } of found) if (!known.has(key)) yield finding;
+  }
+}
+
+/** Not guarded: the keys of another signer do no harm before the parent has its DS record. */
+function* wrongKeys({ before, after, owners }: ZoneChange, state: Before): Iterable<Finding> {
+  for (const zone of owners) {
+    const keys = foreignKeysOf(after.active, zone);
+    if (keys.length === 0 || isSame(keys, foreignKeysOf(before.active, zone))) continue;
+    for (const problem of doubtfulKeys(keys, zone, after.active.configuration, activeKeyOf(keysOf(state, zone))?.algorithm))
+      yield wrongValue(`record ${zone} DNSKEY`, problem, false);
   }
 }
 

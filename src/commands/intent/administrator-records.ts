@@ -1,18 +1,30 @@
 /**
  * The holder of a key in the DNSKEY records of a zone can sign any of its names, and the removal of a key that is in use makes the zone
- * bogus. So only an administrator changes these records. The rule judges entries, so it also holds for an undo.
+ * bogus. So only an administrator changes these records. For an operator:
+ *
+ *     command                                       result
+ *     sets or removes them, also without effect     rejected
+ *     applies a file that has the present records   accepted without their entry, which could replace a change that has not arrived yet
+ *     has any other entry for them, as an undo      rejected
  */
-import type { Subject } from '../../projections/intent/intent.ts';
+import { isSame } from '../../base/plain-data.ts';
+import type { IntentEntry } from '../../events/intent/intent.ts';
+import { isForeignKeySet } from '../../projections/keys/foreign-keys.ts';
 import type { Command, Rejection } from '../command.ts';
+import { activeSettings, type Configured, fieldsOf } from './intent-values.ts';
 
-/** A command that changes nothing is rejected too, so that its result does not depend on the present keys. */
-export function administratorOnly(command: Command, entries: readonly Subject[]): Rejection | undefined {
-  const subjects = command.kind === 'setRecords' ? [{ section: 'record', name: `${command.owner} ${command.type}` }] : entries;
-  const keys = subjects.find(({ section, name }) => section === 'record' && name.endsWith(' DNSKEY'));
-  if (keys === undefined) return undefined;
+export function operatorEntries(command: Command, entries: readonly IntentEntry[], state: Configured): readonly IntentEntry[] | Rejection {
+  const isRepeated = (entry: IntentEntry): boolean => {
+    const present = isForeignKeySet(entry) ? activeSettings(state, entry) : undefined;
+    return present !== undefined && isSame(fieldsOf(entry.value).settings, present);
+  };
+  const kept = command.kind === 'applyFile' ? entries.filter((entry) => !isRepeated(entry)) : entries;
+  const subjects = command.kind === 'setRecords' ? [{ section: 'record', name: `${command.owner} ${command.type}` }] : kept;
+  const keys = subjects.find(isForeignKeySet);
+  if (keys === undefined) return kept;
   return {
     rejected: 'role-insufficient',
-    error: `role admin required for record ${keys.name}: the holder of such a key can sign the whole zone`,
-    remedy: 'use a token with role admin',
+    error: `role admin required to change record ${keys.name}: the holder of such a key can sign the whole zone`,
+    remedy: `use a token with role admin${command.kind === 'applyFile' ? ', or write the present DNSKEY records into the file' : ''}`,
   };
 }

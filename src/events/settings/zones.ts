@@ -148,7 +148,7 @@ const recordWithFields = z.discriminatedUnion('type', [
   z.strictObject({
     ...recordBase,
     type: z.literal('DNSKEY'),
-    /** 257 for a key that a DS record refers to, 256 for one that only signs the zone. */
+    /** In DNSKEY, 257 for a key that a DS record refers to, 256 for one that only signs the zone. */
     flags: z.literal([256, 257], 'expected 256 or 257'),
     /** Always 3. */
     protocol: z.literal(3, 'expected 3').default(3),

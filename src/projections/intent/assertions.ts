@@ -6,6 +6,7 @@
  *     is later than the assertion                                         it holds
  *     is earlier, and of another `apply`                                  `commands/intent/restore-asserted.ts` replaces it
  *     is earlier, and of a command                                        it holds, and is a conflict
+ *     is earlier, and has the keys of another signer                      the same: an operator may assert, and must not restore them
  *
  * An assertion competes with no other entry, so merging is the same in all releases. It is an entry of the section `serial`, under a name
  * that no zone can have, because release 0.2.0 passes those on without listing them or reporting them as suspended. Its setting `repeated`
@@ -18,6 +19,7 @@ import { memoize } from '../../base/memoize.ts';
 import { sorted } from '../../base/plain-data.ts';
 import { closestZoneName, ownerOfSet } from '../configuration/record-sets.ts';
 import { matchesAny } from '../configuration/wildcards.ts';
+import { isForeignKeySet } from '../keys/foreign-keys.ts';
 import type { State } from '../state.ts';
 import { isApplicable, kindOf } from './change-kinds.ts';
 import { type Entry, type Intent, isVoid, type Subject, subjectKey, timeOfVersion, wholeEntry } from './intent.ts';
@@ -121,6 +123,7 @@ export function contradictedBy(
 
 /** An entry of release 0.2.0 does not show whether `apply` made it. That is likely if the same token made both. */
 export function yieldsTo(entry: Entry, { change }: Assertion): boolean {
+  if (isForeignKeySet(entry)) return false;
   const kind = kindOf(entry);
   return kind === 'apply' || (kind === 'unknown' && entry.change.actor?.name === change.actor?.name);
 }
@@ -141,7 +144,8 @@ export function conflictsIn(state: Judged): readonly Conflict[] {
   const conflicts: Conflict[] = [];
   for (const entries of assertions.length === 0 ? [] : applicableSubjects(state.intent)) {
     for (const entry of entries) {
-      const assertion = kindOf(entry) === 'apply' ? undefined : contradictedBy(entry, entries, assertions, state);
+      const assertion =
+        kindOf(entry) === 'apply' && !isForeignKeySet(entry) ? undefined : contradictedBy(entry, entries, assertions, state);
       if (assertion !== undefined && !yieldsTo(entry, assertion)) conflicts.push({ entry, assertion });
     }
   }

@@ -5,8 +5,11 @@
 import type { StaticRecord } from '../../events/settings/zones.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { recordsByOwner, zonesByName } from '../configuration/record-sets.ts';
+import type { Subject } from '../intent/intent.ts';
 
 export type ForeignKey = Extract<StaticRecord, { readonly type: 'DNSKEY' }>;
+
+export const isForeignKeySet = ({ section, name }: Subject): boolean => section === 'record' && name.endsWith(' DNSKEY');
 
 export function foreignKeysOf(active: ActiveConfiguration | undefined, zone: string): readonly ForeignKey[] {
   const settings = active && zonesByName(active.configuration.dns.zones).get(zone);
@@ -15,4 +18,32 @@ export function foreignKeysOf(active: ActiveConfiguration | undefined, zone: str
 
 export function publicKeyBytes({ public_key: text }: Pick<ForeignKey, 'public_key'>): number {
   return Math.floor((3 * text.replace(/=+$/, '').length) / 4);
+}
+
+/** RSA with SHA-1, which some validators have disabled. */
+const sha1Algorithms: readonly number[] = [5, 7];
+
+/**
+ * What a move between these algorithms risks. docs/reference/moving-a-zone.md has the measured results:
+ *
+ *     algorithms of the other signer   resolvers that fail once the parent has both DS records          advice
+ *     all as ours                      none                                                             undefined
+ *     one has SHA-1                    as below, and those without SHA-1 while they ask that signer     move without a DS record
+ *     any other                        unbound with harden-algo-downgrade; none with default settings   use one algorithm first
+ */
+export function algorithmAdvice(
+  foreign: readonly number[],
+  own: number,
+): { readonly message: string; readonly remedy: string } | undefined {
+  const others = [...new Set(foreign)].filter((algorithm) => algorithm !== own);
+  if (others.length === 0) return undefined;
+  const hasSha1 = others.some((algorithm) => sha1Algorithms.includes(algorithm));
+  const failing = hasSha1
+    ? 'resolvers that have disabled SHA-1 fail, and so does unbound with harden-algo-downgrade'
+    : 'unbound with harden-algo-downgrade fails; unbound, BIND, Knot Resolver and PowerDNS Recursor validate with their defaults';
+  const remedy = `let the other signer change to the algorithm ${own} first, or move the zone without a DS record`;
+  return {
+    message: `the other signer uses the algorithm ${others.join(' and ')}, and this one ${own}: once the parent has both DS records, ${failing}`,
+    remedy: hasSha1 ? remedy : `go on if you accept that; otherwise ${remedy}`,
+  };
 }

@@ -19,6 +19,7 @@ import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { type MutableDeadlines, setDeadline } from '../deadlines.ts';
 import type { Intent } from '../intent/intent.ts';
 import { membersOf } from '../intent/peers.ts';
+import { foreignKeysOf } from './foreign-keys.ts';
 
 export interface ZoneKey {
   readonly zone: string;
@@ -194,11 +195,12 @@ export function nextStepOf(
   return { step: 'rotate', at: active.since + durationMs(rotateEvery) };
 }
 
-/** The next step of a zone that this node signs. */
+/** The next step of a zone that this node signs. No rotation starts by itself beside another signer, which would lack the new key. */
 export function stepOfZone(state: KeyState, zone: string): ReturnType<typeof nextStepOf> {
   if (state.configuration === undefined || !isSigned(state, zone)) return undefined;
   const { dnssec } = state.configuration.configuration.overwatch;
-  return nextStepOf(keysOf(state, zone), mayMakeKeys(state) ? dnssec.rotate_every : undefined);
+  const rotatesByItself = dnssec.rotate_every !== undefined && mayMakeKeys(state) && foreignKeysOf(state.configuration, zone).length === 0;
+  return nextStepOf(keysOf(state, zone), rotatesByItself ? dnssec.rotate_every : undefined);
 }
 
 /** When the deadline `key-due` of a zone fires; null: never, or it has fired already. */

@@ -14,6 +14,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { ago, columns, minuteOf, plain } from '../../terminal/table.ts';
+import { dnskeyCommand } from './dnssec-dnskey.ts';
 
 type ShownKey = Answer<typeof listZoneKeys>['keys'][number];
 
@@ -39,6 +40,7 @@ interface ReasonFlags extends CommandFlags {
 export function dnssecCommand(io: Io): Command {
   return commandWith('dnssec', 'Manage DNSSEC keys', 'opengslb dnssec status')
     .addCommand(dsCommand(io))
+    .addCommand(dnskeyCommand(io))
     .addCommand(keysCommand(io))
     .addCommand(statusCommand(io))
     .addCommand(rotateCommand(io))
@@ -226,7 +228,7 @@ function zoneRows(zones: readonly ShownZone[]): string {
 /** Describes what a zone is waiting for. */
 function nextStepText({ next_step: step, until, parent, blocked_by: blockedBy, key_error: keyError }: ShownZone | ChangedZone): string {
   if (typeof keyError === 'string') return keyError;
-  if (blockedBy !== null) return `waiting for a peer: ${blockedBy}`;
+  if (blockedBy !== null) return step === 'ask-parent' ? blockedBy : `waiting for a peer: ${blockedBy}`;
   const when = until === null ? '' : ` at ${minuteOf(until)}`;
   switch (step) {
     case null:

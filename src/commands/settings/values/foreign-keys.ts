@@ -1,14 +1,19 @@
 /** Validates the DNSKEY records of other signers (RFC 4034 section 2), which join the keys of a zone. */
+
+import type { KeyAlgorithm } from '../../../events/keys/keys.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
 import { ownerName } from '../../../projections/configuration/record-sets.ts';
-import { type ForeignKey, publicKeyBytes } from '../../../projections/keys/foreign-keys.ts';
+import { algorithmAdvice, type ForeignKey, publicKeyBytes } from '../../../projections/keys/foreign-keys.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, warning } from '../problem.ts';
 
 type Problems = Iterable<ConfigurationProblem>;
 
 /** Two other signers, each while it replaces both of its keys. */
 const keysMax = 8;
+
+/** As in `dns/protocol/limits.ts`. */
+const udpBytesMax = 1_232;
 
 /** An exponent, and a modulus of 512 to 4,096 bits (RFC 3110 section 2). */
 const rsaBytes = [66, 520] as const;
@@ -27,17 +32,48 @@ const bytesByAlgorithm: Readonly<Record<number, readonly [min: number, max: numb
 
 export function* foreignKeyProblems(configuration: Configuration): Problems {
   for (const [index, { name: zone, records }] of configuration.dns.zones.entries()) {
-    let count = 0;
-    for (const [number, record] of records.entries()) {
-      if (record.type !== 'DNSKEY') continue;
-      const path = ['dns', 'zones', index, 'records', number];
-      yield* placeProblems(record, zone, path, configuration);
-      yield* keyProblems(record, path);
-      count += 1;
-      if (count === keysMax + 1)
-        yield error(path, `a zone has at most ${keysMax} keys of other signers`, 'remove those that are not in use');
+    const keys = records.filter((record) => record.type === 'DNSKEY');
+    const pathOf = (key: ForeignKey): ConfigurationPath => ['dns', 'zones', index, 'records', records.indexOf(key)];
+    const [first, surplus] = [keys[0], keys[keysMax]];
+    if (first === undefined) continue;
+    if (surplus !== undefined) {
+      yield error(pathOf(surplus), `a zone has at most ${keysMax} keys of other signers`, 'remove those that are not in use');
+      continue;
     }
+    for (const key of keys) yield* [...placeProblems(key, zone, pathOf(key), configuration), ...keyProblems(key, pathOf(key))];
+    yield* doubtfulKeys(keys, zone, configuration, undefined, pathOf(first));
   }
+}
+
+/** Warnings about all keys of a zone. `signing`: the algorithm of its present key, which may be older than the setting. */
+export function* doubtfulKeys(
+  keys: readonly ForeignKey[],
+  zone: string,
+  configuration: Configuration,
+  signing: KeyAlgorithm | undefined,
+  path: ConfigurationPath = [],
+): Problems {
+  const own = signing ?? (configuration.overwatch.dnssec.algorithm === 'ECDSAP384SHA384' ? 14 : 13);
+  const advice = algorithmAdvice(
+    keys.map(({ algorithm }) => algorithm),
+    own,
+  );
+  if (advice !== undefined) yield warning([...path, 'algorithm'], advice.message, advice.remedy);
+  const bytes = responseBytes(keys, zone, own);
+  if (bytes > udpBytesMax) {
+    const message = `the response with all keys has ${bytes} bytes, more than ${udpBytesMax}, so resolvers need TCP to validate the zone`;
+    yield warning([...path, 'public_key'], message, 'open TCP port 53, or publish only the keys with which the other signer signs answers');
+  }
+  const ttlSeconds = dnskeyTtlSecondsOf(configuration);
+  if (keys.some(({ ttl = ttlSeconds }) => ttl !== ttlSeconds))
+    yield warning([...path, 'ttl'], `has no effect: all keys of a zone have overwatch.dnssec.dnskey_ttl, ${ttlSeconds} s`, 'remove it');
+}
+
+/** With one key of this installation, whose signature is as long as the key. Each record has twelve bytes before its data. */
+function responseBytes(keys: readonly ForeignKey[], zone: string, own: KeyAlgorithm): number {
+  const [name, ownBytes] = [zone.length + 2, own === 13 ? 64 : 96];
+  const [header, question, opt, signature] = [12, name + 4, 11, 12 + 18 + name + ownBytes];
+  return [ownBytes, ...keys.map(publicKeyBytes)].reduce((sum, bytes) => sum + 12 + 4 + bytes, header + question + opt + signature);
 }
 
 function* placeProblems(record: ForeignKey, zone: string, path: ConfigurationPath, configuration: Configuration): Problems {
@@ -47,9 +83,6 @@ function* placeProblems(record: ForeignKey, zone: string, path: ConfigurationPat
     const message = 'the key of another signer requires a signed zone, and DNSSEC is disabled';
     yield error([...path, 'type'], message, 'enable overwatch.dnssec, or remove the record and the DS in the parent zone');
   }
-  const ttlSeconds = dnskeyTtlSecondsOf(configuration);
-  if (record.ttl !== undefined && record.ttl !== ttlSeconds)
-    yield warning([...path, 'ttl'], `has no effect: all keys of a zone have overwatch.dnssec.dnskey_ttl, ${ttlSeconds} s`, 'remove it');
 }
 
 function* keyProblems(key: ForeignKey, path: ConfigurationPath): Problems {

@@ -4,6 +4,7 @@ import { isRejection } from '../../../commands/command.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
+import { foreignKeysOf } from '../../../projections/keys/foreign-keys.ts';
 import {
   activeKeyOf,
   isSigned,
@@ -43,6 +44,7 @@ export function createRotationSteps(state: State, options: RotationStepsOptions)
     const next = stepOfZone(state, zone);
     const key = successorOf(keys) ?? activeKeyOf(keys);
     if (key === undefined || next === undefined || next.at > clock.now()) return undefined;
+    if (next.step === 'ask-parent' && foreignKeysOf(state.configuration, zone).length > 0) return otherSignerText(key);
     return next.step === 'announced' || next.step === 'remove' ? rotationGuard(key, next.step) : undefined;
   }
 
@@ -102,6 +104,12 @@ export function createRotationSteps(state: State, options: RotationStepsOptions)
       rotationGuard = guard;
     },
   };
+}
+
+/** The DS record in the parent does not show that the other signer publishes the new key, so only an operator can confirm the step. */
+function otherSignerText({ zone, keyTag }: ZoneKey): string {
+  const steps = `let it publish key ${keyTag} ("opengslb dnssec dnskey"), add its DS to the parent, then run "opengslb dnssec ds-seen ${zone}"`;
+  return `the zone has another signer: ${steps}`;
 }
 
 async function askParent(successor: ZoneKey, { parentMonitor, logger, changes }: RotationStepsOptions): Promise<void> {

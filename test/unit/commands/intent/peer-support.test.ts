@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { requireRecordTypes } from '../../../../src/commands/intent/join-rules.ts';
-import { applyingFile, configurationWith, onCall, overwatchesWith, settingText } from '../../../support/applied-files.ts';
+import { conflictsIn } from '../../../../src/projections/intent/assertions.ts';
+import { foreignKeysOf } from '../../../../src/projections/keys/foreign-keys.ts';
+import { applyingFile, configurationWith, meet, onCall, overwatchesWith, settingText } from '../../../support/applied-files.ts';
 import { publicKeyOf } from '../../../support/given.ts';
 
 const keyOf = (name: string) => ({
@@ -91,4 +93,28 @@ it('lets no operator set, repeat, change, remove or restore the key of another s
   for (const command of [settingKey('a'), settingKey('b'), settingKey(null), undoing(applied)]) assertRejected(command);
   assertRejected(undoing(run(settingKey(null))));
   assert.equal(asOperator(undoing(asOperator(settingText('note', 'hello')))).rejected, undefined);
+});
+
+it('lets an operator apply a file with the present key, which writes no entry for it, and none that changes or prunes it', () => {
+  const { run, asOperator } = overwatch();
+  run(settingKey('a'));
+  const applied = asOperator(fileWithKey());
+  assert.doesNotMatch(JSON.stringify(applied), /DNSKEY|rejected/);
+  assert.equal(asOperator(applyingFile(configurationWith(), { prune: true })).rejected, 'role-insufficient');
+  run(settingKey('b'));
+  assert.equal(asOperator(fileWithKey()).rejected, 'role-insufficient');
+});
+
+it('does not restore a removed key from a file that an operator applied while the peer was away', () => {
+  const [ns1, ns2] = overwatchesWith(2);
+  const file = configurationWith({}, {}, { dns: { zones: [{ name: 'example.com', records: [keyOf('a')] }] } });
+  ns1.apply(file);
+  meet(ns1, ns2);
+  ns2.apply(configurationWith(), { prune: true });
+  assert.equal(ns1.assert(file, {}, { isOperator: true }).rejected, undefined);
+  meet(ns1, ns2);
+  for (const { state } of [ns1, ns2]) {
+    assert.deepEqual(foreignKeysOf(state.configuration, 'example.com'), []);
+    assert.equal(conflictsIn(state)[0]?.entry.name, 'example.com DNSKEY');
+  }
 });

@@ -20,6 +20,7 @@ import {
   keyMade,
   keyRemoved,
   oneDomain,
+  publicKeyOf,
   stateOf,
 } from '../../../support/given.ts';
 
@@ -133,6 +134,15 @@ describe('next step of a zone', () => {
     assert.equal(due(state(...apply({ rotate_every: '2d' }))), minute + 2 * 86_400_000);
     assert.equal(due(state(...apply({}))), undefined);
   });
+});
+
+it('postpones a scheduled rotation while the zone has the key of another signer', () => {
+  const apply = (...records: readonly object[]) =>
+    applied(configurationOf({ overwatch: { dnssec: { rotate_every: '2d' } }, dns: { zones: [{ name: app, records }] } } as never));
+  const foreign = { type: 'DNSKEY', flags: 256, algorithm: 13, public_key: publicKeyOf('other') };
+  const dueAfter = (...facts: readonly NewEvent[]) =>
+    dueAt(stateOf(at(minute, apply(), keyMade(1)), at(2 * minute, ...facts)).deadlines, 'key-due', app);
+  assert.deepEqual([dueAfter(apply(foreign)), dueAfter(apply(foreign), apply())], [undefined, minute + 2 * 86_400_000]);
 });
 
 it('a reload updates the deadlines of signed zones only', () => {
