@@ -99,6 +99,7 @@ export const ownSettings: readonly string[] = [
   'overwatch.dnssec.key_sync.peers[].fingerprint',
   'dns.apex_ttl',
   'dns.return_drained',
+  'dns.alias_networks',
   'dns.zones[].nameservers',
   'dns.zones[].records',
   'dns.workers',

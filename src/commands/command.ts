@@ -10,6 +10,7 @@ import type { Grant } from '../projections/intent/api-tokens.ts';
 import type { Authority } from '../projections/overrides/overrides.ts';
 import type { AgentCommand } from './agents/agent-commands.ts';
 import type { ClientCommand } from './clients/client-commands.ts';
+import type { RecordAliasLookups, ReviewAliasTargets } from './configuration/alias-targets.ts';
 import type { ApplyFile } from './configuration/applied-file.ts';
 import type { SetZone } from './configuration/zone-commands.ts';
 import type { FreezeCommand } from './freezes/freeze-commands.ts';
@@ -240,7 +241,9 @@ export type Command =
   | KeyCommand
   | ClientCommand
   | DefineMonitors
-  | RecordDnsNames;
+  | RecordDnsNames
+  | RecordAliasLookups
+  | ReviewAliasTargets;
 
 /** A command with its actor and its idempotency key. */
 export interface CommandEnvelope {

@@ -27,6 +27,7 @@ import { takeCheckpoint } from './checkpoint.ts';
 import { clearedLatencyEntries, latencyEntries } from './clients/entered-latencies.ts';
 import { recordGeoDatabase } from './clients/geo-mappings.ts';
 import { type Command, type CommandEnvelope, type Decision, isRejection, type Rejection } from './command.ts';
+import { recordAliasLookups, reviewAliasTargets } from './configuration/alias-targets.ts';
 import { applyConfiguration } from './configuration/apply-own-configuration.ts';
 import { fileEntries } from './configuration/apply-shared-file.ts';
 import { removeUnusedDomains } from './configuration/discovered-domains.ts';
@@ -266,6 +267,8 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   recordGeoDatabase: { rule: recordGeoDatabase, from: 'observer' },
   defineMonitors: { rule: defineMonitors, from: 'observer' },
   recordDnsNames: { rule: recordDnsNames, from: 'observer' },
+  recordAliasLookups: { rule: recordAliasLookups, from: 'observer' },
+  reviewAliasTargets: { rule: (_command, state) => reviewAliasTargets(state), from: 'observer' },
 };
 
 export function isObservation({ kind }: Command): boolean {

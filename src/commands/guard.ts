@@ -131,7 +131,7 @@ export function* unguardedPlan(events: readonly NewEvent[], state: State): Steps
 function hasOtherAddress({ configuration: active }: State, name: string): boolean {
   if (active === undefined || active.domains.has(name)) return false;
   const { zones } = active.configuration.dns;
-  return active.aliases.has(name) || ['A', 'AAAA', 'CNAME'].some((type) => hasRecordSet(zones, `${name} ${type}`));
+  return active.aliases.has(name) || ['A', 'AAAA', 'ALIAS', 'CNAME'].some((type) => hasRecordSet(zones, `${name} ${type}`));
 }
 
 /** Whether all servers are replaced that are answered although their checks fail. The checks may be wrong, so a successor must pass. */

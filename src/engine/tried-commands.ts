@@ -85,6 +85,7 @@ export function createTrials(tryChecks: TryChecks | undefined): Trials {
 const measurements: ReadonlySet<Event['type']> = new Set([
   'validation.recorded',
   'vote.recorded',
+  'alias.resolved',
   'peers.reported',
   'balancer.reported',
   'check.tried',

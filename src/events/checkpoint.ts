@@ -16,6 +16,7 @@ import { agentPinned, mark } from './agents/agents.ts';
 import { clusterName, clusterReported, clusterUid, firstClusterName, reportProgress } from './agents/clusters.ts';
 import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
 import { geoDatabaseFields, mappingFields } from './clients/geo.ts';
+import { restatedAliasTarget } from './configuration/alias-targets.ts';
 import { domainChanged, firstRecordChange, recordChange, regionChanged, zoneChange } from './configuration/runtime-changes.ts';
 import { defineEvent } from './define-event.ts';
 import { actor } from './envelope-parts.ts';
@@ -433,6 +434,7 @@ const version11 = {
     .unwrap()
     .extend({ records: z.array(z.strictObject({ ...recordChange.shape, ...eventPosition.shape, suspended })).optional() })
     .optional(),
+  aliasTargets: z.array(restatedAliasTarget).optional(),
   emptiedAt: version1.changedAt.optional(),
   clusterNames: z.array(clusterName.extend({ agent: agentName })).optional(),
   discovered: z.array(version10.discovered.unwrap().element.extend({ yields: z.literal(true).optional() })).optional(),

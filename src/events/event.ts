@@ -19,6 +19,7 @@ import { containerRestarted, drainEnded, drainStarted, heartbeatReceived, labels
 import { logCheckpoint, logCheckpointPart } from './checkpoint.ts';
 import { geoDatabaseLoaded, geoMappingRemoved, geoMappingSet } from './clients/geo.ts';
 import { latencyCleared, latencyEntered, latencyReported } from './clients/latency.ts';
+import { aliasResolved } from './configuration/alias-targets.ts';
 import { configurationApplied } from './configuration/configuration.ts';
 import { domainDerived, domainDiscovered, domainRemoved } from './configuration/domains.ts';
 import {
@@ -110,6 +111,7 @@ export const catalogue = [
   { ...serverUpdated, affects: 'service', isSecurityEvent: false },
   { ...serverDeregistered, affects: 'service', isSecurityEvent: false },
   { ...dnsNameResolved, affects: 'nothing', isSecurityEvent: false },
+  { ...aliasResolved, affects: 'nothing', isSecurityEvent: false },
   { ...validationRecorded, affects: 'service', isSecurityEvent: false },
   { ...voteRecorded, affects: 'service', isSecurityEvent: false },
   { ...peersReported, affects: 'service', isSecurityEvent: false },

@@ -21,6 +21,8 @@ import { primaryWaitOf } from '../projections/answers/primary-wait.ts';
 import { answerKeptSeconds } from '../projections/answers/record-ttls.ts';
 import { clientViewFor } from '../projections/clients/client-views.ts';
 import { clientRegionsOf } from '../projections/clients/geo-mappings.ts';
+import { aliasRecordsOf } from '../projections/configuration/alias-records.ts';
+import { aliasAddressesOf } from '../projections/configuration/alias-targets.ts';
 import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
 import { explainCandidate, isSelected, isStandby } from '../projections/explain/candidates.ts';
 import { explainClientAnswer } from '../projections/explain/client-answer.ts';
@@ -30,6 +32,7 @@ import { overruledClaimOf } from '../projections/explain/statuses.ts';
 import { type AnswerSet, type AnswerVariant, contentsOf, variantAt } from '../projections/routing/answer-variants.ts';
 import { variantForClient } from '../projections/routing/rendezvous-hashing.ts';
 import type { State } from '../projections/state.ts';
+import { explainAlias } from './alias-explanation.ts';
 import { clientLocationOf, queryFrom } from './client-location.ts';
 import { decidingEvents } from './deciding-events.ts';
 import { encodeFamilies, encodeStatus, encodeVariants } from './encode-answers.ts';
@@ -59,10 +62,13 @@ export interface ExplainedClient {
   readonly selection?: number | undefined;
 }
 
-/** `service`: its name or an alias. Undefined: there is no such service. */
+/** `service`: its name, an alias, or the name of an ALIAS record. Undefined: there is no such service. */
 export function explainService(explained: Explained, service: string, client?: ExplainedClient): Explanation | undefined {
   const { state } = explained;
-  const answer = answerOf(state, state.configuration?.aliases.get(service) ?? service);
+  const alias = state.configuration && aliasRecordsOf(state.configuration).get(service);
+  const source = alias?.source;
+  if (alias && source && source.kind !== 'service') return explainAlias(state, alias, aliasAddressesOf(state.aliasTargets, source));
+  const answer = answerOf(state, source?.kind === 'service' ? source.service : (state.configuration?.aliases.get(service) ?? service));
   if (answer === undefined) return undefined;
   const received = dnsAnswerOf(state, answer);
   const ofClient = client && explainForClient(explained, received, client, service);

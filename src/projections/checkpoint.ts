@@ -59,6 +59,10 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restate: (names) => Array.from(names, ([name, { addresses, ...resolved }]) => ({ name, addresses: [...addresses], ...resolved })),
     restore: (names) => new Map(names?.map(({ name, ...resolved }) => [name, resolved])),
   },
+  aliasTargets: {
+    restate: (targets) => Array.from(targets, ([name, { addresses, ...target }]) => ({ name, addresses: [...addresses], ...target })),
+    restore: (targets) => new Map(targets?.map(({ name, ...target }) => [name, target])),
+  },
   health: {
     restate: (health) => flat(health).map(restatedHealth),
     restore: (backends) =>

@@ -46,6 +46,7 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     pendingChecks,
     replacedServers,
     deletedPrimaries,
+    aliasTargets,
     runtimeChanges,
     intent,
     history,
@@ -76,6 +77,7 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     ...(pendingChecks.size > 0 && { pendingChecks }),
     ...(replacedServers.size > 0 && { replacedServers }),
     ...(deletedPrimaries.size > 0 && { deletedPrimaries }),
+    ...(aliasTargets.size > 0 && { aliasTargets }),
     ...(hasChanges(runtimeChanges) && { runtimeChanges }),
     // The entries of a subject are in no order.
     ...(intent.size > 0 && {

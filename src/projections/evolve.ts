@@ -32,6 +32,7 @@ import { updateYielding, withYieldingNames } from './answers/yielding-names.ts';
 import { evolveCheckpoint, evolveCheckpointPart } from './checkpoint.ts';
 import { evolveGeoMappings, servicesByRegion } from './clients/geo-mappings.ts';
 import { evolveEnteredLatency, evolveLatencies, removeLatenciesOf } from './clients/latencies.ts';
+import { evolveAliasTargets } from './configuration/alias-targets.ts';
 import { evolveDiscovered } from './configuration/discovered-domains.ts';
 import { evolveActive } from './configuration/evolve-configuration.ts';
 import { wildcardDomainsOf } from './configuration/wildcards.ts';
@@ -119,6 +120,10 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   'dns_name.resolved'(state, event) {
     // Its servers have their own events.
     evolveDnsNames(state.dnsNames, event);
+    return none;
+  },
+  'alias.resolved'(state, event) {
+    evolveAliasTargets(state.aliasTargets, event);
     return none;
   },
   'validation.recorded'(state, event) {

@@ -156,6 +156,7 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     keptUntil: state.keptUntil,
     registry: sharesServers ? shared.registry : only(state.registry, copyOfServers),
     dnsNames: new Map(state.dnsNames),
+    aliasTargets: new Map(state.aliasTargets),
     health: sharesServers ? shared.health : only(state.health, copyOfHealth),
     pendingChecks: only(state.pendingChecks, (checks) => new Map(checks)),
     replacedServers: only(state.replacedServers, (servers) => servers),

@@ -18,6 +18,7 @@ import type { Family } from './answers/address-family.ts';
 import { type CachedUntil, noCachedRecords } from './answers/record-ttls.ts';
 import type { GeoDatabase, GeoMappings } from './clients/geo-mappings.ts';
 import type { Latencies, RemovedNetworks } from './clients/latencies.ts';
+import type { AliasTargets } from './configuration/alias-targets.ts';
 import type { ActiveConfiguration } from './configuration/configuration.ts';
 import type { DiscoveredDomains } from './configuration/discovered-domains.ts';
 import { noChanges, type RuntimeChanges } from './configuration/runtime-changes.ts';
@@ -138,6 +139,7 @@ export interface State {
   readonly keptUntil: CachedUntil;
   readonly registry: Registry;
   readonly dnsNames: DnsNames;
+  readonly aliasTargets: AliasTargets;
   readonly health: Health;
   readonly pendingChecks: PendingChecks;
   readonly replacedServers: ReplacedServers;
@@ -228,6 +230,7 @@ export function initialState(): MutableState {
     keptUntil: noCachedRecords,
     registry: new Map(),
     dnsNames: new Map(),
+    aliasTargets: new Map(),
     health: new Map(),
     pendingChecks: new Map(),
     replacedServers: new Map(),

@@ -271,6 +271,7 @@ const checkpoint = record({
   removedServers: few(record({ service: domainName, address, port, region: attributes.region, agent: agentName, until: moment })),
   deletedPrimaries: few(record({ service: domainName, choice: label, awaited: record({ address, region: label, cluster: agentName }) })),
   removedRecords: few(record({ address, until: moment })),
+  aliasTargets: few(record({ name: domainName, addresses: few(address), missingSince: moment, position })),
   livedAt: moment,
   trust: few(
     record({
@@ -472,6 +473,9 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'dns_name.resolved': fc
     .tuple(record(resolvedName), some({ rotates: fc.constant(true as const) }))
     .map(([required, optional]) => ({ ...required, ...optional }) as NewEventOf<'dns_name.resolved'>['data']),
+  'alias.resolved': fc
+    .tuple(record(resolvedName), some({ problem: sentence(100), isMissing: fc.constant(true as const) }))
+    .map(([required, optional]) => ({ ...required, ...optional }) as NewEventOf<'alias.resolved'>['data']),
   'validation.recorded': measured,
   'vote.recorded': record({
     ...backend,

@@ -309,6 +309,17 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: `${app}: cannot resolve web.example.net: NXDOMAIN; no address is known`,
     row: `A server of ${app} cannot be resolved`,
   },
+  'alias-unresolved': {
+    state() {
+      const file = oneDomain(servers);
+      const records = [{ name: 'shop', type: 'ALIAS' as const, target: 'cdn.example.net' }];
+      const zones = [{ name: app, nameservers: [], records }];
+      const data = { name: 'cdn.example.net', addresses: ['198.51.100.7'], problem: 'SERVFAIL' };
+      return healthyWith({ ...file, dns: { ...file.dns, zones } }, { type: 'alias.resolved', data });
+    },
+    line: `shop.${app}: cannot resolve its target cdn.example.net: SERVFAIL; the last known addresses are in use`,
+    row: `The alias shop.${app} cannot be resolved`,
+  },
   'vantage-point-unreachable': {
     facts: { vantagePoints: [{ name: 'va', error: 'timeout' }] },
     line: 'vantage point va unreachable: timeout',

@@ -56,7 +56,7 @@ export function isLoadBalanced({ active: { domains, aliases } }: ComparedZones, 
 }
 
 export function hasOwnAddress(zones: ComparedZones, name: string): boolean {
-  return isLoadBalanced(zones, name) || zones.nameservers.has(name) || recordsOfType(zones, name, 'A', 'AAAA', 'CNAME').length > 0;
+  return isLoadBalanced(zones, name) || zones.nameservers.has(name) || recordsOfType(zones, name, 'A', 'AAAA', 'ALIAS', 'CNAME').length > 0;
 }
 
 /** As in `dns/protocol/limits.ts`. */

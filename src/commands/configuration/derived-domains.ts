@@ -38,7 +38,7 @@ function otherUseOf({ aliases, configuration }: ActiveConfiguration, name: strin
   if (!hostName.test(name)) return 'it is no host name';
   if (aliases.has(name)) return `it is an alias of ${aliases.get(name)}`;
   if (isNameserver(zones, name, zone)) return 'it is reserved for a nameserver';
-  const type = ['A', 'AAAA', 'CNAME'].find((each) => hasRecordSet(zones, `${name} ${each}`));
+  const type = ['A', 'AAAA', 'ALIAS', 'CNAME'].find((each) => hasRecordSet(zones, `${name} ${each}`));
   if (type !== undefined) return `it has a record of type ${type}`;
   for (let owner = name; owner.length > zone.length && owner.includes('.'); owner = owner.slice(owner.indexOf('.') + 1))
     if (hasRecordSet(zones, `${owner} NS`)) return `${owner} is delegated`;

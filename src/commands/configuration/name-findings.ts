@@ -2,6 +2,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
+import { aliasRecordsOf } from '../../projections/configuration/alias-records.ts';
 import { differInRecordsOnly, namesOf } from '../../projections/configuration/configuration.ts';
 import { answeringWildcard, hiddenNames } from '../settings/hidden-names.ts';
 import { ancestorsOf } from '../settings/zones.ts';
@@ -71,6 +72,24 @@ export function* danglingCnames(change: ZoneChange): Iterable<Finding> {
   }
 }
 
+/** Only a target in the zones of this node is known before the change. */
+export function* danglingAliases({ before, after }: ZoneChange): Iterable<Finding> {
+  for (const { owner: name, target, source } of aliasRecordsOf(after.active).values()) {
+    const old = aliasRecordsOf(before.active).get(name)?.source;
+    if (source.kind !== 'none' || isSame(source, old)) continue;
+    const message = `${name} is an alias of ${target}, and gets SERVFAIL after this change: ${source.reason}`;
+    const remedy = `correct the ALIAS record, or give ${target} an address`;
+    yield {
+      kind: 'dangling-cname',
+      name,
+      message,
+      remedy,
+      queried: [name],
+      isGuarded: old?.kind !== 'none' && hasOwnAddress(before, name),
+    };
+  }
+}
+
 /** A delegation is guarded if the zone answered for names in it. The addresses of its own nameservers remain as glue. */
 export function* delegations({ before, after, owners }: ZoneChange): Iterable<Finding> {
   const targetsAt = (zones: ComparedZones, owner: string) =>
@@ -114,7 +133,9 @@ export function* hiddenWildcards({ before, after, owners }: ZoneChange, hasServe
     const wildcard = answeringWildcard(configuration, name);
     if (wildcard === undefined || name.startsWith('_') || recordsOfType(after, name, 'CNAME', 'NS').length > 0) continue;
     const types = new Set(staticRecordsAt(before, wildcard).map(({ type }) => type));
-    const lost = [...types].filter((type) => !['A', 'AAAA', 'CNAME'].includes(type) && recordsOfType(after, name, type).length === 0);
+    const lost = [...types].filter(
+      (type) => !['A', 'AAAA', 'ALIAS', 'CNAME'].includes(type) && recordsOfType(after, name, type).length === 0,
+    );
     if (lost.length === 0) continue;
     const message = `${name} hides the wildcard ${wildcard} (RFC 4592), so it loses its ${lost.join(', ')} records`;
     yield { ...common, name: wildcard, message, remedy: `if it needs them, copy them to ${name}`, queried: [] };

@@ -25,7 +25,8 @@ export function hiddenWildcard(next: ActiveConfiguration, events: readonly NewEv
   const domain = next.domains.get(next.aliases.get(wildcard) ?? wildcard);
   // Aliases may have other records, but cannot be domains or delegations.
   const allowsAliases =
-    !next.domains.has(by) && ['A', 'AAAA', 'CNAME', 'NS'].every((type) => !hasRecordSet(next.configuration.dns.zones, `${by} ${type}`));
+    !next.domains.has(by) &&
+    ['A', 'AAAA', 'ALIAS', 'CNAME', 'NS'].every((type) => !hasRecordSet(next.configuration.dns.zones, `${by} ${type}`));
   const keep =
     domain === undefined || !allowsAliases || next.aliases.has(by)
       ? `give ${lost.join(', ')} addresses in the same change, with opengslb apply`

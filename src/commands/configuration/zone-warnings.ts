@@ -31,7 +31,15 @@ import {
   zoneChange,
 } from './compared-zones.ts';
 import { mailFindings } from './mail-findings.ts';
-import { danglingCnames, delegations, emptiedZones, hiddenWildcards, removedNames, strayAddresses } from './name-findings.ts';
+import {
+  danglingAliases,
+  danglingCnames,
+  delegations,
+  emptiedZones,
+  hiddenWildcards,
+  removedNames,
+  strayAddresses,
+} from './name-findings.ts';
 
 export interface ZoneWarning extends Pick<Finding, 'name' | 'message' | 'remedy' | 'isGuarded'> {
   /** The others are from `traffic-moves/shift-warnings.ts` and `servers/agent-warnings.ts`. */
@@ -68,6 +76,7 @@ export function zoneWarnings(
     ...mailFindings(change),
     ...strayAddresses(change, nameserverAddresses({ ...state, configuration: next })),
     ...danglingCnames(change),
+    ...danglingAliases(change),
     ...delegations(change),
     ...hiddenWildcards(change, (domain) => state.registry.has(domain) || added.has(domain)),
     ...removedNames(change),

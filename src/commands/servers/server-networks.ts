@@ -105,6 +105,18 @@ export function resolvedAddressProblem(configuration: NetworkSettings, address: 
   return special === undefined || isOpen ? undefined : `${address} is ${special.kind}, and not in overwatch.server_networks`;
 }
 
+const noNetworks: readonly string[] = [];
+
+/**
+ * Whether an ALIAS record may publish an address of its target. Without this rule, a token could publish what the resolver of the node
+ * knows about internal names. The private networks are server networks by default, so they need a setting of their own.
+ */
+export function mayAliasPublish({ dns }: Pick<Configuration, 'dns'>, address: string): boolean {
+  if (unusableAddressProblem(address) !== undefined) return false;
+  const { special, isOpen } = rangeOf(address, dns.alias_networks ?? noNetworks);
+  return isOpen || (special === undefined && !rangeOf(address, privateNetworks).isOpen);
+}
+
 /** As CIDRs. */
 export function serverNetworks({ overwatch, dns }: NetworkSettings): readonly string[] {
   const isLocal = [dns.listen_address].flat().every((address) => isLoopback(hostOf(address)));

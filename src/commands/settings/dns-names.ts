@@ -49,15 +49,15 @@ export function* dnsNameProblems(configuration: Configuration): Iterable<Configu
   }
 }
 
-/** Returns the load-balanced domain that answers for a name, directly or by CNAME records of this node; undefined: none. */
+/** Returns the load-balanced domain that answers for a name, directly or by CNAME or ALIAS records of this node; undefined: none. */
 export function domainBehind({ domains, dns: { zones } }: Configuration): (name: string) => string | undefined {
-  /** Owner of records -> the target of its CNAME, if it has one. */
+  /** Owner of records -> the target of its CNAME or ALIAS, if it has one. */
   const targets = new Map<string, string | undefined>();
   for (const zone of zones) {
     for (const record of zone.records) {
       const owner = ownerOf(record.name, zone.name);
       if (!('name' in owner)) continue;
-      if (record.type === 'CNAME') targets.set(owner.name, record.target === '@' ? zone.name : record.target);
+      if (record.type === 'CNAME' || record.type === 'ALIAS') targets.set(owner.name, record.target === '@' ? zone.name : record.target);
       else if (!targets.has(owner.name)) targets.set(owner.name, undefined);
     }
   }

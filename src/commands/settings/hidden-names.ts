@@ -235,5 +235,8 @@ const parentOf = (name: string): string => (name.includes('.') ? name.slice(name
 /** From a domain, or from static records. */
 function hasAddresses({ domains, dns }: Names, name: string, hasServers: (domain: string) => boolean): boolean {
   const domain = balancedIn(domains).domainOf.get(name);
-  return (domain !== undefined && hasServers(domain)) || ['A', 'AAAA', 'CNAME'].some((type) => hasRecordSet(dns.zones, `${name} ${type}`));
+  return (
+    (domain !== undefined && hasServers(domain)) ||
+    ['A', 'AAAA', 'ALIAS', 'CNAME'].some((type) => hasRecordSet(dns.zones, `${name} ${type}`))
+  );
 }

@@ -147,6 +147,8 @@ function* valueProblems(record: StaticRecord, path: ConfigurationPath, zone: str
     const remedy = `write ${record.target}.${zone}`;
     yield error([...path, 'target'], `targets must be fully qualified, but ${record.target} has only one label`, remedy);
   }
+  if (record.type === 'ALIAS' && /\.\d+$/.test(record.target))
+    yield error([...path, 'target'], `an ALIAS needs a name, but ${record.target} is an address`, 'use an A record');
   const wrong = record.type === 'DS' ? wrongDigestLength(record) : undefined;
   if (record.type === 'DS' && wrong !== undefined) {
     const message = `a digest of type ${record.digest_type} has ${wrong.expected} bytes, and this one has ${wrong.bytes}`;
@@ -172,7 +174,7 @@ function* problemsAt(name: string, records: readonly RecordWithOwner[], { zone, 
   for (const { record, path } of records) {
     const { type } = record;
     const at = [...path, 'type'];
-    if (domain !== undefined && (addressTypes.has(type) || type === 'CNAME')) {
+    if (domain !== undefined && (addressTypes.has(type) || type === 'CNAME' || type === 'ALIAS')) {
       yield error(
         at,
         `${name} is a load-balanced domain, whose addresses are its servers`,
@@ -180,10 +182,14 @@ function* problemsAt(name: string, records: readonly RecordWithOwner[], { zone, 
         domain,
       );
     } else if (type === 'CNAME' && name === zone.name) {
-      yield error(at, 'the zone itself cannot be a CNAME', 'make it a domain, or give it A and AAAA records');
+      yield error(at, 'the zone itself cannot be a CNAME', 'make it a domain, or give it an ALIAS, or A and AAAA records');
     } else if (type === 'CNAME' && records.length > 1) {
       const other = records.find(({ path: beside }) => beside !== path);
       yield error(at, `${name} has a CNAME, which excludes all other records`, 'keep the CNAME or the other records', other?.path);
+    } else if (type === 'ALIAS') {
+      const other = records.find((each) => each.path !== path && (each.record.type === type || addressTypes.has(each.record.type)));
+      const message = `${name} has an ALIAS, which excludes A and AAAA records and a second ALIAS`;
+      if (other !== undefined) yield error(at, message, 'keep one ALIAS, or the addresses', other.path);
     }
     if (type === 'NS' && name === zone.name) {
       yield error(at, 'NS records of the zone itself are not allowed', 'use nameservers: of the zone');
@@ -213,6 +219,8 @@ function* nameserverProblems(
         domains.get(name),
       );
     else if (types.has('CNAME')) yield error(at, `${name} is a CNAME, which a nameserver cannot be`, 'give it A or AAAA records instead');
+    else if (types.has('ALIAS'))
+      yield error(at, `${name} is an ALIAS, and a nameserver requires a fixed address`, 'give it A or AAAA records instead');
     else if (closestZoneName(apexes, name) === zone.name && address === undefined && !types.has('A') && !types.has('AAAA')) {
       yield error(at, `${name} is inside the zone and requires a glue address`, 'add its address');
     }

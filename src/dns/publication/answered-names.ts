@@ -12,11 +12,13 @@ import { reachableListenAddresses } from '../../platform/listen.ts';
 import { unlistedWildcards } from '../../projections/agents/cluster-terms.ts';
 import { type HostName, hostNamesOf, wildcardsWithHosts } from '../../projections/agents/host-names.ts';
 import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
+import { aliasRecordsOf } from '../../projections/configuration/alias-records.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { matchesAny, wildcardDomainsOf } from '../../projections/configuration/wildcards.ts';
 import { nameserverLabels, withoutClaims } from '../../projections/intent/nameserver-names.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
 import type { State } from '../../projections/state.ts';
+import { withAliases } from '../zones/alias-nodes.ts';
 import { type BuiltZones, zonesAfter } from '../zones/changed-zones.ts';
 import { withDerivedNames } from '../zones/derived-names.ts';
 import { withHosts, type ZonesWithCopies } from '../zones/host-records.ts';
@@ -51,7 +53,7 @@ export function createAnsweredNames(network: Network, state: State, incomplete: 
       configured = configuredZones(network, state, configured);
       hosts = hostNamesOf(state);
       waiting = waitingNamesOf(state);
-      const built = withHostsAndClusters(state, configured.set, hosts, waiting);
+      const built = withChangingNames(state, configured.set, hosts, waiting);
       copies = built.copies;
       unlisted = unlistedWildcards(state);
       const wildcards = unlisted.length === 0 ? [] : wildcardDomainsOf(state.configuration).filter((name) => matchesAny(name, unlisted));
@@ -65,7 +67,7 @@ export function createAnsweredNames(network: Network, state: State, incomplete: 
         // Explanations are computed from the state on request; here they would only use memory.
         const published = incomplete?.has(service) ? servfailAnswer(answer) : { ...answer, candidates: noCandidates };
         yield published;
-        for (const alias of aliasesOf(state, copies, service)) yield { ...published, service: alias };
+        for (const alias of aliasesOf(state, copies, service)) yield copyOf(state, published, alias);
       }
     },
     servicesWithCopies: () =>
@@ -85,6 +87,12 @@ const noCandidates: ServiceAnswer['candidates'] = [];
 function servfailAnswer({ service, ttlSeconds, algorithm }: ServiceAnswer): ServiceAnswer {
   const empty = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } } as const;
   return { service, ttlSeconds, algorithm, families: { A: empty, AAAA: empty }, candidates: noCandidates, isIncomplete: true };
+}
+
+/** A name of a cluster may get the CNAME of its wildcard, which the other records beside an ALIAS do not allow. */
+function copyOf({ configuration: active }: State, answer: ServiceAnswer, service: string): ServiceAnswer {
+  const isUnusable = answer.cname !== undefined && aliasRecordsOf(active as ActiveConfiguration).has(service);
+  return { ...(isUnusable ? servfailAnswer(answer) : answer), service };
 }
 
 /** The other names with the answer of a service: its aliases, and the copies of wildcards among all of them. */
@@ -113,17 +121,14 @@ function configuredZones(network: Network, state: State, before: BuiltZones | un
   return zonesAfter(before, settings, reachableListenAddresses(network, configuration.dns.listen_address));
 }
 
-function withHostsAndClusters(
-  state: State,
-  configured: ZoneSet,
-  hosts: readonly HostName[],
-  waiting: ReadonlySet<string>,
-): ZonesWithCopies {
-  const ofHosts = withHosts(configured, hosts);
+/** Aliases come first, because the others copy wildcards. */
+function withChangingNames(state: State, configured: ZoneSet, hosts: readonly HostName[], waiting: ReadonlySet<string>): ZonesWithCopies {
+  const ofAliases = withAliases(configured, aliasRecordsOf(state.configuration as ActiveConfiguration).values(), state.aliasTargets);
+  const ofHosts = withHosts(ofAliases.zones, hosts);
   const derived = [...state.discovered].flatMap(([name, { isDerived }]) => (isDerived ? [name] : []));
   const { zones, copies: ofClusters } = withDerivedNames(ofHosts.zones, derived, (wildcard) => hasAnswer(state, wildcard), waiting);
-  const copies = new Map(ofHosts.copies);
-  for (const [wildcard, names] of ofClusters) copies.set(wildcard, [...(copies.get(wildcard) ?? []), ...names]);
+  const copies = new Map(ofAliases.copies);
+  for (const [service, names] of [...ofHosts.copies, ...ofClusters]) copies.set(service, [...(copies.get(service) ?? []), ...names]);
   return { zones, copies };
 }
 

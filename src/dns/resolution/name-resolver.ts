@@ -37,8 +37,8 @@ export interface NameResolverOptions {
   readonly knownAddresses: (name: string) => readonly string[];
   /** Whether the name rotated when its addresses were recorded: a restart does not change that. */
   readonly isRotating: (name: string) => boolean;
-  /** Called after each successful lookup, also with the known addresses. Never rejects. */
-  readonly onAddresses: (name: string, result: Pick<LookupResult, 'addresses' | 'rotates'>) => Promise<void>;
+  /** Called after each lookup, also with the known addresses or with none. Never rejects. */
+  readonly onLookup: (name: string, result: Omit<LookupResult, 'ttlSeconds'>) => Promise<void>;
   /** Called when a problem begins, and with undefined when it ends. */
   readonly onProblem: (name: string, problem: NameProblem | undefined) => void;
 }
@@ -57,7 +57,7 @@ interface Entry {
 }
 
 export function createNameResolver(options: NameResolverOptions): NameResolver {
-  const { clock, random, lookUp, knownAddresses, isRotating, onAddresses, onProblem } = options;
+  const { clock, random, lookUp, knownAddresses, isRotating, onLookup, onProblem } = options;
   const entries = new Map<string, Entry>();
   const problems = new Map<string, NameProblem>();
   const counts = { succeeded: 0, failed: 0 };
@@ -90,7 +90,7 @@ export function createNameResolver(options: NameResolverOptions): NameResolver {
     counts[ttlSeconds === undefined ? 'failed' : 'succeeded'] += 1;
     setProblem(name, reason);
     // The next lookup does not wait for the log.
-    void (addresses.length === 0 ? Promise.resolve() : onAddresses(name, { addresses, rotates })).then(entry.onTried);
+    void onLookup(name, { addresses, rotates, reason }).then(entry.onTried);
     entry.cancel = clock.schedule(clock.now() + delayMs(entry, ttlSeconds), () => enqueue(entry));
     entry.isFirst = false;
   }

@@ -15,7 +15,7 @@ import { closestEncloser, closestZone, cutAbove, type Zone, type ZoneNode, type 
 
 export interface ZonesWithCopies {
   readonly zones: ZoneSet;
-  /** By the service of a wildcard, the further services that need its answer. */
+  /** By the service of a wildcard or of the target of an alias, the further services that need its answer. */
   readonly copies: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -44,7 +44,10 @@ export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithC
   return { zones: { ...base, zones }, copies };
 }
 
-function addressRecords(owner: Name, { addresses, ttlSeconds }: HostName): ReadonlyMap<number, RRset> {
+export function addressRecords(
+  owner: Name,
+  { addresses, ttlSeconds }: Pick<HostName, 'addresses' | 'ttlSeconds'>,
+): ReadonlyMap<number, RRset> {
   const rrsets = new Map<number, RRset>();
   for (const data of addresses) {
     const family = familyOf(data);

@@ -93,6 +93,7 @@ function draftZone(
   for (const nameserver of nameservers) addNameserver(draft, nameserver);
 
   zone.records.forEach((configured, index) => {
+    // Its records depend on the state: `alias-nodes.ts`.
     if (configured.type === 'ALIAS') return;
     const record = encodedRecord(configured, apex, defaultTtlSeconds);
     if ('problem' in record) diagnostics.problems.push(`${path}.records[${index}]: ${record.problem}`);

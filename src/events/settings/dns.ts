@@ -1,7 +1,7 @@
 /** The section `dns`: the DNS server. */
 import { z } from 'zod';
 import { domainName, serviceName } from '../../base/values/scalars.ts';
-import { addressFamilies, listenAddresses, path, ttlSeconds } from './fields.ts';
+import { addressFamilies, cidr, listenAddresses, path, ttlSeconds } from './fields.ts';
 import { zone } from './zones.ts';
 
 /** The format is not validated here: events contain a digest in its place. */
@@ -44,6 +44,8 @@ export const dns = z.strictObject({
   address_families: addressFamilies.optional(),
   /** Zones that this node is authoritative for. Default: each domain is its own zone. */
   zones: z.array(zone).default([]),
+  /** Networks whose private addresses [ALIAS records](reference/moving-a-zone.md#alias-records) may publish. Default: none. */
+  alias_networks: z.array(cidr).max(1_000).optional(),
   /** Number of DNS worker threads. `0`: cores - 1, from 1 to 8. CPU quotas of containers count. */
   workers: z.int().min(0).max(256).default(0),
   /** TSIG keys of ACME clients, which set challenges by dynamic updates (RFC 2136). See `docs/certificates.md`. */

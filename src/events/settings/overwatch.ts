@@ -136,7 +136,7 @@ export const overwatch = z.strictObject({
    */
   server_networks: z.array(cidr).max(1000).optional(),
   /**
-   * DNS resolvers for servers with a `dns_name`: IP addresses, with a port if that is not 53. Default: the resolvers of this host.
+   * DNS resolvers for servers with a `dns_name`, and for ALIAS records: IP addresses, with a port if that is not 53. Default: the resolvers of this host.
    */
   resolvers: z.array(resolverAddress).min(1).max(16).optional(),
   /** Default health check settings. */

@@ -7,7 +7,8 @@ import { setMaxListeners } from 'node:events';
 import { loadBalancerNames } from '../../commands/agents/cluster-placements.ts';
 import { resolvedAddressProblem } from '../../commands/servers/server-networks.ts';
 import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
-import { createNameResolver, type NameProblem, type NameResolver, type NameResolverOptions } from '../../dns/resolution/name-resolver.ts';
+import { createNameResolver, type NameResolver } from '../../dns/resolution/name-resolver.ts';
+import type { LookupResult } from '../../dns/resolution/used-addresses.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { World } from '../../engine/world.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -18,6 +19,7 @@ import type { ActiveSecrets } from '../configuration/reload/reload.ts';
 import type { ServerCheckResult } from '../health/shared-checks.ts';
 import type { Probes } from '../probes.ts';
 import { firstChecksOf, runFirstChecks } from './first-checks.ts';
+import { createBatches, createProblemLog } from './lookup-batches.ts';
 
 export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'stop'> {
   /** Looks up the new names of a configuration before it is applied, so that it never replaces servers by none. Never rejects. */
@@ -34,13 +36,16 @@ export interface DnsNamesOptions extends Pick<World, 'clock' | 'random'> {
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
 
-type Resolved = Parameters<NameResolverOptions['onAddresses']>[1];
+type Resolved = Pick<LookupResult, 'addresses' | 'rotates'>;
 
 const actor = { kind: 'system', name: 'overwatch' } as const;
 
 export function resolveDnsNames(host: Host, { engine, clock, random, logger, secrets, probes }: DnsNamesOptions): DnsNames {
   const lookups = createAddressLookups(host);
-  const problemLog = createProblemLog(clock, logger);
+  const problemLog = createProblemLog(clock, logger, {
+    begun: 'cannot resolve DNS names of servers',
+    ended: 'DNS names of servers resolved again',
+  });
   let settings: LookupSettings | undefined;
   let lookedUp: ReadonlySet<string> = new Set();
   const record = createRecorder(engine);
@@ -66,7 +71,11 @@ export function resolveDnsNames(host: Host, { engine, clock, random, logger, sec
     lookUp: async (name) => usable(await lookups.lookUp(name, settings?.overwatch.resolvers), settings),
     knownAddresses: (name) => (waiting.get(name) ?? engine.state.dnsNames.get(name))?.addresses ?? [],
     isRotating: (name) => engine.state.dnsNames.get(name)?.rotates ?? false,
-    onAddresses: async (name, resolved) => (waiting.has(name) ? void waiting.set(name, resolved) : checkAndRecord(name, resolved)),
+    async onLookup(name, { addresses, rotates }) {
+      if (addresses.length === 0) return;
+      if (waiting.has(name)) waiting.set(name, { addresses, rotates });
+      else await checkAndRecord(name, { addresses, rotates });
+    },
     onProblem: problemLog.add,
   });
   return {
@@ -93,30 +102,13 @@ export function resolveDnsNames(host: Host, { engine, clock, random, logger, sec
   };
 }
 
-/** Names in one command, so that it takes a few milliseconds. */
-const recordedAtOnce = 256;
-
-/** Records the addresses of all names together that were looked up while the previous ones were being recorded. */
 function createRecorder(engine: Engine): (name: string, resolved: Resolved, passed: readonly ServerCheckResult[]) => Promise<void> {
-  const waiting = new Map<string, { readonly resolved: Resolved; readonly passed: readonly ServerCheckResult[] }>();
-  let recording: Promise<void> | undefined;
-
-  async function record(): Promise<void> {
-    while (waiting.size > 0) {
-      const taken = [...waiting].slice(0, recordedAtOnce);
-      const names = taken.map(([name, { resolved }]) => ({ name, ...resolved }));
-      const passed = taken.flatMap(([, each]) => each.passed);
-      for (const { name } of names) waiting.delete(name);
-      await engine.execute({ actor, command: { kind: 'recordDnsNames', names, passed } }, { mayBuffer: true });
-    }
-    recording = undefined;
-  }
-
-  return (name, resolved, passed) => {
-    waiting.set(name, { resolved, passed });
-    recording ??= record();
-    return recording;
-  };
+  const record = createBatches<Resolved & { readonly name: string; readonly passed: readonly ServerCheckResult[] }>((taken) => {
+    const names = taken.map(({ passed: _passed, ...resolved }) => resolved);
+    const passed = taken.flatMap((each) => each.passed);
+    return engine.execute({ actor, command: { kind: 'recordDnsNames', names, passed } }, { mayBuffer: true });
+  });
+  return (name, resolved, passed) => record(name, { name, ...resolved, passed });
 }
 
 type LookupSettings = Pick<Configuration, 'overwatch' | 'dns'>;
@@ -137,34 +129,4 @@ function usable({ A, AAAA }: AddressLookup, settings: LookupSettings | undefined
     return addresses.length === 0 && problem !== undefined ? { failure: problem } : { ...lookup, addresses };
   };
   return { A: ofFamily(A), AAAA: ofFamily(AAAA) };
-}
-
-const logIntervalMs = 60_000;
-const namesShown = 10;
-
-/** Logs when problems begin and end: at once, and then at most once a minute for all names together. */
-function createProblemLog(clock: World['clock'], logger: DnsNamesOptions['logger']) {
-  const changes = new Map<string, NameProblem | undefined>();
-  let cancel: (() => void) | undefined;
-
-  function log(): void {
-    cancel = undefined;
-    if (changes.size === 0) return;
-    const begun = [...changes].flatMap(([name, problem]) => (problem === undefined ? [] : [{ name, reason: problem.reason }]));
-    const ended = [...changes].flatMap(([name, problem]) => (problem === undefined ? [name] : []));
-    const remedy = 'check the name and the resolvers; the last known addresses stay in use';
-    if (begun.length > 0)
-      logger.warn({ count: begun.length, names: begun.slice(0, namesShown), remedy }, 'cannot resolve DNS names of servers');
-    if (ended.length > 0) logger.info({ count: ended.length, names: ended.slice(0, namesShown) }, 'DNS names of servers resolved again');
-    changes.clear();
-    cancel = clock.schedule(clock.now() + logIntervalMs, log);
-  }
-
-  return {
-    add(name: string, problem: NameProblem | undefined): void {
-      changes.set(name, problem);
-      if (cancel === undefined) log();
-    },
-    stop: () => cancel?.(),
-  };
 }

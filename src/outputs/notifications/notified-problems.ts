@@ -25,6 +25,7 @@ const commonCodes: readonly ProblemCode[] = [
   'peer-lacks-records',
   'primaries-differ',
   'dns-name-unresolved',
+  'alias-unresolved',
   'vantage-point-unreachable',
   'agent-stale',
   'agent-rejected',

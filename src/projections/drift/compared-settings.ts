@@ -48,6 +48,7 @@ const treatments: Treatments<Configuration> = {
     return_drained: 'compared',
     address_families: 'compared',
     zones: 'elsewhere',
+    alias_networks: 'compared',
     workers: 'of-node',
     acme_keys: 'compared',
     cookies: 'of-node',
@@ -139,7 +140,7 @@ function agentLimits(configuration: Configuration): SettingTexts {
 const durations = /(?:interval|timeout|delay|slow_start|threshold|after|ttl)$/;
 /** Lists whose order has no meaning. */
 const sets =
-  /^(?:acme_keys|aliases|allowed_regions|asns|continents|countries|expected_status|networks|server_networks|services|subdivisions)$/;
+  /^(?:acme_keys|alias_networks|aliases|allowed_regions|asns|continents|countries|expected_status|networks|server_networks|services|subdivisions)$/;
 
 /** Secrets and the paths of files count only by their presence: each node has its own digests of secrets, and its own disk. */
 export function settingTexts(settings: object, prefix = '', texts: SettingTexts = {}): SettingTexts {

@@ -87,9 +87,11 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
     `server ${endpointText(address, port)} registered (${dnsName === undefined ? source : `address of ${dnsName}`})`,
   'server.updated': ({ data }, by) => `server ${endpointText(data.address, data.port)} updated${by}`,
   'server.deregistered': ({ data }, by) => `server ${endpointText(data.address, data.port)} deregistered${by}`,
-  'dns_name.resolved'({ data: { name, addresses } }) {
-    const shown = addresses.length > 3 ? [...addresses.slice(0, 3), `${addresses.length - 3} more`] : addresses;
-    return `${name} resolves to ${shown.join(', ')}`;
+  'dns_name.resolved': ({ data: { name, addresses } }) => `${name} resolves to ${someAddresses(addresses)}`,
+  'alias.resolved'({ data: { name, addresses, problem } }) {
+    if (problem === undefined)
+      return addresses.length === 0 ? `no alias has the target ${name}` : `${name} resolves to ${someAddresses(addresses)}`;
+    return `cannot resolve ${name}: ${problem}; its aliases answer with ${addresses.length === 0 ? 'SERVFAIL' : someAddresses(addresses)}`;
   },
   'validation.recorded'({ data: { address, port, ok, status, error, totalUs } }) {
     // A 404 that passed the check may still count as a failure (`health/not-found.ts`).
@@ -278,4 +280,8 @@ export function describeDeadline({ kind, key }: Deadline): string {
     default:
       return assertNever(kind);
   }
+}
+
+function someAddresses(addresses: readonly string[]): string {
+  return (addresses.length > 3 ? [...addresses.slice(0, 3), `${addresses.length - 3} more`] : addresses).join(', ');
 }

@@ -37,7 +37,8 @@ function* subjectsAt(host: string, { domains, aliases, zones, configuration }: A
   const domain = domains.get(aliases.get(host) ?? host);
   if (domain !== undefined && namesOf(domain).includes(host)) yield { section: 'domain', name: domain.name };
   if (zones.has(host)) yield { section: 'zone', name: host };
-  for (const name of [`${host} CNAME`, `${host} NS`]) if (hasRecordSet(configuration.dns.zones, name)) yield { section: 'record', name };
+  for (const name of [`${host} ALIAS`, `${host} CNAME`, `${host} NS`])
+    if (hasRecordSet(configuration.dns.zones, name)) yield { section: 'record', name };
 }
 
 type Names = Pick<Configuration, 'dns' | 'domains'>;

@@ -2,6 +2,8 @@
 import { formatTime } from '../../base/format-time.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { agentStatusOf, staleSinceOf } from '../agents/agent-status.ts';
+import { aliasRecordsOf } from '../configuration/alias-records.ts';
+import { aliasAddressesOf } from '../configuration/alias-targets.ts';
 import { sharedTokensIn } from '../intent/api-tokens.ts';
 import type { Evidence, Occurrence, Rule } from './rule.ts';
 import { counted, firstOf, thisNode } from './words.ts';
@@ -13,6 +15,13 @@ export const dependencyRules = {
     remedy: 'Correct the name, or repair the resolver of the node.',
     runbook: 'troubleshooting.md',
     find: unresolvedNames,
+  },
+  'alias-unresolved': {
+    meaning: 'The target of an ALIAS record cannot be resolved. Critical if the alias has no address, and answers with SERVFAIL',
+    severities: ['warning', 'critical'],
+    remedy: 'Correct the target, or repair the resolver of the node.',
+    runbook: 'reference/moving-a-zone.md#alias-records',
+    find: unresolvedAliases,
   },
   'vantage-point-unreachable': {
     meaning: 'A vantage point does not respond, so it has no vote',
@@ -204,6 +213,23 @@ function unresolvedNames({ state: { configuration, dnsNames }, failedLookups }: 
       return { subject: service, title: `A server of ${service} cannot be resolved`, text, since: failure.since };
     }),
   );
+}
+
+function unresolvedAliases({ state: { configuration, aliasTargets } }: Evidence): readonly Occurrence[] {
+  return [...(configuration === undefined ? [] : aliasRecordsOf(configuration).values())].flatMap(({ owner, target, source }) => {
+    if (source.kind === 'service') return [];
+    const { addresses, problem } = aliasAddressesOf(aliasTargets, source);
+    if (problem === undefined) return [];
+    const inUse = addresses.length > 0 ? 'the last known addresses are in use' : 'address queries get SERVFAIL';
+    return {
+      severity: addresses.length > 0 ? 'warning' : 'critical',
+      subject: owner,
+      title: `The alias ${owner} cannot be resolved`,
+      text: `cannot resolve its target ${target}: ${problem.reason}; ${inUse}`,
+      since: problem.since,
+      command: `opengslb explain ${owner}`,
+    };
+  });
 }
 
 /** A token for less than a day is meant to run out. */

@@ -8,6 +8,8 @@ import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { staysOutOfAllViews } from '../answers/fallback.ts';
 import { answerKeptSeconds } from '../answers/record-ttls.ts';
+import { aliasRecordsOf } from '../configuration/alias-records.ts';
+import { aliasAddressesOf } from '../configuration/alias-targets.ts';
 import { type ActiveConfiguration, namesOf, ttlSecondsOf } from '../configuration/configuration.ts';
 import { ownerName } from '../configuration/record-sets.ts';
 import { addressesOfRecord, nameserversOf } from '../configuration/removed-records.ts';
@@ -258,7 +260,10 @@ function cachedSeconds({ state, now }: Reading, domain: Domain): number {
 }
 
 /** The owners of static records with one of the addresses. */
-function* recordsLeadingTo({ configuration: active, dnsNames }: State, machines: ReadonlySet<string>): Steps<readonly string[]> {
+function* recordsLeadingTo(
+  { configuration: active, dnsNames, aliasTargets }: State,
+  machines: ReadonlySet<string>,
+): Steps<readonly string[]> {
   const zones = active?.configuration.dns.zones ?? [];
   const nameservers = nameserversOf(zones);
   const owners: string[] = [];
@@ -267,6 +272,10 @@ function* recordsLeadingTo({ configuration: active, dnsNames }: State, machines:
       if (addressesOfRecord(record, dnsNames).some((address) => machines.has(address))) owners.push(ownerName(record.name, zone.name));
       yield;
     }
+  }
+  for (const { owner, source } of active === undefined ? [] : aliasRecordsOf(active).values()) {
+    const addresses = source.kind === 'service' ? [] : aliasAddressesOf(aliasTargets, source).addresses;
+    if (addresses.some((address) => machines.has(address))) owners.push(owner);
   }
   return owners.filter((owner) => !nameservers.has(owner));
 }

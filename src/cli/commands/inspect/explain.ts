@@ -72,7 +72,7 @@ export function explainCommand(io: Io): Command {
           const { at, client: address, selection } = flags;
           const answers = await fetchExplanation(io.time, client, name, { at: nodeMoment(io.time, at), client: address, selection });
           const moves = at === undefined ? movesIn(answers, await fetchMoves(client)) : undefined;
-          const [decay] = at === undefined ? await decaysIfAny(client, { service: answers.name }) : [];
+          const [decay] = at === undefined && answers.algorithm !== 'alias' ? await decaysIfAny(client, { service: answers.name }) : [];
           // After a lost log, other events have the positions that a stored explanation cites.
           const positions = answers.beyond_log === undefined ? answers.candidates.flatMap(causePositions) : [];
           return { answers, moves, decay, events: await eventsAt(client, positions) };
@@ -187,11 +187,18 @@ function explanation(
     ...stageLines(answers),
     '',
     candidates.length === 0
-      ? 'no servers'
+      ? withoutServersText(answers)
       : filledColumns(['address', 'DNS name', 'region', behind === undefined ? 'answered' : 'for proxies', 'tier', 'reason'], rows),
   ];
   for (const candidate of candidates) parts.push('', ...serverDetails(name, candidate, events));
   return `${parts.join('\n')}\n`;
+}
+
+function withoutServersText({ algorithm, dns_names: [target], events: [position] }: ServiceAnswers): string {
+  if (algorithm !== 'alias' || target === undefined) return 'no servers';
+  const isAwaited = target.addresses.length === 0 && target.problem === undefined;
+  const origin = isAwaited ? 'before its first lookup' : 'from the zones of this node';
+  return `ALIAS of ${plain(target.name)}, ${position === undefined ? origin : `by the lookup in event #${position}`}`;
 }
 
 /** The client's answer, by address family if there are several. */

@@ -1,8 +1,13 @@
-/** Servers with a DNS name. The names of a configuration are looked up before it is applied, so that it never replaces servers by none. */
+/**
+ * Servers with a DNS name, and ALIAS records. The names of the servers in a configuration file are looked up before it is applied, so that
+ * it never replaces servers by none.
+ */
 
 import type { Event } from '../../../events/event.ts';
+import { resolveAliases } from '../../../inputs/dns-names/alias-lookups.ts';
 import type { DnsNames } from '../../../inputs/dns-names/dns-names.ts';
 import { resolveDnsNames } from '../../../inputs/dns-names/dns-names.ts';
+import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import { changesSection } from '../../../projections/intent/intent.ts';
 import type { Node } from '../../node.ts';
 import { dnsNameMetrics } from './metrics.ts';
@@ -20,7 +25,19 @@ export async function setupDnsNames(node: Node, configure: () => Promise<void>):
   node.metrics((exposition) => dnsNameMetrics(exposition, dnsNames));
   await configure();
   dnsNames.update();
+  await setupAliases(node);
   return dnsNames;
+}
+
+async function setupAliases(node: Node): Promise<void> {
+  const { engine, world, logger } = node;
+  const aliases = resolveAliases(node.host, { engine, ...world, logger });
+  node.onStop(aliases.stop);
+  // A name of a cluster may hide a wildcard CNAME that led outside the zones.
+  node.onChange(({ cause }) => {
+    if ('event' in cause && (changesConfiguration(cause.event) || cause.event.type.startsWith('domain.'))) void aliases.update();
+  });
+  await aliases.update();
 }
 
 /** A drain, which is the usual report, must not visit all names. A load balancer that no name has any more is dropped with the next change. */

@@ -29,7 +29,8 @@ function started(answer: (name: string) => AddressLookup | Promise<AddressLookup
     },
     knownAddresses: (name) => known.get(name) ?? [],
     isRotating: (name) => rotating.has(name),
-    onAddresses: async (name, { addresses, rotates }) => {
+    onLookup: async (name, { addresses, rotates }) => {
+      if (addresses.length === 0) return;
       known.set(name, addresses);
       if (rotates) rotating.add(name);
       else rotating.delete(name);

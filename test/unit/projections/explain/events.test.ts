@@ -83,6 +83,11 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     { type: 'check.tried', data: { service: app, address: a, port: 80, changedBy: 7, error: 'status 404' } },
     'new check of 192.0.2.1:80 failed, so the old one counts: status 404',
   ],
+  [{ type: 'alias.resolved', data: { name: 'cdn.example.net', addresses: [a] } }, 'cdn.example.net resolves to 192.0.2.1'],
+  [
+    { type: 'alias.resolved', data: { name: 'cdn.example.net', addresses: [], problem: 'NXDOMAIN' } },
+    'cannot resolve cdn.example.net: NXDOMAIN; its aliases answer with SERVFAIL',
+  ],
   [{ type: 'peers.reported', data: { service: app, addresses: [] } }, 'no peer sees its servers any more'],
   [
     {

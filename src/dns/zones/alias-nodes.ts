@@ -1,0 +1,51 @@
+/**
+ * Adds the names of ALIAS records to zones. Their addresses are ordinary records there, so they are compiled and signed as any others.
+ *
+ *     the alias has          its name gets
+ *     addresses              A and AAAA records
+ *     a service as target    a copy of the answer of that service
+ *     no address             the service without an answer: SERVFAIL, and an NSEC record that denies neither family
+ */
+import { getOrCreate } from '../../base/maps.ts';
+import { patched } from '../../base/patched-map.ts';
+import type { AliasRecord } from '../../projections/configuration/alias-records.ts';
+import { type AliasTargets, aliasAddressesOf } from '../../projections/configuration/alias-targets.ts';
+import { types } from '../protocol/codes.ts';
+import { type Name, nameOf, suffixesOf } from '../protocol/names.ts';
+import { addressRecords, type ZonesWithCopies } from './host-records.ts';
+import { unreported } from './unreported-names.ts';
+import { closestZone, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
+
+const empty: ZoneNode = { rrsets: new Map(), service: undefined };
+
+export function withAliases(base: ZoneSet, aliases: Iterable<AliasRecord>, targets: AliasTargets): ZonesWithCopies {
+  const changed = new Map<Zone, Map<Name, ZoneNode>>();
+  const copies = new Map<string, string[]>();
+  for (const alias of aliases) {
+    const owner = nameOf(alias.owner);
+    const zone = owner && closestZone(base.zones, owner);
+    if (!owner || !zone) continue;
+    const node = zone.nodes.get(owner) ?? empty;
+    // A nameserver of an overwatch that joined later keeps its address.
+    if (node.rrsets.has(types.A) || node.rrsets.has(types.AAAA)) continue;
+    const nodes = getOrCreate(changed, zone, () => new Map());
+    for (const name of suffixesOf(owner)) {
+      if (zone.nodes.has(name) || nodes.has(name)) break;
+      nodes.set(name, empty);
+    }
+    nodes.set(owner, aliasNode(node, owner, alias, targets));
+    if (alias.source.kind === 'service') getOrCreate(copies, alias.source.service, () => []).push(alias.owner);
+  }
+  if (changed.size === 0) return { zones: base, copies };
+  const zones = new Map(base.zones);
+  for (const [zone, nodes] of changed) zones.set(zone.apex, { ...zone, nodes: patched(zone.nodes, nodes) });
+  return { zones: { ...base, zones }, copies };
+}
+
+/** Implements the table above. */
+function aliasNode({ rrsets }: ZoneNode, name: Name, { owner, source, ttlSeconds }: AliasRecord, targets: AliasTargets): ZoneNode {
+  if (source.kind === 'service') return { rrsets, service: owner };
+  const { addresses } = aliasAddressesOf(targets, source);
+  if (addresses.length === 0) return { rrsets, service: unreported };
+  return { rrsets: new Map([...rrsets, ...addressRecords(name, { addresses, ttlSeconds })]), service: undefined };
+}

@@ -1,0 +1,34 @@
+/** The event about the target of an ALIAS record, and its form in a checkpoint. */
+import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
+import { domainName, timestamp } from '../../base/values/scalars.ts';
+import { defineEvent } from '../define-event.ts';
+
+const fields = {
+  name: domainName,
+  /** Those that are answered, sorted as text. */
+  addresses: z.array(address),
+  /** Whether lookups return a different part of the addresses each time. Default: false. */
+  rotates: z.literal(true).optional(),
+};
+const reason = z.string().max(300);
+
+export const aliasResolved = defineEvent({
+  type: 'alias.resolved',
+  code: 15,
+  meaning:
+    'The target of an ALIAS record has other addresses, or its lookups have begun or ceased to fail. Without addresses and a problem, no alias has this target any more.',
+  data: z.strictObject({
+    ...fields,
+    problem: reason.optional(),
+    /** Whether the resolver has denied that the name has a usable address, since the last lookup with one. Default: false. */
+    isMissing: z.literal(true).optional(),
+  }),
+});
+
+export const restatedAliasTarget = z.strictObject({
+  ...fields,
+  problem: z.strictObject({ reason, since: timestamp }).optional(),
+  missingSince: timestamp.optional(),
+  position: z.int().positive(),
+});
