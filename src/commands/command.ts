@@ -18,6 +18,7 @@ import type { ChangeChallenges } from './intent/challenge-commands.ts';
 import type { KeyCommand } from './keys/key-commands.ts';
 import type { PrimaryCommand } from './primaries/primary-commands.ts';
 import type { RejectionReason } from './rejection-reasons.ts';
+import type { ChangeNamedServer } from './servers/shared-names.ts';
 import type { MoveCommand } from './traffic-moves/move-commands.ts';
 
 /** Applies a configuration. The first one is applied at the start. */
@@ -226,6 +227,7 @@ export type Command =
   | RegisterServer
   | UpdateServer
   | DeregisterServer
+  | ChangeNamedServer
   | ChangeAtRunTime
   | StartNode
   | StopNode

@@ -51,6 +51,7 @@ import { adoptPrimaries, primaryEntries } from './primaries/choose-primary.ts';
 import { impliedPrimaries } from './primaries/implied-primaries.ts';
 import { recordDnsNames } from './servers/dns-names.ts';
 import { withForcedChecks } from './servers/forced-checks.ts';
+import { namedServerEntries } from './servers/shared-names.ts';
 import { drainHostEntries, undrainHostEntries } from './traffic-moves/host-drains.ts';
 import { drainEntries, undrainEntries } from './traffic-moves/region-drains.ts';
 import { withEndedShifts } from './traffic-moves/removed-targets.ts';
@@ -205,6 +206,7 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   registerServer: { shared: sharedRules.registerServer, from: 'operator', action: 'servers' },
   updateServer: { shared: sharedRules.updateServer, from: 'operator', action: 'servers' },
   deregisterServer: { shared: sharedRules.deregisterServer, from: 'operator', action: 'servers' },
+  changeNamedServer: { entries: namedServerEntries, from: 'operator', action: 'servers' },
   changeAtRunTime: { shared: sharedRules.changeAtRunTime, from: 'operator', action: 'domains' },
   setRecords: { entries: recordEntries, from: 'operator', action: 'records' },
   changeChallenges: { entries: challengeEntries, from: 'operator', action: 'records' },

@@ -17,7 +17,14 @@ import { clusterName, clusterReported, clusterUid, firstClusterName, reportProgr
 import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
 import { geoDatabaseFields, mappingFields } from './clients/geo.ts';
 import { restatedAliasTarget } from './configuration/alias-targets.ts';
-import { domainChanged, firstRecordChange, recordChange, regionChanged, zoneChange } from './configuration/runtime-changes.ts';
+import {
+  domainChanged,
+  firstRecordChange,
+  namedServerChange,
+  recordChange,
+  regionChanged,
+  zoneChange,
+} from './configuration/runtime-changes.ts';
 import { defineEvent } from './define-event.ts';
 import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
@@ -432,7 +439,10 @@ const version11 = {
   ),
   runtimeChanges: version10.runtimeChanges
     .unwrap()
-    .extend({ records: z.array(z.strictObject({ ...recordChange.shape, ...eventPosition.shape, suspended })).optional() })
+    .extend({
+      records: z.array(z.strictObject({ ...recordChange.shape, ...eventPosition.shape, suspended })).optional(),
+      servers: z.array(z.strictObject({ ...namedServerChange.shape, ...eventPosition.shape, suspended })).optional(),
+    })
     .optional(),
   aliasTargets: z.array(restatedAliasTarget).optional(),
   emptiedAt: version1.changedAt.optional(),

@@ -2,10 +2,11 @@
 
 import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
-import { families, familyOf } from '../projections/answers/address-family.ts';
+import { type Family, families, familyOf } from '../projections/answers/address-family.ts';
 import type { AliasRecord } from '../projections/configuration/alias-records.ts';
 import type { AliasAddresses } from '../projections/configuration/alias-targets.ts';
 import type { State } from '../projections/state.ts';
+import type { familySchema } from './shapes/answers.ts';
 import type { explanationSchema } from './shapes/explanation.ts';
 
 export function explainAlias(
@@ -13,7 +14,7 @@ export function explainAlias(
   { owner, target, ttlSeconds }: AliasRecord,
   { addresses, problem, position }: AliasAddresses,
 ): z.output<typeof explanationSchema> {
-  const shown = families.flatMap((family) => {
+  const shown = families.flatMap((family): readonly (readonly [Family, z.output<typeof familySchema>])[] => {
     const own = addresses.filter((address) => familyOf(address) === family);
     if (addresses.length === 0) return [[family, { tier: null, variants: [] }]];
     return own.length === 0 ? [] : [[family, { tier: 'healthy', variants: [{ addresses: own, share: 1 }] }]];

@@ -244,11 +244,12 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (domains) => new Map(domains?.map(({ service, ...domain }) => [service, domain])),
   },
   runtimeChanges: {
-    restate: ({ domains, regions, records, zones }) => ({
+    restate: ({ domains, regions, records, zones, servers }) => ({
       domains: [...domains],
       regions: [...regions],
       ...(records && { records: [...records] }),
       ...(zones && { zones: [...zones] }),
+      ...(servers && { servers: [...servers] }),
     }),
     restore: (changes) => changes ?? noChanges,
   },

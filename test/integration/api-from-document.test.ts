@@ -69,7 +69,7 @@ const likely: Readonly<Record<string, readonly string[]>> = {
   service: [app, 'other.example.com'],
   zone: [app, 'other.example.com'],
   target: [a, `${a}:80`, `[${a6}]:443`, a6, '192.0.2.99'],
-  server: [`${a}:80`, `${b}:80`, '192.0.2.99:80', `[${a6}]:443`],
+  server: [`${a}:80`, `${b}:80`, '192.0.2.99:80', `[${a6}]:443`, 'lb.example.net:80'],
   id: [`${app}:${a}:80`, `${app}:192.0.2.99:8080`],
   address: [a, b, a6, '192.0.2.99'],
   port: ['80', '443', '0'],

@@ -6,7 +6,7 @@ import { statusSchema } from '../../history/shapes/answers.ts';
 import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';
 import { regionName, weight } from './fields.ts';
 import { operation } from './operation.ts';
-import { endpoint } from './targets.ts';
+import { endpoint, namedEndpoint } from './targets.ts';
 
 /** Named as in the configuration file. The routes narrow it to the settings that exist. */
 const anyCheck = z.looseObject({});
@@ -110,4 +110,36 @@ export const removeServer = operation({
   ...guardedCommand,
   responses: { 204: z.undefined().describe('The server is deregistered.') },
   preview: dryRunSchema,
+});
+
+const ofDnsName = {
+  path: '/services/:service/dns-names/:server',
+  access: 'operator',
+  params: z.strictObject({ service: serviceName, server: namedEndpoint }),
+  ...guardedCommand,
+  responses: { 200: commandResponse.pick({ repeated: true }).extend(changeFields) },
+  preview: dryRunSchema,
+} as const;
+
+export const addNamedServer = operation({
+  method: 'POST',
+  summary: 'Add a server with a DNS name',
+  ...ofDnsName,
+  body: addServer.body.pick({ region: true, weight: true, host: true }),
+});
+
+export const updateNamedServer = operation({
+  method: 'PATCH',
+  summary: 'Update a server with a DNS name',
+  ...ofDnsName,
+  body: z
+    .strictObject({ region: regionName.optional(), weight: weight.optional(), host: updateServer.body.shape.host })
+    .refine((body) => Object.keys(body).length > 0, 'expected region, weight or host'),
+});
+
+export const removeNamedServer = operation({
+  method: 'DELETE',
+  summary: 'Remove a server with a DNS name that is not in the configuration',
+  ...ofDnsName,
+  rejectsBody: true,
 });

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
-import { serviceName } from '../../base/values/scalars.ts';
+import { domainName, serviceName } from '../../base/values/scalars.ts';
 import type { Endpoint } from '../../projections/servers/endpoint.ts';
 
 export interface Target {
@@ -32,6 +32,21 @@ const target = z.string().transform((text, context): Target => {
 export const endpoint = target.transform(({ address, port }, context): Endpoint => {
   if (port !== null) return { address, port };
   context.issues.push({ code: 'custom', input: address, message: 'expected ADDRESS:PORT, with an IPv6 address in brackets' });
+  return z.NEVER;
+});
+
+/** Undefined: it is not NAME:PORT with a whole DNS name. */
+export function parseNamedEndpoint(text: string): { readonly dnsName: string; readonly port: number } | undefined {
+  const { host, port = 0 } = splitHostPort(text);
+  const dnsName = domainName.safeParse(host).data;
+  return dnsName !== undefined && /\.[^.]*[a-z][^.]*$/.test(dnsName) && port >= 1 && port <= 65_535 ? { dnsName, port } : undefined;
+}
+
+/** A server with a DNS name, in path syntax. */
+export const namedEndpoint = z.string().transform((text, context) => {
+  const parsed = parseNamedEndpoint(text);
+  if (parsed !== undefined) return parsed;
+  context.issues.push({ code: 'custom', input: text, message: 'expected NAME:PORT, such as lb.example.net:443' });
   return z.NEVER;
 });
 

@@ -1,6 +1,15 @@
 /** The servers of a service, as the command line reads and changes them. */
 
-import { addServer, listAllServers, listServers, removeServer, updateServer } from '../../api/operations/servers.ts';
+import {
+  addNamedServer,
+  addServer,
+  listAllServers,
+  listServers,
+  removeNamedServer,
+  removeServer,
+  updateNamedServer,
+  updateServer,
+} from '../../api/operations/servers.ts';
 import { type Answer, type CommandOptions, type NodeClient, unlessUnknown, yes } from './client.ts';
 import { type DryRun, fetchServices, type OverrideTarget } from './node-api.ts';
 
@@ -64,6 +73,34 @@ export function tryChangeServer(
   return change.kind === 'set'
     ? client.preview(updateServer, { query, params, body: change.body })
     : client.preview(removeServer, { query, params });
+}
+
+/** The same for a server with a DNS name. `target`: NAME:PORT. */
+export interface NamedServerChange extends OverrideTarget {
+  readonly kind: ServerChange['kind'];
+  readonly body: ServerAttributes;
+}
+
+export function changeNamedServer(
+  client: NodeClient,
+  change: NamedServerChange,
+  { key, force, reason }: ServerCommandOptions,
+): Promise<Answer<typeof addNamedServer>> {
+  const request = { params: paramsOf(change), query: { reason, force: yes(force) }, key };
+  if (change.kind === 'remove') return client.call(removeNamedServer, request);
+  const withBody = { ...request, body: change.body };
+  return change.kind === 'add' ? client.call(addNamedServer, withBody) : client.call(updateNamedServer, withBody);
+}
+
+export function tryChangeNamedServer(
+  client: NodeClient,
+  change: NamedServerChange,
+  { force, reason }: Omit<ServerCommandOptions, 'key'>,
+): Promise<DryRun> {
+  const request = { params: paramsOf(change), query: { reason, force: yes(force) } };
+  if (change.kind === 'remove') return client.preview(removeNamedServer, request);
+  const withBody = { ...request, body: change.body };
+  return change.kind === 'add' ? client.preview(addNamedServer, withBody) : client.preview(updateNamedServer, withBody);
 }
 
 const paramsOf = ({ service, target }: OverrideTarget): Record<'service' | 'server', string> => ({ service, server: target });

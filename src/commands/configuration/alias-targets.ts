@@ -100,8 +100,8 @@ function withAllowedAddresses(data: Data, { configuration: { configuration } }: 
 }
 
 /** A failing resolver may alternate between reasons, which would fill the log. */
-function isRecorded({ addresses, rotates, problem, isMissing = false }: Data, known: AliasTarget): boolean {
+function isRecorded({ addresses, rotates, problem, isMissing }: Data, known: AliasTarget): boolean {
   const hasSameProblem = isMissing ? problem === known.problem?.reason : (problem === undefined) === (known.problem === undefined);
   const wasMissing = known.missingSince !== undefined;
-  return addresses.join() === known.addresses.join() && rotates === known.rotates && isMissing === wasMissing && hasSameProblem;
+  return addresses.join() === known.addresses.join() && rotates === known.rotates && (isMissing ?? false) === wasMissing && hasSameProblem;
 }

@@ -21,8 +21,17 @@ import type { Region } from '../../events/settings/regions.ts';
 import { closestZoneName, ownerOfSet, recordSetNamesIn, recordSetsIn } from '../../projections/configuration/record-sets.ts';
 import { belongsTo, conflictsIn, digestOfValue, type Statement } from '../../projections/intent/assertions.ts';
 import { entriesOf, type Subject, subjectKey } from '../../projections/intent/intent.ts';
-import { type Settings, serverName, targetOfName, toJson, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
-import { allServers, serversOf } from '../../projections/servers/registry.ts';
+import {
+  isNamedServer,
+  type Settings,
+  serverName,
+  settingsIn,
+  subjectNameOf,
+  targetOfName,
+  toJson,
+  withoutFileSecrets,
+} from '../../projections/intent/intent-subjects.ts';
+import { allServers, type Server, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
 import type { Rejection } from '../command.ts';
 import { activeSettings, type Configured, currentValue, isWanted, liveEntries, serverNamed } from '../intent/intent-values.ts';
@@ -38,17 +47,17 @@ export interface FileSubject extends Subject {
   readonly position?: number;
 }
 
-/** With their secrets. Servers with a DNS name are no subjects, but have a position. */
+/** With their secrets. */
 export function subjectsOfFile({ regions = [], domains = [], zones = [] }: AppliedFile): readonly FileSubject[] {
   const counts = new Map<string, number>();
   const serversOfRegion = ({ name: region, servers }: Region) =>
-    servers.flatMap(({ service, address, port, weight, host, health_check }): readonly FileSubject[] => {
+    servers.flatMap(({ service, address, dns_name: dnsName = '', port, answer, weight, host, health_check }): readonly FileSubject[] => {
       const position = counts.get(service) ?? 0;
       counts.set(service, position + 1);
-      if (address === undefined) return [];
-      return [
-        { section: 'server', name: serverName({ service, address, port }), settings: { region, weight, host, health_check }, position },
-      ];
+      const subject = { section: 'server', name: serverName({ service, address: address ?? dnsName, port }) };
+      const settings = { region, weight, host, health_check };
+      if (address !== undefined) return [{ ...subject, settings, position }];
+      return isNamedServer(subject) ? [{ ...subject, settings: { ...settings, answer }, position }] : [];
     });
   return [
     ...regions.map(({ name, servers: _servers, ...settings }) => ({ section: 'region', name, settings })),
@@ -107,6 +116,8 @@ export function* planOf(
   for (const ofFile of subjects) {
     yield;
     const { settings, position: _position, ...subject } = ofFile;
+    // `local-settings.ts` has compared it with the configuration file.
+    if (isNamedServer(subject) && settingsIn(state.configuration.file, subject) !== undefined) continue;
     const move = subject.section === 'server' ? moves.get(subject.name) : undefined;
     const current = activeSettings(state, subject);
     const before = current && { ...current, ...(move && { preference: move.before }) };
@@ -176,7 +187,7 @@ function* movedServers(subjects: readonly FileSubject[], state: Configured): Ste
   const byService = new Map<string, Map<unknown, string[]>>();
   for (const { section, name, settings } of subjects) {
     yield;
-    if (section !== 'server' || serverNamed(state, name)?.region !== settings.region) continue;
+    if (section !== 'server' || presentServer(name, state)?.region !== settings.region) continue;
     const byRegion = getOrCreate(byService, targetOfName(name).service, () => new Map<unknown, string[]>());
     getOrCreate(byRegion, settings.region, () => []).push(name);
   }
@@ -186,15 +197,21 @@ function* movedServers(subjects: readonly FileSubject[], state: Configured): Ste
     const domain = state.configuration.domains.get(service);
     const lists = [...byRegion.values()].filter(({ length }) => length > 1);
     if (domain === undefined || lists.length === 0) continue;
-    const now = inAnswerOrder(state.intent, state.configuration, domain, [...serversOf(state.registry, service)]).map(serverName);
+    const now = inAnswerOrder(state.intent, state.configuration, domain, [...serversOf(state.registry, service)]).map(subjectNameOf);
     for (const names of lists) {
       const wanted = new Map(names.map((name, index) => [name, index + 1]));
-      for (const [index, name] of now.filter((each) => wanted.has(each)).entries()) {
+      for (const [index, name] of [...new Set(now)].filter((each) => wanted.has(each)).entries()) {
         if (wanted.get(name) !== index + 1) moves.set(name, { before: index + 1, after: wanted.get(name) ?? 0 });
       }
     }
   }
   return moves;
+}
+
+/** Of a shared DNS name, its first address. */
+function presentServer(name: string, state: Configured): Server | undefined {
+  if (!isNamedServer({ section: 'server', name })) return serverNamed(state, name);
+  return [...serversOf(state.registry, targetOfName(name).service)].find((server) => subjectNameOf(server) === name);
 }
 
 function actionOf(before: Settings | undefined, after: Settings): 'added' | 'shared' | 'changed' {

@@ -1,6 +1,6 @@
 /**
- * The parts of an applied file that only the configuration file of a node can define: zones and their nameservers, servers with a DNS
- * name, and secrets and key files of health checks. Each must be as in that file.
+ * The parts of an applied file that only the configuration file of a node can define: zones and their nameservers, its own servers with a
+ * DNS name, and secrets and key files of health checks. Each must be as in that file.
  */
 
 import { isSame } from '../../base/plain-data.ts';
@@ -12,7 +12,7 @@ import { closestZoneName, ownerName, recordSetName } from '../../projections/con
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import { secretPathsOf } from '../../projections/health/check-parts.ts';
 import { subjectKey } from '../../projections/intent/intent.ts';
-import { settingsIn } from '../../projections/intent/intent-subjects.ts';
+import { isNamedServer, settingsIn } from '../../projections/intent/intent-subjects.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Rejection } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
@@ -68,14 +68,26 @@ function* namedServers({ regions, domains }: AppliedFile, { prune, pruneNames }:
   if (regions === undefined) return;
   const keyOf = ({ service, dns_name: name, port }: NamedServer) => `server ${service} ${endpointText(name, port)}`;
   const own = new Map([...configuration.file.named.values()].flat().map((server) => [keyOf(server), server]));
-  const others = new Map([...configuration.named.values()].flat().map((server) => [keyOf(server), server]));
+  const others = new Map(
+    [...configuration.named.values()]
+      .flat()
+      .filter(({ isShared }) => !isShared)
+      .map((server) => [keyOf(server), server]),
+  );
   for (const { name: region, servers } of regions) {
     for (const { dns_name, ...settings } of servers) {
       if (dns_name === undefined) continue;
       const server = { ...settings, dns_name, region };
       const key = keyOf(server);
       others.delete(key);
-      yield isSame(server, own.get(key)) ? `${key}: each overwatch uses that of its own configuration file` : local(key, 'a dns_name');
+      if (!own.has(key)) {
+        const isHostName = isNamedServer({ section: 'server', name: key.slice('server '.length) });
+        yield isHostName ? undefined : local(key, 'a dns_name that is no whole host name');
+        continue;
+      }
+      yield isSame(server, own.get(key))
+        ? `${key}: each overwatch uses that of its own configuration file`
+        : local(key, 'a dns_name of the configuration file');
     }
   }
   const regionsOf = new Map(domains?.map(({ name, regions }) => [name, regions]));
@@ -83,7 +95,7 @@ function* namedServers({ regions, domains }: AppliedFile, { prune, pruneNames }:
     if (pruneNames !== undefined && !matchesAny(service, pruneNames)) continue;
     // It is removed with its domain, or with its region in that domain.
     if (domains !== undefined && !(regionsOf.get(service)?.includes(region) ?? !prune)) continue;
-    const error = `${key}: a server with a dns_name cannot be removed at run time`;
+    const error = `${key}: a server of the configuration file with a dns_name cannot be removed at run time`;
     yield prune
       ? { rejected: 'local-setting', error, remedy: 'add it to this file, or remove it from the configuration file of each overwatch' }
       : `${key}: not in the file, and left as it is`;

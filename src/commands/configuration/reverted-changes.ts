@@ -15,7 +15,7 @@ import type { IntentChange } from '../../events/intent/intent.ts';
 import { authorText } from '../../projections/intent/assertions.ts';
 import { isByApply, kindOf } from '../../projections/intent/change-kinds.ts';
 import { type Entry, entriesOf, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
-import { type Settings, serverName, targetOfName } from '../../projections/intent/intent-subjects.ts';
+import { type Settings, subjectNameOf, targetOfName } from '../../projections/intent/intent-subjects.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import { isTarget, serversInUse, type TrafficShift } from '../../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from '../command.ts';
@@ -96,7 +96,7 @@ function usesRegion(changed: Changed, service: string, region: unknown): boolean
 function* unusedServers(changed: Changed, { registry }: Configured): Generator<Difference> {
   for (const { section, name: service } of changed.values()) {
     for (const server of section === 'domain' ? serversOf(registry, service) : []) {
-      const subject = { section: 'server', name: serverName(server) };
+      const subject = { section: 'server', name: subjectNameOf(server) };
       if (!changed.has(subjectKey(subject)) && !usesRegion(changed, service, server.region)) yield { ...subject, action: 'removed' };
     }
   }
@@ -106,7 +106,7 @@ function losesTarget({ service, to, aborted }: TrafficShift, changed: Changed, s
   const targets = serversInUse(state, service).filter((server) => isTarget(to, server));
   if (aborted !== undefined || targets.length === 0) return false;
   const regionsAfter = targets.map((server) => {
-    const difference = changed.get(`server ${serverName(server)}`);
+    const difference = changed.get(`server ${subjectNameOf(server)}`);
     return difference === undefined ? server.region : difference.after?.region;
   });
   const candidates =

@@ -34,6 +34,7 @@ import { keyRemovalEntries } from '../keys/key-removals.ts';
 import { abortRotation, removeZoneKeys } from '../keys/zone-keys.ts';
 import { clearOverride, setOverride } from '../overrides/overrides.ts';
 import { deregisterServer, registerServer, updateServer } from '../servers/servers.ts';
+import { namedServerTombstones } from '../servers/shared-names.ts';
 import {
   agentServerMs,
   type Configured,
@@ -41,6 +42,7 @@ import {
   fieldsOf,
   fileOf,
   liveEntries,
+  serverNamed,
   settingsOfServer,
   settingsWith,
   type Valued,
@@ -149,8 +151,9 @@ function runtimeChangeEntries(
   const before = settingsIn(state.configuration, subject);
   const ofSettings = change.action === 'update' && after && before ? updateEntries(subject, before, after, state) : undefined;
   if (ofSettings !== undefined) return ofSettings;
-  if (!('settings' in data)) return [wholeSubject(subject, null, state)];
-  return [wholeSubject(subject, after ? toJson({ settings: withoutFileSecrets(after) }) : 'removed', state)];
+  const named = section === 'domain' && !after ? namedServerTombstones(name, state) : [];
+  if (!('settings' in data)) return [wholeSubject(subject, null, state), ...named];
+  return [wholeSubject(subject, after ? toJson({ settings: withoutFileSecrets(after) }) : 'removed', state), ...named];
 }
 
 function registrationEntries({ data }: NewEventOf<'server.registered'>, state: Configured): Entries {
@@ -186,7 +189,7 @@ function deregistrationEntries(event: NewEventOf<'server.deregistered'>, state: 
 
 /** A server that was registered by API does not return with a later domain of the same name. Others follow from the file or an agent. */
 function tombstoneIfRegistered({ data }: NewEventOf<'server.deregistered'>, state: Configured): Entries {
-  const isRegistered = serverOf(state.registry, data.service, data.address, data.port)?.source === 'api';
+  const isRegistered = serverNamed(state, serverName(data))?.source === 'api';
   return isRegistered ? [wholeSubject({ section: 'server', name: serverName(data) }, null, state)] : [];
 }
 

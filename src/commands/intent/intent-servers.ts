@@ -12,18 +12,29 @@
 import { isSame } from '../../base/plain-data.ts';
 import type { NewEvent } from '../../events/event.ts';
 import { serverDeregistered, serverUpdated } from '../../events/servers/servers.ts';
+import { backendKey } from '../../projections/agents/claims.ts';
 import { secretPathsOf } from '../../projections/health/check-parts.ts';
 import { type Entry, entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
-import { type Settings, settingsIn, targetOfName, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import {
+  type Backend,
+  isNamedServer,
+  type Settings,
+  settingsIn,
+  targetOfName,
+  withoutFileSecrets,
+} from '../../projections/intent/intent-subjects.ts';
+import { sharedNamesOf } from '../../projections/servers/dns-names.ts';
 import { isRejection, type Rejection } from '../command.ts';
 import { withFileSecrets } from '../configuration/changed-settings.ts';
 import { serverProblem } from '../servers/servers.ts';
+import { namedServerEffects, sharedNameEvents } from '../servers/shared-names.ts';
 import { anotherFile } from './intent-settings.ts';
 import { type Configured, fittingEntries, isExpired, liveEntries, serverNamed, settingsOfServer, settingsWith } from './intent-values.ts';
 
 /** `isNew`: whether its entries have just changed. An agent may have added the server again since. */
 export function serverEffects(name: string, state: Configured, isNew: boolean): readonly NewEvent[] | string | Rejection {
   const subject = { section: 'server', name };
+  if (isNamedServer(subject)) return namedServerEffects(name, state);
   const unexpired = entriesOf(state.intent, subject).filter((entry) => !isExpired(entry, state.at));
   const entries = liveEntries(entriesOf(state.intent, subject), state.at);
   if (unexpired.length === 0) return [];
@@ -48,7 +59,7 @@ export function serverEffects(name: string, state: Configured, isNew: boolean): 
   if (wanted !== undefined && isRejection(wanted)) return wanted;
   if (isSame(wanted, current)) return [];
   if (!isSame(shared, wantedBy(fittingEntries(entries, state, subject)))) return anotherFile;
-  if (wanted === undefined) return [{ type: 'server.deregistered', data: backend }];
+  if (wanted === undefined) return [takenByName(backend, state) ?? { type: 'server.deregistered', data: backend }];
   if (!active.domains.has(service)) return `there is no domain ${service}`;
   const parsed = serverUpdated.data.safeParse({ ...wanted, ...backend, agent: known?.agent });
   if (!parsed.success) return `${parsed.error.issues[0]?.path.join('.')}: ${parsed.error.issues[0]?.message}`;
@@ -57,6 +68,12 @@ export function serverEffects(name: string, state: Configured, isNew: boolean): 
   if (problem !== undefined) return problem;
   if (known !== undefined) return [{ type: 'server.updated', data }];
   return [{ type: 'server.registered', data: { ...data, source: listed === undefined ? 'api' : 'static' } }];
+}
+
+/** An address that is replaced by its DNS name keeps its health. */
+function takenByName(backend: Backend, state: Configured): NewEvent | undefined {
+  if (sharedNamesOf(state.configuration, backend.service).length === 0) return undefined;
+  return sharedNameEvents(state, backend.service, backendKey(backend)).get(backendKey(backend));
 }
 
 /** Entries contain no secrets, so those of the file remain. */

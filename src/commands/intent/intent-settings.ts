@@ -1,12 +1,12 @@
 /**
- * The events that make domains, regions and static records follow their entries. They apply together, because they refer to each other, and the result
+ * The events that make domains, regions, static records and servers with a DNS name follow their entries. They apply together, because they refer to each other, and the result
  * must be as valid as a configuration file. Those that validation names are suspended, until the others are valid.
  */
 
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
-import { domainName, serviceName } from '../../base/values/scalars.ts';
-import { domainChanged, recordSettings, recordType, regionChanged } from '../../events/configuration/runtime-changes.ts';
+import { domainName, port as portSchema, serviceName } from '../../base/values/scalars.ts';
+import { domainChanged, namedServerChange, recordSettings, recordType, regionChanged } from '../../events/configuration/runtime-changes.ts';
 import type { Event, NewEvent } from '../../events/event.ts';
 import { withDiscovered } from '../../projections/configuration/discovered-domains.ts';
 import { recordSetOf } from '../../projections/configuration/record-sets.ts';
@@ -20,7 +20,15 @@ import {
 } from '../../projections/configuration/runtime-changes.ts';
 import { secretPathsOf } from '../../projections/health/check-parts.ts';
 import { entriesOf, type Subject, subjectKey } from '../../projections/intent/intent.ts';
-import { hasSecretPath, type Settings, settingsIn, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import {
+  hasSecretPath,
+  isNamedServer,
+  type Settings,
+  serverName,
+  settingsIn,
+  targetOfName,
+  withoutFileSecrets,
+} from '../../projections/intent/intent-subjects.ts';
 import { copyOfServers, evolveRegistry } from '../../projections/servers/registry.ts';
 import { isRejection } from '../command.ts';
 import { domainConsequences } from '../configuration/apply-own-configuration.ts';
@@ -56,6 +64,7 @@ export function* settingsEffects(state: Configured, subjects: readonly Subject[]
     const changes: readonly RuntimeChange<unknown>[] = state.runtimeChanges[`${section}s`] ?? [];
     const current = new Map(changes.map((change) => [change.name, change]));
     for (const name of state.intent.get(section)?.keys() ?? []) {
+      if (!isOfSettings({ section, name })) continue;
       const wanted = unlessFaulty(() => differenceOf(state, section, name, current.get(name)));
       if (typeof wanted === 'string') suspended.set(subjectKey({ section, name }), wanted);
       else if (wanted !== undefined) candidates.push(wanted);
@@ -93,7 +102,8 @@ export function* settingsEffects(state: Configured, subjects: readonly Subject[]
   return { events: [], suspended, remedies, state };
 }
 
-const isOfSettings = ({ section }: Subject) => changedSections.some((each) => each === section);
+const isOfSettings = (subject: Subject): boolean =>
+  subject.section === 'server' ? isNamedServer(subject) : changedSections.some((each) => each === subject.section);
 
 /** Undefined: the subject follows its entries. A text: why it cannot. */
 function differenceOf(
@@ -113,9 +123,11 @@ function differenceOf(
     return undefined;
   if (!isSame(wanted, settingsWith(fittingEntries(entries, state, subject), base))) return anotherFile;
   if (!isValidName(section, name)) return 'its name is invalid';
+  if (section === 'server' && ofFile !== undefined) return 'the configuration file of this node has this server, and takes precedence';
   if (wanted === undefined) return { section, name, settings: null };
   if (section === 'zone') return isSame(wanted, {}) ? { section, name, settings: {} } : 'this release cannot apply its settings';
-  const settings = section === 'record' ? validRecords(name, wanted) : validSettings(section, wanted, ofFile);
+  const settings =
+    section === 'record' || section === 'server' ? validValue(section, name, wanted) : validSettings(section, wanted, ofFile);
   if (typeof settings === 'string') return settings;
   // Defaults were completed.
   if (isSame(settings, ofFile)) return current && { section, name, settings: undefined };
@@ -124,6 +136,11 @@ function differenceOf(
 
 function isValidName(section: Wanted['section'], name: string): boolean {
   if (section === 'zone') return domainName.safeParse(name).data === name;
+  if (section === 'server') {
+    const { service, address, port } = targetOfName(name);
+    const isValid = serviceName.safeParse(service).data === service && domainName.safeParse(address).data === address;
+    return isValid && port !== null && portSchema.safeParse(port).success && serverName({ service, address, port }) === name;
+  }
   if (section !== 'record') return (section === 'domain' ? domainChanged : regionChanged).data.shape.name.safeParse(name).data === name;
   const [owner, type] = name.split(' ');
   return `${serviceName.safeParse(owner).data} ${recordType.safeParse(type).data}` === name;
@@ -137,7 +154,9 @@ function validSettings(section: 'domain' | 'region', wanted: Settings, ofFile: S
   return isRejection(settings) ? settings.error : settings;
 }
 
-function validRecords(name: string, wanted: Settings): Settings | string {
+function validValue(section: 'record' | 'server', name: string, wanted: Settings): Settings | string {
+  if (section === 'server')
+    return namedServerChange.shape.settings.safeParse(withoutFileSecrets(wanted)).data ?? 'its settings are invalid';
   const [owner = '', type] = name.split(' ');
   const records = recordSettings.safeParse(wanted).data?.records;
   return records?.every((record) => record.type === type) ? recordSetOf(owner, records) : 'its records are invalid';

@@ -22,7 +22,8 @@
  *     record                     OWNER TYPE                 the same
  *     zone                       NAME                       {settings: {}}, or null: as in the file
  *     challenge                  OWNER HOLDER               see `projections/intent/challenges.ts`
- *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file
+ *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file;
+ *                                                           the endpoint may have a DNS name
  *     peer                       FINGERPRINT                {url, name, nameserver, address}, and three settings: `projections/intent/peers.ts`
  *     webhook                    NAME                       see `projections/intent/shared-webhooks.ts`
  *     serial                     ZONE, or . for all         a number. Under other names: `projections/intent/assertions.ts`, and implied primaries
@@ -39,12 +40,14 @@ import type { ActiveConfiguration } from '../../projections/configuration/config
 import { type Entry, entriesOf, isVoid, type Subject, wholeEntry } from '../../projections/intent/intent.ts';
 import {
   fileDigestOf,
+  isNamedServer,
   type Settings,
   settingsIn,
   targetOfName,
   toJson,
   withoutFileSecrets,
 } from '../../projections/intent/intent-subjects.ts';
+import { isOfSharedName } from '../../projections/servers/dns-names.ts';
 import { type Server, serverOf } from '../../projections/servers/registry.ts';
 import { appliedPosition, serverOrder } from '../../projections/servers/server-order.ts';
 import type { State } from '../../projections/state.ts';
@@ -100,9 +103,11 @@ function withSetting(settings: Settings, { setting, value }: Pick<Entry, 'settin
   return after === undefined ? others : { ...others, [name]: after };
 }
 
+/** An address of a shared DNS name is no subject: its entries would define another server, which takes its place. */
 export function serverNamed({ registry }: Pick<State, 'registry'>, name: string): Server | undefined {
   const { service, address, port } = targetOfName(name);
-  return port === null ? undefined : serverOf(registry, service, address, port);
+  const server = port === null ? undefined : serverOf(registry, service, address, port);
+  return server !== undefined && isOfSharedName(server) ? undefined : server;
 }
 
 export function settingsOfServer({ region, weight, host, healthCheck }: Server): Settings {
@@ -128,6 +133,7 @@ export function fileOf(state: Configured, subject: Subject): Pick<IntentEntry, '
 /** The entry of a whole domain, region, server or record set that describes it as it is on this node. */
 export function currentValue(state: Configured, subject: Subject): Json {
   const { configuration: active, intent } = state;
+  if (isNamedServer(subject)) return isWanted(state, subject) ? (wholeEntry(entriesOf(intent, subject))?.value ?? null) : null;
   const ofFile = settingsIn(active.file, subject);
   const server = subject.section === 'server' ? serverNamed(state, subject.name) : undefined;
   const isDiscovered = subject.section === 'domain' && state.discovered.has(subject.name);
@@ -150,8 +156,9 @@ export function wholeSubject(subject: Subject, value: IntentEntry['value'], stat
 /** Undefined: it does not exist, or an agent added the domain. */
 export function activeSettings(state: Configured, subject: Subject): Settings | undefined {
   if (subject.section === 'domain' && state.discovered.has(subject.name)) return undefined;
-  const server = subject.section === 'server' ? serverNamed(state, subject.name) : undefined;
-  const settings = subject.section === 'server' ? server && settingsOfServer(server) : settingsIn(state.configuration, subject);
+  const isRegistered = subject.section === 'server' && !isNamedServer(subject);
+  const server = isRegistered ? serverNamed(state, subject.name) : undefined;
+  const settings = isRegistered ? server && settingsOfServer(server) : settingsIn(state.configuration, subject);
   return settings && withoutFileSecrets(settings);
 }
 

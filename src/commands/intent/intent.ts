@@ -37,6 +37,7 @@ import type { CommandEnvelope, Decision, MergeIntent, Origin, Rejection, UndoCha
 import { beyondLimits, lostNames } from '../configuration/runtime-changes.ts';
 import { movedNames } from '../configuration/zones.ts';
 import { repeatsPrimary } from '../primaries/choose-primary.ts';
+import { namedServerTombstones } from '../servers/shared-names.ts';
 import { resumedDrain } from '../traffic-moves/region-drains.ts';
 import { abortedVersion } from '../traffic-moves/shifts.ts';
 import { effectsOf, subjectsOf } from './intent-effects.ts';
@@ -156,7 +157,17 @@ export function* commitEntries(entries: readonly IntentEntry[], force: boolean, 
       type === 'server.deregistered' ? [{ section: 'server', name: serverName(data) }] : [],
     )
     .filter((subject) => !keys.has(subjectKey(subject)) && serverNamed(state, subject.name)?.source === 'api');
-  return { events, entries: [...entries, ...orphans.map((subject) => wholeSubject(subject, null, state))] };
+  const named = entries
+    .filter((entry) => removesDomain(entry, state))
+    .flatMap(({ name }) => namedServerTombstones(name, state))
+    .filter((entry) => !keys.has(subjectKey(entry)));
+  return { events, entries: [...entries, ...orphans.map((subject) => wholeSubject(subject, null, state)), ...named] };
+}
+
+function removesDomain({ section, name, setting, value }: IntentEntry, { configuration }: Configured): boolean {
+  return (
+    section === 'domain' && setting === undefined && (value === 'removed' || (value === null && !configuration.file.domains.has(name)))
+  );
 }
 
 /** The same entries for this node only. When one is cleared, the shared override applies again. */

@@ -99,7 +99,7 @@ export function newMember(state: Configured, members: readonly Member[], name: s
 export function requireRecordTypes({ configuration }: Configured, version: string): void {
   const unmet = unmetRequirement(configuration, version);
   if (unmet === undefined) return;
-  const error = `record ${unmet.set} requires release ${unmet.release} on every overwatch, and this host runs ${version}`;
+  const error = `${unmet.section} ${unmet.set} requires release ${unmet.release} on every overwatch, and this host runs ${version}`;
   throw new ProgramError(error, 'install the release of the inviter, and use the same token again');
 }
 

@@ -8,11 +8,12 @@
  *     none                                               do not exist                     rejected
  *
  * Records that exist have passed this rule, and no earlier release can join beside them. So an alias can be corrected during an outage.
- * A removal is always accepted.
+ * A removal is always accepted. Servers with a DNS name follow the same rule.
  */
 import { isOlderThan } from '../../base/compatibility/versions.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
-import { type Requirement, requirementOfSet } from '../../projections/configuration/record-releases.ts';
+import { type Requirement, requirementOfNamedServer, requirementOfSet } from '../../projections/configuration/record-releases.ts';
+import { isNamedServer } from '../../projections/intent/intent-subjects.ts';
 import type { PeerRelease, Rejection } from '../command.ts';
 import { type Configured, fieldsOf } from './intent-values.ts';
 
@@ -23,15 +24,15 @@ export function unsupportedByPeers(
 ): Rejection | undefined {
   if (peers.length === 0) return undefined;
   const requirements = entries.flatMap((entry) => requirementOfEntry(entry) ?? []);
-  for (const { set, release } of new Map(requirements.map((each) => [each.release, each])).values()) {
-    const needs = `record ${set} requires release ${release} on every overwatch`;
+  for (const { section, set, release } of new Map(requirements.map((each) => [each.release, each])).values()) {
+    const needs = `${section} ${set} requires release ${release} on every overwatch`;
     const older = peers.filter(({ version }) => version !== undefined && isOlderThan(version, release));
     if (older.length > 0) {
       const error = `${needs}: ${older.map(({ name, version }) => `${name} runs ${version}`).join(', ')}`;
       return { rejected: 'unsupported-by-peer', error, remedy: `upgrade ${namesOf(older)} first` };
     }
     const unknown = peers.filter(({ version }) => version === undefined);
-    if (unknown.length === 0 || state.configuration.changedRecords.some((each) => requirementOfSet(each)?.release === release)) continue;
+    if (unknown.length === 0 || sharedRequirements(state).some((each) => each.release === release)) continue;
     return {
       rejected: 'unsupported-by-peer',
       error: `${needs}, and this one has had no response from ${namesOf(unknown)} since its start`,
@@ -42,7 +43,14 @@ export function unsupportedByPeers(
 }
 
 function requirementOfEntry({ section, name, value }: IntentEntry): Requirement | undefined {
-  return section === 'record' && 'settings' in fieldsOf(value) ? requirementOfSet(name) : undefined;
+  if (!('settings' in fieldsOf(value))) return undefined;
+  if (isNamedServer({ section, name })) return requirementOfNamedServer(name);
+  return section === 'record' ? requirementOfSet(name) : undefined;
+}
+
+function sharedRequirements({ configuration, runtimeChanges: { servers = [] } }: Configured): readonly Requirement[] {
+  const ofRecords = configuration.changedRecords.flatMap((set) => requirementOfSet(set) ?? []);
+  return [...ofRecords, ...servers.map(({ name }) => requirementOfNamedServer(name))];
 }
 
 const namesOf = (peers: readonly PeerRelease[]): string => peers.map(({ name }) => name).join(', ');

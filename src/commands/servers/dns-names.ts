@@ -6,11 +6,12 @@
 import type { Steps } from '../../base/steps.ts';
 import type { DataOf, NewEvent } from '../../events/event.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
-import type { DnsNames } from '../../projections/servers/dns-names.ts';
+import { type DnsNames, sharedNamesOf } from '../../projections/servers/dns-names.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Decision, RecordDnsNames } from '../command.ts';
-import { addResolved, eventsBetween, withAgent } from './static-servers.ts';
+import { sharedNameEvents } from './shared-names.ts';
+import { addResolved, eventsBetween, type ServerEvent, withAgent } from './static-servers.ts';
 
 /** The same addresses as before are not recorded. A name may not be in the configuration yet: a reload resolves new names first. */
 export function* recordDnsNames({ names, passed = [] }: RecordDnsNames, state: State): Steps<Decision> {
@@ -32,7 +33,10 @@ export function* recordDnsNames({ names, passed = [] }: RecordDnsNames, state: S
     servers.some((server) => isChanged(server.dns_name)) ? [service] : [],
   );
   const serversWith = (names: DnsNames) => addResolved(new Map(), active, { dnsNames: names, registry }, services);
-  const others = new Map(yield* eventsBetween(serversWith(dnsNames), serversWith(after)));
+  const ofFile = yield* eventsBetween(serversWith(dnsNames), serversWith(after));
+  const withShared = services.filter((service) => sharedNamesOf(active, service).length > 0);
+  const ofShared = withShared.flatMap((service) => [...sharedNameEvents({ ...state, configuration: active, dnsNames: after }, service)]);
+  const others = withRemovalsLast([...ofShared, ...ofFile]);
   // Healthy servers are added before others pass weight to them, so that the healthy share of a region never falls in between.
   const healthy = passed.flatMap((data): readonly NewEvent[] => {
     const key = backendKey(data);
@@ -42,4 +46,11 @@ export function* recordDnsNames({ names, passed = [] }: RecordDnsNames, state: S
     return [{ type: 'validation.recorded', data }, event];
   });
   return [...resolved, ...healthy, ...Array.from(others.values(), (event) => withAgent(event, state))];
+}
+
+/** One event for each backend: the later one, unless it removes a server that another name takes. */
+function withRemovalsLast(events: readonly (readonly [string, ServerEvent])[]): Map<string, ServerEvent> {
+  const kept = new Map(events.filter(([, { type }]) => type !== 'server.deregistered'));
+  for (const [key, event] of events) if (!kept.has(key)) kept.set(key, event);
+  return kept;
 }

@@ -10,6 +10,7 @@
  *     register    yes       any           any                               rejected: server-exists
  *     update      no        -             any                               rejected: unknown-server
  *     update      yes       a cluster     any                               rejected: cluster-server; so is deregister
+ *     update      yes       a shared name any                               rejected: static-server; so is deregister
  *     update      yes       any           region not of the domain          rejected: unknown-region
  *     update      yes       any           change                            server.updated, with all attributes
  *     update      yes       any           no change                         nothing
@@ -31,6 +32,7 @@ import type { ActiveConfiguration } from '../../projections/configuration/config
 import { type AnyCheck, inheritedCheck, singleChecksOf } from '../../projections/health/check-parts.ts';
 import { type CheckedServer, checkSettingsOf, secretSettings } from '../../projections/health/check-settings.ts';
 import { hasSecretPath } from '../../projections/intent/intent-subjects.ts';
+import { isOfSharedName } from '../../projections/servers/dns-names.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversIn } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
@@ -68,6 +70,7 @@ export function updateServer(command: UpdateServer, state: State): Decision<'ser
   if (isRejection(known)) return known;
   const { server, active } = known;
   if (isOfCluster(server)) return reportedByCluster(server);
+  if (isOfSharedName(server)) return belongsToName(server);
   const { service, address, port } = server;
   const region = command.region ?? server.region;
   const host = changed(command.host, server.host);
@@ -84,6 +87,7 @@ export function deregisterServer(command: DeregisterServer, state: State): Decis
   if (isRejection(known)) return known;
   const { service, address, port, source } = known.server;
   if (isOfCluster(known.server)) return reportedByCluster(known.server);
+  if (isOfSharedName(known.server)) return belongsToName(known.server);
   if (source === 'static') {
     return {
       rejected: 'static-server',
@@ -103,15 +107,32 @@ function reportedByCluster({ service, address, port, agent }: Server): Rejection
   };
 }
 
+/** The next lookup would restore it. */
+function belongsToName({ service, address, port, dnsName = '' }: Server): Rejection {
+  return {
+    rejected: 'static-server',
+    error: `${endpointText(address, port)} of ${service} is an address of ${dnsName}`,
+    remedy: `change or remove ${endpointText(dnsName, port)}; to take out one address, use an override`,
+  };
+}
+
 /** Why this node does not accept a server with these attributes; undefined if it does. `known`: the server, if it exists. */
 export function serverProblem(
   active: ActiveConfiguration,
   data: DataOf<'server.updated'>,
   known: Server | undefined,
 ): Rejection | undefined {
-  const { service, address, region, host, health_check: healthCheck } = data;
+  return (known === undefined ? serverNetworkProblem(active, data.address) : undefined) ?? serverSettingsProblem(active, data, known);
+}
+
+/** The same without the rule for its address. */
+export function serverSettingsProblem(
+  active: ActiveConfiguration,
+  data: DataOf<'server.updated'>,
+  known: Server | undefined,
+): Rejection | undefined {
+  const { service, region, host, health_check: healthCheck } = data;
   return (
-    (known === undefined ? serverNetworkProblem(active, address) : undefined) ??
     (healthCheck?.address === known?.healthCheck?.address ? undefined : checkAddressProblem(active, healthCheck, known)) ??
     partsProblem(active, data, known) ??
     attributeProblem(active, service, { source: known?.source ?? 'api', region, healthCheck, host })
@@ -160,7 +181,7 @@ function knownServer(target: Target, state: State): { readonly server: Server; r
 }
 
 /** Empty if there are several regions: no region has an empty name. */
-function onlyRegion(active: ActiveConfiguration, service: string): string {
+export function onlyRegion(active: ActiveConfiguration, service: string): string {
   const [region = '', ...others] = active.domains.get(service)?.regions ?? [];
   return others.length === 0 ? region : '';
 }

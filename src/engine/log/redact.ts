@@ -23,7 +23,14 @@ import { byteSizePattern } from '../../base/values/byte-size.ts';
 import { durationPattern } from '../../base/values/duration.ts';
 import { type RedactedAs, redaction } from '../../base/values/redaction.ts';
 import { latencyEntered } from '../../events/clients/latency.ts';
-import { domainSettings, recordChange, recordSettings, recordType, regionSettings } from '../../events/configuration/runtime-changes.ts';
+import {
+  domainSettings,
+  namedServerChange,
+  recordChange,
+  recordSettings,
+  recordType,
+  regionSettings,
+} from '../../events/configuration/runtime-changes.ts';
 import { catalogue, type Envelope, type Event } from '../../events/event.ts';
 import { connectionRejected, noAnswer, stageWords, withoutRoute } from '../../events/health/health.ts';
 import { intentChange } from '../../events/intent/intent.ts';
@@ -216,6 +223,7 @@ export function createRedactor(randomness: Randomness, key: Uint8Array = randomn
   function valueFor(value: unknown, forms: readonly Schema[], field: string): unknown {
     if (forms.includes(entry)) return entryFor(value as z.output<typeof entry>);
     if (forms.includes(recordChange.shape.name)) return subjectFor('record', String(value));
+    if (forms.includes(namedServerChange.shape.name)) return subjectFor('server', String(value));
     if (Array.isArray(value)) return value.map((item) => valueFor(item, membersOf(forms, 0), field));
     if (typeof value === 'object' && value !== null) {
       const isRecord = forms.length > 0 && forms.every((form) => !(form instanceof z.ZodObject));

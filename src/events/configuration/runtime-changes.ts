@@ -14,6 +14,13 @@ export type DomainSettings = z.output<typeof domainSettings>;
 export const regionSettings = region.omit({ name: true, servers: true });
 export type RegionSettings = z.output<typeof regionSettings>;
 
+/** The same of a server with a DNS name. Its addresses have their own events. */
+const namedServerSettings = region.shape.servers
+  .unwrap()
+  .element.pick({ answer: true, weight: true, host: true, health_check: true })
+  .extend({ region: region.shape.name });
+export type NamedServerSettings = z.output<typeof namedServerSettings>;
+
 /** All static records of one name and type, with absolute names. */
 export const recordSettings = z.strictObject({ records: z.array(staticRecord).min(1) });
 export type RecordSettings = z.output<typeof recordSettings>;
@@ -91,6 +98,9 @@ export const recordChange = z.strictObject({ name: z.string().max(300), settings
 /** The same with the types of releases up to 0.3.0. */
 export const firstRecordChange = recordChange.extend({ settings: firstRecordSettings.nullable() });
 
+/** `name`: the service, and the DNS name with its port, such as `app.example.com lb.example.net:443`. */
+export const namedServerChange = z.strictObject({ name: z.string().max(400), settings: namedServerSettings.nullable() });
+
 /** An added zone has no settings: its nameservers are those of the first zone of the file. */
 export const zoneChange = z.strictObject({ name: domainName, settings: z.strictObject({}).nullable() });
 
@@ -105,7 +115,10 @@ export const configurationChanged = defineEvent({
   type: 'configuration.changed',
   code: 98,
   meaning:
-    'Zones or static records changed, or several domains and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
-  data: version2.extend({ records: editsOf(recordChange.shape.name, recordSettings).optional() }),
+    'Zones, static records or servers with a DNS name changed, or several domains and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
+  data: version2.extend({
+    records: editsOf(recordChange.shape.name, recordSettings).optional(),
+    servers: editsOf(namedServerChange.shape.name, namedServerSettings).optional(),
+  }),
   older: [version1, version2].map((data) => ({ data, upcast: (stored: never) => stored })),
 });

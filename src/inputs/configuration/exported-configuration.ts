@@ -9,11 +9,12 @@ import type { Steps } from '../../base/steps.ts';
 import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { withoutServers } from '../../projections/configuration/compact-configuration.ts';
-import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import type { ActiveConfiguration, NamedServer } from '../../projections/configuration/configuration.ts';
 import { recordSetName } from '../../projections/configuration/record-sets.ts';
 import { activeChanges } from '../../projections/configuration/runtime-changes.ts';
 import { secretPathsOf, withoutSecretPaths } from '../../projections/health/check-parts.ts';
 import { sharedWebhooksOf } from '../../projections/intent/shared-webhooks.ts';
+import { sharedNamesOf } from '../../projections/servers/dns-names.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
 import type { State } from '../../projections/state.ts';
@@ -90,15 +91,26 @@ function* serversByRegion(state: State, changed: boolean, omitted: string[]): St
     const settings = { ...withoutDefaults(server, { port: 80, weight: 100 }), ...(ofServer !== undefined && { health_check: ofServer }) };
     getOrCreate(servers, region, () => []).push(settings);
   };
+  const exportedNames = new Set<NamedServer>();
+  function addNamed(named: NamedServer): void {
+    const { region, isShared: _isShared, ...server } = named;
+    if (!exportedNames.has(named)) add(region, server);
+    exportedNames.add(named);
+  }
   const isExported = ({ source, dnsName }: Server) => dnsName === undefined && (source === 'api' || (source === 'static' && !changed));
   for (const [name, all] of Array.from(registry.keys(), (service) => [service, [...serversOf(registry, service)]] as const)) {
     const domain = active?.domains.get(name);
     const ordered = active && domain ? inAnswerOrder(intent, active, domain, all) : [];
-    for (const { service, address, port, weight, host, healthCheck, region } of ordered.filter(isExported))
-      add(region, { service, address, port, weight, host, health_check: healthCheck });
+    for (const server of ordered) {
+      const { service, address, port, weight, host, healthCheck, region, dnsName } = server;
+      if (isExported(server)) add(region, { service, address, port, weight, host, health_check: healthCheck });
+      // The order is the preference of `failover`, so a shared name stands at its first address.
+      const shared = sharedNamesOf(active, service).find((each) => each.dns_name === dnsName && each.port === port);
+      if (shared !== undefined) addNamed(shared);
+    }
     yield;
   }
-  if (!changed) for (const { region, ...server } of [...(active?.named.values() ?? [])].flat()) add(region, server);
+  for (const server of [...(active?.named.values() ?? [])].flat()) if (!changed || server.isShared) addNamed(server);
   return servers;
 }
 

@@ -5,7 +5,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { loadBalancerNames } from '../../commands/agents/cluster-placements.ts';
-import { resolvedAddressProblem } from '../../commands/servers/server-networks.ts';
+import { resolvedAddressProblem, serverNetworkProblem } from '../../commands/servers/server-networks.ts';
 import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
 import { createNameResolver, type NameResolver } from '../../dns/resolution/name-resolver.ts';
 import type { LookupResult } from '../../dns/resolution/used-addresses.ts';
@@ -48,6 +48,8 @@ export function resolveDnsNames(host: Host, { engine, clock, random, logger, sec
   });
   let settings: LookupSettings | undefined;
   let lookedUp: ReadonlySet<string> = new Set();
+  /** The names that only shared servers have. */
+  let onlyShared: ReadonlySet<string> = new Set();
   const record = createRecorder(engine);
   const stopped = new AbortController();
   setMaxListeners(0, stopped.signal);
@@ -65,10 +67,16 @@ export function resolveDnsNames(host: Host, { engine, clock, random, logger, sec
     if (newest !== undefined && newest !== resolved && !stopped.signal.aborted) await checkAndRecord(name, newest);
   }
 
+  function addressProblem(name: string, address: string): string | undefined {
+    const { configuration: active } = engine.state;
+    if (active !== undefined && onlyShared.has(name)) return serverNetworkProblem(active, address)?.error;
+    return settings && resolvedAddressProblem(settings, address);
+  }
+
   const resolver = createNameResolver({
     clock,
     random,
-    lookUp: async (name) => usable(await lookups.lookUp(name, settings?.overwatch.resolvers), settings),
+    lookUp: async (name) => usable(await lookups.lookUp(name, settings?.overwatch.resolvers), (address) => addressProblem(name, address)),
     knownAddresses: (name) => (waiting.get(name) ?? engine.state.dnsNames.get(name))?.addresses ?? [],
     isRotating: (name) => engine.state.dnsNames.get(name)?.rotates ?? false,
     async onLookup(name, { addresses, rotates }) {
@@ -84,12 +92,15 @@ export function resolveDnsNames(host: Host, { engine, clock, random, logger, sec
     async prepare(configuration) {
       settings = lookupSettings(configuration);
       const names = configuration.regions.flatMap(({ servers }) => servers.flatMap(({ dns_name: name }) => name ?? []));
+      onlyShared = without(onlyShared, names);
       await resolver.setNames(new Set([...dnsNamesIn(engine.state.configuration), ...loadBalancerNames(engine.state), ...names]));
     },
     update() {
       const active = engine.state.configuration;
       if (active !== undefined) settings = lookupSettings(active.configuration);
-      lookedUp = new Set([...dnsNamesIn(active), ...loadBalancerNames(engine.state)]);
+      const balancers = [...loadBalancerNames(engine.state)];
+      lookedUp = new Set([...dnsNamesIn(active), ...balancers]);
+      onlyShared = without(lookedUp, [...dnsNamesIn(active && { file: active.file, named: new Map() }), ...balancers]);
       void resolver.setNames(lookedUp);
     },
     isLookedUp: (name) => lookedUp.has(name),
@@ -111,6 +122,12 @@ function createRecorder(engine: Engine): (name: string, resolved: Resolved, pass
   return (name, resolved, passed) => record(name, { name, ...resolved, passed });
 }
 
+function without(names: ReadonlySet<string>, others: readonly string[]): ReadonlySet<string> {
+  const left = new Set(names);
+  for (const name of others) left.delete(name);
+  return left;
+}
+
 type LookupSettings = Pick<Configuration, 'overwatch' | 'dns'>;
 
 /** Without regions and domains, which take most of the memory. */
@@ -119,11 +136,10 @@ function lookupSettings({ overwatch, dns }: Configuration): LookupSettings {
 }
 
 /** Without addresses that may not become servers. */
-function usable({ A, AAAA }: AddressLookup, settings: LookupSettings | undefined): AddressLookup {
-  if (settings === undefined) return { A, AAAA };
+function usable({ A, AAAA }: AddressLookup, problemOf: (address: string) => string | undefined): AddressLookup {
   const ofFamily = (lookup: FamilyLookup): FamilyLookup => {
     if ('failure' in lookup) return lookup;
-    const problems = lookup.addresses.map((address) => resolvedAddressProblem(settings, address));
+    const problems = lookup.addresses.map(problemOf);
     const addresses = lookup.addresses.filter((_, index) => problems[index] === undefined);
     const [problem] = problems;
     return addresses.length === 0 && problem !== undefined ? { failure: problem } : { ...lookup, addresses };

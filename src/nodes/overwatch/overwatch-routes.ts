@@ -25,6 +25,7 @@ import { readyRoute } from '../features/node/routes.ts';
 import { overrideRoutes } from '../features/overrides/routes.ts';
 import { primaryRoutes } from '../features/primaries/routes.ts';
 import { type ProblemSource, problemRoutes } from '../features/problems/routes.ts';
+import { namedServerRoutes } from '../features/servers/named-routes.ts';
 import { serverRoutes } from '../features/servers/routes.ts';
 import { serviceRoutes } from '../features/servers/service-routes.ts';
 import { drainStatusRoutes } from '../features/traffic-moves/drain-status-routes.ts';
@@ -57,6 +58,7 @@ const subjects = [
   availabilityRoutes,
   bundleRoutes,
   serverRoutes,
+  namedServerRoutes,
   domainAndRegionRoutes,
   recordRoutes,
   trafficMoveRoutes,

@@ -30,7 +30,7 @@ export interface ActiveConfiguration {
   readonly staticServers: number;
   /** service -> its servers in file order; see `fileOrderIn`. */
   readonly listed: ReadonlyMap<string, string>;
-  /** service -> its servers with a DNS name, in file order. Their addresses are in the state: `dns-names.ts`. */
+  /** service -> its servers with a DNS name, in file order, then the shared ones. Their addresses are in the state: `dns-names.ts`. */
   readonly named: ReadonlyMap<string, readonly NamedServer[]>;
   /** The names of the record sets that were set at run time: `record-sets.ts`. */
   readonly changedRecords: readonly string[];
@@ -44,6 +44,8 @@ type StaticServer = Region['servers'][number];
 export interface NamedServer extends StaticServer {
   readonly dns_name: string;
   readonly region: string;
+  /** Set if it was added at run time: `commands/servers/shared-names.ts`. */
+  readonly isShared?: true;
 }
 
 /** The services of a configuration; none without a configuration. */

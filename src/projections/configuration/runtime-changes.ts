@@ -10,13 +10,14 @@
  *
  * A change remains until it is reset. A new configuration file resets the changes that it replaces, and suspends those that do not fit to
  * it: `commands/configuration/replaced-changes.ts`.
- * Servers belong to the file. Those whose domain was removed, or no longer uses their region, are not active either.
+ * Servers belong to the file, except for added ones with a DNS name. Those whose domain was removed, or no longer uses their region, are not active either.
  */
 
 import { assertNever } from '../../base/assert-never.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { createMemo } from '../../base/memoize.ts';
-import type { DomainSettings, RecordSettings, RegionSettings } from '../../events/configuration/runtime-changes.ts';
+import { splitHostPort } from '../../base/values/host-port.ts';
+import type { DomainSettings, NamedServerSettings, RecordSettings, RegionSettings } from '../../events/configuration/runtime-changes.ts';
 import { type Affecting, affects, type Event, type EventOf, type NewEventOf } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
@@ -44,30 +45,33 @@ export interface RuntimeChanges {
   /** Omitted: none. */
   readonly records?: readonly RuntimeChange<RecordSettings>[] | undefined;
   readonly zones?: readonly RuntimeChange<Record<string, never>>[] | undefined;
+  /** Only those with a DNS name, and none of the file. */
+  readonly servers?: readonly RuntimeChange<NamedServerSettings>[] | undefined;
 }
 
 export const noChanges: RuntimeChanges = { domains: [], regions: [] };
 
-export function hasChanges({ domains, regions, records = [], zones = [] }: RuntimeChanges): boolean {
-  return domains.length + regions.length + records.length + zones.length > 0;
+export function hasChanges({ domains, regions, records = [], zones = [], servers = [] }: RuntimeChanges): boolean {
+  return domains.length + regions.length + records.length + zones.length + servers.length > 0;
 }
 
 /** Those that apply. */
 export const activeChanges = (changes: RuntimeChanges): RuntimeChanges => selected(changes, false);
 export const suspendedChanges = (changes: RuntimeChanges): RuntimeChanges => selected(changes, true);
 
-function selected({ domains, regions, records, zones }: RuntimeChanges, areSuspended: boolean): RuntimeChanges {
+function selected({ domains, regions, records, zones, servers }: RuntimeChanges, areSuspended: boolean): RuntimeChanges {
   const isSelected = ({ suspended }: RuntimeChange<unknown>) => (suspended !== undefined) === areSuspended;
   return {
     domains: domains.filter(isSelected),
     regions: regions.filter(isSelected),
     ...(records && { records: records.filter(isSelected) }),
     ...(zones && { zones: zones.filter(isSelected) }),
+    ...(servers && { servers: servers.filter(isSelected) }),
   };
 }
 
 /** Regions first, because domains refer to them. */
-export const changedSections = ['region', 'zone', 'domain', 'record'] as const;
+export const changedSections = ['region', 'zone', 'domain', 'record', 'server'] as const;
 
 interface ChangedSubject {
   readonly section: (typeof changedSections)[number];
@@ -108,6 +112,7 @@ export function editEvent(edits: readonly Edit[]): NewEventOf<RuntimeChangeEvent
     regions: of('region'),
     ...(has('record') && { records: of('record') }),
     ...(has('zone') && { zones: of('zone') }),
+    ...(has('server') && { servers: of('server') }),
   };
   return { type: 'configuration.changed', data } as NewEventOf<'configuration.changed'>;
 }
@@ -162,11 +167,13 @@ export function changesAfter(changes: RuntimeChanges, event: Placed<RuntimeChang
       const ofFile = { has: (name: string) => hasRecordSet(file.configuration.dns.zones, name) };
       const records = edits === undefined ? before : allReplaced(before, edits, event, ofFile);
       const zones = allReplaced(changes.zones ?? [], event.data.zones ?? {}, event, file.zones);
+      const servers = allReplaced(changes.servers ?? [], event.data.servers ?? {}, event, new Set());
       return {
         domains: allReplaced(changes.domains, event.data.domains, event, file.domains),
         regions: allReplaced(changes.regions, event.data.regions, event, file.regions),
         ...(records.length > 0 && { records }),
         ...(zones.length > 0 && { zones }),
+        ...(servers.length > 0 && { servers }),
       };
     }
     default:
@@ -264,7 +271,24 @@ function tablesOfNames(file: LookupTables, changes: RuntimeChanges, zones: Confi
     domains: merged(file.configuration.domains, changes.domains, (name, settings): Domain => ({ name, ...settings })),
     regions: changedRegions(file, changes, omitted),
   };
-  return { ...file, ...namesIn(configuration), named: namedWithout(file.named, omitted) };
+  const names = namesIn(configuration);
+  return { ...file, ...names, named: withSharedNames(namedWithout(file.named, omitted), changes.servers ?? [], names.domains) };
+}
+
+function withSharedNames(
+  named: LookupTables['named'],
+  changes: NonNullable<RuntimeChanges['servers']>,
+  domains: LookupTables['domains'],
+): LookupTables['named'] {
+  if (changes.length === 0) return named;
+  const all = new Map(named);
+  for (const { name, settings } of changes) {
+    const [service = '', endpoint = ''] = name.split(' ');
+    const { host, port } = splitHostPort(endpoint);
+    if (settings === null || port === undefined || !domains.get(service)?.regions.includes(settings.region)) continue;
+    all.set(service, [...(all.get(service) ?? []), { ...settings, service, dns_name: host, port, isShared: true }]);
+  }
+  return all;
 }
 
 /** Whether they differ at most in their events. The order of keys counts, because outputs show it. */

@@ -22,6 +22,7 @@ import type { LookupTables } from '../configuration/configuration.ts';
 import { recordSetIn } from '../configuration/record-sets.ts';
 import { secretPathsOf, withoutSecretPaths } from '../health/check-parts.ts';
 import { endpointText, targetText } from '../servers/endpoint.ts';
+import type { Server } from '../servers/registry.ts';
 import type { Entry, Intent, Section, Subject } from './intent.ts';
 
 /** With the names of the configuration file. */
@@ -37,6 +38,16 @@ export function serverName({ service, address, port }: Backend): string {
   return `${service} ${endpointText(address, port)}`;
 }
 
+/** The subject that defines the server: an address of a shared DNS name has no entries of its own. */
+export function subjectNameOf({ service, address, port, source, dnsName }: Backend & Partial<Pick<Server, 'source' | 'dnsName'>>): string {
+  return serverName({ service, address: source === 'api' ? (dnsName ?? address) : address, port });
+}
+
+/** Whether the subject is a server with a DNS name. The last label of a name has a letter, and an IPv6 address has brackets. */
+export function isNamedServer({ section, name }: Subject): boolean {
+  return section === 'server' && /^\S+ [\w.-]+\.[\d_-]*[a-z][\w-]*:\d+$/.test(name);
+}
+
 export function overrideName({ service, authority, address, port }: OverrideTarget): string {
   return `${service} ${targetText(address, port)} ${authority}`;
 }
@@ -50,7 +61,7 @@ export function targetOfName(name: string): { service: string; address: string; 
 
 /** Everything but the name and the servers; undefined: the tables do not contain the subject. */
 export function settingsIn(tables: LookupTables, { section, name }: Subject): Settings | undefined {
-  if (section === 'server') return listedServer(tables, name);
+  if (section === 'server') return isNamedServer({ section, name }) ? namedServerIn(tables, name) : listedServer(tables, name);
   if (section === 'zone') return tables.configuration.dns.zones.length > 0 && tables.zones.has(name) ? {} : undefined;
   if (section === 'record') return recordSetIn(tables.configuration.dns.zones, name);
   if (section !== 'domain' && section !== 'region') return undefined;
@@ -67,6 +78,14 @@ function listedServer(tables: LookupTables, name: string): Settings | undefined 
   const [service = '', endpoint] = name.split(' ');
   if (!tables.listed.get(service)?.includes(` ${endpoint}@`)) return undefined;
   return listedServers(tables).get(name);
+}
+
+function namedServerIn({ named }: LookupTables, name: string): Settings | undefined {
+  const { service, address, port } = targetOfName(name);
+  const server = named.get(service)?.find((each) => each.dns_name === address && each.port === port);
+  if (server === undefined) return undefined;
+  const { region, weight, host, health_check, answer } = server;
+  return { region, weight, host, health_check, answer };
 }
 
 function* serversIn({ configuration }: LookupTables): Generator<[string, Settings]> {

@@ -108,7 +108,7 @@ export const peerRules = {
         const { configuration } = evidence.state;
         const unmet = connection !== 'unreachable' && version && configuration && unmetRequirement(configuration, version);
         if (!unmet) return [];
-        const text = `runs ${version}, and answers without the record ${unmet.set}, which requires ${unmet.release}`;
+        const text = `runs ${version}, and answers without the ${unmet.section} ${unmet.set}, which requires ${unmet.release}`;
         return { subject: `peer ${name}`, title: `Overwatch ${name} cannot serve all records`, text, command: 'opengslb peers list' };
       }),
   },
@@ -247,7 +247,7 @@ function unconnected(evidence: Evidence, wanted: PeerFacts['connection'], predic
 }
 
 function suspendedOccurrences({ configuration, runtimeChanges }: State): readonly (Occurrence & { readonly subject: string })[] {
-  const { domains, regions, records = [], zones = [] } = suspendedChanges(runtimeChanges);
+  const { domains, regions, records = [], zones = [], servers = [] } = suspendedChanges(runtimeChanges);
   const words = (subject: string, reason: string | undefined, command = 'opengslb changes') => ({
     subject,
     title: `The change of ${subject} is suspended`,
@@ -262,6 +262,7 @@ function suspendedOccurrences({ configuration, runtimeChanges }: State): readonl
       return { ...found, severity: 'critical', text: `clients receive no address, because ${found.text}` } as const;
     }),
     ...records.map(({ name, suspended }) => words(`record ${name}`, suspended, 'opengslb records list')),
+    ...servers.map(({ name, suspended }) => words(`server ${name}`, suspended)),
     ...zones.map(({ name, suspended }) => ({ ...words(`zone ${name}`, suspended), severity: 'critical' }) as const),
   ];
 }

@@ -10,7 +10,7 @@ import type { ClusterNames } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { type ActiveConfiguration, listedEndpoints, type NamedServer } from '../configuration/configuration.ts';
 import { endpointText } from './endpoint.ts';
-import { type Registry, serverOf } from './registry.ts';
+import { type Registry, type Server, serverOf } from './registry.ts';
 
 export interface ResolvedName {
   /** Sorted as text; at least one. */
@@ -30,10 +30,20 @@ export function evolveDnsNames(names: Mutable<DnsNames>, { data, position, at }:
   names.set(name, { position, at, ...resolved });
 }
 
-/** The DNS names of a configuration file, each once. Also those of domains that were removed at run time, because a reset needs them. */
-export function dnsNamesIn(active: Pick<ActiveConfiguration, 'file'> | undefined): ReadonlySet<string> {
-  return new Set([...(active?.file.named.values() ?? [])].flatMap((servers) => servers.map((server) => server.dns_name)));
+/** The DNS names of servers, each once. Also those of the file's domains that were removed at run time, because a reset needs them. */
+export function dnsNamesIn(active: Pick<ActiveConfiguration, 'file' | 'named'> | undefined): ReadonlySet<string> {
+  const lists = [...(active?.file.named.values() ?? []), ...(active?.named.values() ?? [])];
+  return new Set(lists.flatMap((servers) => servers.map((server) => server.dns_name)));
 }
+
+/** The servers of a service with a DNS name that were added at run time. */
+export function sharedNamesOf(active: Pick<ActiveConfiguration, 'named'> | undefined, service: string): readonly NamedServer[] {
+  return active?.named.get(service)?.filter(({ isShared }) => isShared) ?? [];
+}
+
+/** Whether the server is an address of such a name. */
+export const isOfSharedName = ({ source, dnsName }: Pick<Server, 'source' | 'dnsName'>): boolean =>
+  source === 'api' && dnsName !== undefined;
 
 /** Removes the names that neither the configuration nor a cluster has. */
 export function removeUnusedNames(names: Mutable<DnsNames>, active: ActiveConfiguration, clusters: ClusterNames): void {
@@ -54,7 +64,7 @@ export interface ResolvedServer extends NamedServer {
 }
 
 /**
- * The servers of a service that follow from DNS names:
+ * The servers of a service that follow from the DNS names of the file:
  *
  *     address and port                         server
  *     also listed with its address             as listed there
@@ -72,6 +82,7 @@ export function resolvedServersOf(
   const listed = listedEndpoints(active, service);
   const servers = new Map<string, ResolvedServer>();
   for (const named of active.named.get(service) ?? []) {
+    if (named.isShared) continue;
     const { dns_name: name, port } = named;
     const addresses = dnsNames.get(name)?.addresses ?? [];
     for (const address of addresses) {

@@ -3,7 +3,7 @@ import type { NewEvent } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { type ActiveConfiguration, fileOrderIn } from '../configuration/configuration.ts';
 import { entriesOf, type Intent, wholeEntry } from '../intent/intent.ts';
-import { type Backend, serverName, targetOfName } from '../intent/intent-subjects.ts';
+import { type Backend, serverName, subjectNameOf, targetOfName } from '../intent/intent-subjects.ts';
 import type { Server } from './registry.ts';
 
 /** Lower comes first; undefined: the intent does not order the server. */
@@ -28,7 +28,7 @@ export function positionedServices({ type, data }: NewEvent): readonly string[] 
 export const isPreviewed = (event: NewEvent): boolean => event.type !== 'intent.changed' || positionedServices(event).length > 0;
 
 function numberIn(intent: Intent, server: Backend, field: 'order' | 'position'): number | undefined {
-  const entry = wholeEntry(entriesOf(intent, { section: 'server', name: serverName(server) }));
+  const entry = wholeEntry(entriesOf(intent, { section: 'server', name: subjectNameOf(server) }));
   const number = Object(entry?.value)[field];
   return typeof number === 'number' && (field === 'order' || entry?.superseded === undefined) ? number : undefined;
 }

@@ -3,16 +3,18 @@
  * node.
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseTarget, type Target } from '../../../api/operations/targets.ts';
+import { parseNamedEndpoint, parseTarget } from '../../../api/operations/targets.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
 import {
+  changeNamedServer,
   changeServer,
   fetchAllServers,
   fetchServers,
   type ServerAttributes,
   type ServerChange,
   type ShownServer,
+  tryChangeNamedServer,
   tryChangeServer,
 } from '../../client/servers.ts';
 import type { Io } from '../../io.ts';
@@ -33,7 +35,12 @@ interface ServerFlags extends ChangeFlags, ServerAttributes {
   readonly reason?: string;
 }
 
-type Endpoint = Target & { readonly port: number };
+interface Endpoint {
+  /** With `isNamed`, a DNS name. */
+  readonly address: string;
+  readonly port: number;
+  readonly isNamed: boolean;
+}
 
 export function serversCommand(io: Io): Command {
   const example = 'opengslb servers set app.example.com 192.0.2.7:80 --weight 20';
@@ -96,11 +103,7 @@ function addCommand(io: Io): Command {
     .option('--weight <number>', 'weight for the weighted algorithm; default: 100', weight)
     .option('--host <name>', 'Host header and TLS server name for health checks')
     .action((service: string, server: Endpoint, flags: ServerFlags) => {
-      return applyServerChange(
-        io,
-        { kind: 'add', service, body: { address: server.address, port: server.port, ...changedFields(flags) } },
-        flags,
-      );
+      return applyServerChange(io, 'add', service, server, flags);
     });
 }
 
@@ -111,11 +114,10 @@ function setCommand(io: Io): Command {
     .option('--weight <number>', 'weight for the weighted algorithm', weight)
     .option('--host <name>', 'Host header and TLS server name for health checks')
     .action((service: string, server: Endpoint, flags: ServerFlags) => {
-      const body = changedFields(flags);
-      if (Object.keys(body).length === 0) {
+      if (Object.keys(changedFields(flags)).length === 0) {
         throw new CommandFailure('no change given', exitCodes.usage, 'use --weight, --region or --host');
       }
-      return applyServerChange(io, { kind: 'set', target: { service, target: endpointText(server.address, server.port) }, body }, flags);
+      return applyServerChange(io, 'set', service, server, flags);
     });
 }
 
@@ -123,14 +125,14 @@ function removeCommand(io: Io): Command {
   const example = 'opengslb servers remove app.example.com 10.0.0.9:80';
   const command = withServerFlags(commandWith('remove', 'Remove a server', example));
   return command.action((service: string, server: Endpoint, flags: ServerFlags) => {
-    return applyServerChange(io, { kind: 'remove', target: { service, target: endpointText(server.address, server.port) } }, flags);
+    return applyServerChange(io, 'remove', service, server, flags);
   });
 }
 
 function withServerFlags(command: Command): Command {
   return withChangeFlags(command)
     .argument('<service>', 'service name', serviceName)
-    .argument('<server>', 'ADDRESS:PORT, with an IPv6 address in brackets', serverEndpoint)
+    .argument('<server>', 'ADDRESS:PORT, with an IPv6 address in brackets, or DNS_NAME:PORT', serverEndpoint)
     .option('--reason <text>', 'reason, required with --force');
 }
 
@@ -140,23 +142,31 @@ function changedFields({ region, weight: share, host }: ServerFlags): ServerAttr
 
 const done: Readonly<Record<ServerChange['kind'], string>> = { add: 'added', set: 'changed', remove: 'removed' };
 
-function applyServerChange(io: Io, change: ServerChange, flags: ServerFlags): Promise<void> {
+function applyServerChange(io: Io, kind: ServerChange['kind'], service: string, server: Endpoint, flags: ServerFlags): Promise<void> {
   const { force = false, reason } = flags;
   requireReason(force, reason);
   const options = { force, ...(reason !== undefined && { reason }) };
+  const { address, port, isNamed } = server;
+  const [target, body] = [{ service, target: endpointText(address, port) }, changedFields(flags)];
+  const named = { kind, ...target, body };
+  const change: ServerChange = kind === 'add' ? { kind, service, body: { address, port, ...body } } : { kind, target, body };
   return applyToNodes(io, flags, {
     apply: async (client, key) => {
-      const server = await changeServer(client, change, { ...options, key });
-      return server?.repeated ? `already ${done[change.kind]}` : done[change.kind];
+      const result = await (isNamed
+        ? changeNamedServer(client, named, { ...options, key })
+        : changeServer(client, change, { ...options, key }));
+      return result?.repeated ? `already ${done[kind]}` : done[kind];
     },
-    preview: (client) => tryChangeServer(client, change, options),
+    preview: (client) => (isNamed ? tryChangeNamedServer(client, named, options) : tryChangeServer(client, change, options)),
   });
 }
 
 function serverEndpoint(text: string): Endpoint {
   const { address, port } = parseTarget(text) ?? { address: '', port: null };
-  if (port !== null) return { address, port };
-  throw new InvalidArgumentError('Expected ADDRESS:PORT, with an IPv6 address in brackets.');
+  if (port !== null) return { address, port, isNamed: false };
+  const named = parseNamedEndpoint(text);
+  if (named !== undefined) return { address: named.dnsName, port: named.port, isNamed: true };
+  throw new InvalidArgumentError('Expected ADDRESS:PORT, with an IPv6 address in brackets, or DNS_NAME:PORT.');
 }
 
 function weight(text: string): number {

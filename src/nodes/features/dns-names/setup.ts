@@ -9,6 +9,7 @@ import type { DnsNames } from '../../../inputs/dns-names/dns-names.ts';
 import { resolveDnsNames } from '../../../inputs/dns-names/dns-names.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import { changesSection } from '../../../projections/intent/intent.ts';
+import type { State } from '../../../projections/state.ts';
 import type { Node } from '../../node.ts';
 import { dnsNameMetrics } from './metrics.ts';
 
@@ -20,7 +21,8 @@ export async function setupDnsNames(node: Node, configure: () => Promise<void>):
   node.beforeReload(dnsNames.prepare);
   node.onReload(dnsNames.update);
   node.onChange(({ cause }) => {
-    if ('event' in cause && mayChangeLoadBalancers(cause.event, dnsNames.isLookedUp)) dnsNames.update();
+    if (!('event' in cause)) return;
+    if (mayChangeLoadBalancers(cause.event, dnsNames.isLookedUp) || mayChangeSharedNames(cause.event, engine.state)) dnsNames.update();
   });
   node.metrics((exposition) => dnsNameMetrics(exposition, dnsNames));
   await configure();
@@ -38,6 +40,11 @@ async function setupAliases(node: Node): Promise<void> {
     if ('event' in cause && (changesConfiguration(cause.event) || cause.event.type.startsWith('domain.'))) void aliases.update();
   });
   await aliases.update();
+}
+
+/** A shared name is looked up only while its domain uses its region. */
+function mayChangeSharedNames(event: Event, { runtimeChanges }: State): boolean {
+  return changesConfiguration(event) && (runtimeChanges.servers !== undefined || 'servers' in event.data);
 }
 
 /** A drain, which is the usual report, must not visit all names. A load balancer that no name has any more is dropped with the next change. */

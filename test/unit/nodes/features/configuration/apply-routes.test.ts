@@ -68,7 +68,10 @@ describe('an applied file', () => {
         { regions: [{ ...eu, servers: [{ service: app, address: a, health_check: { path: '/?key=0123456789abcdef' } }] }] },
         /:80, health_check.path: /,
       ],
-      [{ regions: [{ ...eu, servers: [{ ...named, weight: 1 }] }] }, /lb.example.net:80: a dns_name cannot be shared/],
+      [
+        { regions: [{ ...eu, servers: [{ ...named, weight: 1 }] }] },
+        /lb.example.net:80: a dns_name of the configuration file cannot be shared/,
+      ],
       [{ regions: [{ ...eu, servers: [{ service: app, address: a }] }] }, /lb.example.net:80: .* cannot be removed/],
       [{ dns: { zones: ['example.org'] } }, /^zone example.org: a new zone/],
       [{ dns: { zones: [{ name: 'example.com', nameservers: [{ name: 'ns.example.org' }] }] } }, /^zone example.com, nameservers/],

@@ -1,0 +1,129 @@
+/**
+ * Servers with a DNS name that are added at run time. Overwatches share the name, and each looks it up. Its addresses become servers with
+ * the source `api`, so they get no secrets of health checks:
+ *
+ *     an address of the name                                 is its server
+ *     is outside `overwatch.server_networks`                 no
+ *     is a server by itself, or of a name in the file        no
+ *     is of several shared names                             if it has the address, or is the first and none has it
+ *     any other                                              yes
+ */
+import { isSame } from '../../base/plain-data.ts';
+import type { NewEvent } from '../../events/event.ts';
+import type { IntentEntry } from '../../events/intent/intent.ts';
+import { backendKey } from '../../projections/agents/claims.ts';
+import type { ActiveConfiguration, NamedServer } from '../../projections/configuration/configuration.ts';
+import { entriesOf, nextTime, wholeEntry } from '../../projections/intent/intent.ts';
+import { type Settings, serverName, settingsIn, targetOfName, toJson } from '../../projections/intent/intent-subjects.ts';
+import { isOfSharedName, sharedNamesOf, sharedWeight } from '../../projections/servers/dns-names.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+import { serverOf, serversOf } from '../../projections/servers/registry.ts';
+import type { Rejection } from '../command.ts';
+import { unknownService } from '../configuration/unknown-service.ts';
+import { type Configured, fieldsOf, isWanted, settingsOfServer, wholeSubject } from '../intent/intent-values.ts';
+import { serverNetworkProblem } from './server-networks.ts';
+import { onlyRegion, serverSettingsProblem } from './servers.ts';
+import { type ServerEvent, withAgent } from './static-servers.ts';
+
+export interface ChangeNamedServer {
+  readonly kind: 'changeNamedServer';
+  readonly action: 'add' | 'update' | 'remove';
+  readonly service: string;
+  readonly dnsName: string;
+  readonly port: number;
+  /** With the names of the configuration file. Those that are left out stay, or have their defaults; null removes one. */
+  readonly settings: Readonly<Record<string, unknown>>;
+  readonly force: boolean;
+}
+
+/** The entry is validated with its effects. */
+export function namedServerEntries(command: ChangeNamedServer, state: Configured): readonly IntentEntry[] | Rejection {
+  const { action, service, dnsName: address, port } = command;
+  const { configuration: active } = state;
+  const subject = { section: 'server', name: serverName({ service, address, port }) };
+  const text = `${endpointText(address, port)} of ${service}`;
+  if (action === 'remove' && isWanted(state, subject)) return [wholeSubject(subject, null, state)];
+  if (!active.domains.has(service)) return unknownService(state, service);
+  const before = settingsIn(active, subject);
+  if (action === 'add' && before !== undefined)
+    return { rejected: 'server-exists', error: `${text} already exists`, remedy: 'update it, or deregister it first' };
+  if (settingsIn(active.file, subject) !== undefined)
+    return { rejected: 'static-server', error: `${text} is defined in the configuration`, remedy: 'change it there, and reload' };
+  if (action !== 'add' && before === undefined) {
+    const remedy = `"opengslb explain ${service}" lists its servers`;
+    return { rejected: 'unknown-server', error: `${service} has no server ${endpointText(address, port)}`, remedy };
+  }
+  const changed = Object.entries({ region: onlyRegion(active, service), weight: 100, ...before, ...command.settings });
+  const settings: Settings = Object.fromEntries(changed.filter(([, value]) => value !== null));
+  if (isSame(settings, before)) return [];
+  const problem = namedServerProblem(active, { ...settings, service, dns_name: address, port } as NamedServer);
+  const place = before === undefined ? { order: nextTime(state) } : fieldsOf(wholeEntry(entriesOf(state.intent, subject))?.value ?? null);
+  return problem ?? [wholeSubject(subject, toJson({ ...place, settings }), state)];
+}
+
+/** The shared names of a removed domain do not return with a later domain of the same name. */
+export function namedServerTombstones(service: string, state: Configured): readonly IntentEntry[] {
+  return sharedNamesOf(state.configuration, service).map(({ dns_name: address, port }) =>
+    wholeSubject({ section: 'server', name: serverName({ service, address, port }) }, null, state),
+  );
+}
+
+/** The effects of the entries of one name on the servers. `state`: with their effects on the configuration. */
+export function namedServerEffects(name: string, state: Configured): readonly NewEvent[] | string | Rejection {
+  const { service, address: dnsName, port } = targetOfName(name);
+  const settings = state.runtimeChanges.servers?.find((change) => change.name === name)?.settings;
+  if (settings && port !== null) {
+    if (!state.configuration.domains.has(service)) return `there is no domain ${service}`;
+    const problem = namedServerProblem(state.configuration, { ...settings, service, dns_name: dnsName, port });
+    if (problem !== undefined) return problem;
+  }
+  return [...sharedNameEvents(state, service).values()];
+}
+
+function namedServerProblem(active: ActiveConfiguration, { dns_name: address, ...server }: NamedServer): Rejection | undefined {
+  return serverSettingsProblem(active, { ...server, address }, undefined);
+}
+
+/**
+ * By backend, the events that make the servers of a service follow the table above. Removals are last. `freed`: the backend of a server
+ * that is being removed, so that a name can take it with its health.
+ */
+export function sharedNameEvents(state: Configured, service: string, freed?: string): ReadonlyMap<string, ServerEvent> {
+  const wanted = wantedServers(state, service, freed);
+  const events = new Map<string, ServerEvent>();
+  for (const [key, { dns_name: dnsName, ...data }] of wanted) {
+    const { region, weight, host, health_check } = data;
+    const known = serverOf(state.registry, service, data.address, data.port);
+    if (known?.dnsName !== dnsName) events.set(key, { type: 'server.registered', data: { ...data, source: 'api', dns_name: dnsName } });
+    else if (!isSame(settingsOfServer(known), { region, weight, host, health_check }))
+      events.set(key, withAgent({ type: 'server.updated', data }, state));
+  }
+  for (const server of serversOf(state.registry, service)) {
+    const data = { service, address: server.address, port: server.port };
+    if (isOfSharedName(server) && !wanted.has(backendKey(data))) events.set(backendKey(data), { type: 'server.deregistered', data });
+  }
+  return events;
+}
+
+type WantedServer = Omit<NamedServer, 'answer' | 'isShared'> & { readonly address: string };
+
+function wantedServers(
+  { configuration: active, dnsNames, registry }: Configured,
+  service: string,
+  freed?: string,
+): ReadonlyMap<string, WantedServer> {
+  const wanted = new Map<string, WantedServer>();
+  for (const named of sharedNamesOf(active, service)) {
+    if (namedServerProblem(active, named) !== undefined) continue;
+    const { answer: _answer, isShared: _isShared, ...settings } = named;
+    const addresses =
+      dnsNames.get(named.dns_name)?.addresses.filter((address) => serverNetworkProblem(active, address) === undefined) ?? [];
+    for (const address of addresses) {
+      const key = backendKey({ service, address, port: named.port });
+      const known = key === freed ? undefined : serverOf(registry, service, address, named.port);
+      if ((known !== undefined && !isOfSharedName(known)) || (wanted.has(key) && known?.dnsName !== named.dns_name)) continue;
+      wanted.set(key, { ...settings, address, weight: sharedWeight(named.weight, addresses, address) });
+    }
+  }
+  return wanted;
+}

@@ -1,0 +1,36 @@
+/** Routes that add, change and remove servers with a DNS name. Its addresses are listed with the other servers, once they are looked up. */
+import type { FastifyRequest } from 'fastify';
+import type { z } from 'zod';
+import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
+import { identityOf } from '../../../api/http/authentication.ts';
+import type { Api } from '../../../api/http/server.ts';
+import type { commandHeaders, commandQuery } from '../../../api/operations/command-fields.ts';
+import { addNamedServer, removeNamedServer, updateNamedServer } from '../../../api/operations/servers.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
+import type { ChangeNamedServer } from '../../../commands/servers/shared-names.ts';
+
+interface NamedRequest {
+  readonly params: { readonly service: string; readonly server: Pick<ChangeNamedServer, 'dnsName' | 'port'> };
+  readonly query: z.output<typeof commandQuery>;
+  readonly headers: z.output<typeof commandHeaders>;
+}
+
+export function namedServerRoutes(api: Api, context: RouteContext): void {
+  async function send(
+    request: FastifyRequest & NamedRequest,
+    action: ChangeNamedServer['action'],
+    settings: ChangeNamedServer['settings'],
+  ) {
+    const { params, query, headers } = request;
+    const command = { kind: 'changeNamedServer', action, service: params.service, ...params.server, settings, force: query.force } as const;
+    const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
+    if (query.dry_run) return executeDryRun(context, envelope);
+    const { repeated, change } = await executeChange(context, request, envelope);
+    return { repeated, change };
+  }
+
+  serve(api, addNamedServer, (request) => send(request, 'add', request.body));
+  serve(api, updateNamedServer, (request) => send(request, 'update', request.body));
+  serve(api, removeNamedServer, (request) => send(request, 'remove', {}));
+}
