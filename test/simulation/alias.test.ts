@@ -34,7 +34,6 @@ test('follows its target on all overwatches, beside other records, and on one th
   for (const host of ['ns1', 'ns2', 'ns3']) await untilDig(host, zone, second);
   assert.equal(await dig('ns1', zone, 'AAAA'), '2001:db8::2');
   assert.match(await run('ns1', `explain ${zone}`), /30 IN A 203\.0\.113\.2\n.*ALIAS of lb\.example\.net, by the lookup in event #\d+/s);
-  await stop('ns3');
 });
 
 test('gives SERVFAIL and a critical problem for a target that never resolved, and never a denial', async () => {
@@ -85,7 +84,7 @@ test('reads a target in its own zones from them, and follows the health of a loa
 });
 
 test('keeps the last addresses across a crash, and gives SERVFAIL after an hour of NXDOMAIN', async () => {
-  await stop('ns2');
+  await stop('ns2', 'ns3');
   setName(target, []);
   await untilShown('ns1', 'status', `cannot resolve its target ${target}: NXDOMAIN; the last known addresses are in use`);
   const { position } = (await json('ns1', `explain ${zone}`)).answers;
@@ -108,7 +107,7 @@ test('keeps the last addresses across a crash, and gives SERVFAIL after an hour 
 
 test('is answered again by an overwatch that has lost its log', async () => {
   await start('ns3');
-  await loseData('ns2', 'secrets');
+  await loseData('ns2', 'secrets', 'credentials');
   await start('ns2');
   await untilDig('ns2', zone, first);
 });

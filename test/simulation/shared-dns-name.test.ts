@@ -42,8 +42,6 @@ test('apply shares a DNS name with its place in the order, and each overwatch fo
   await start('ns2');
   await join('ns3');
   for (const host of ['ns1', 'ns2', 'ns3']) await untilDig(host, app, b);
-  await stop('ns3');
-  await run('ns1', 'peers remove ns3 --force --reason gone');
 });
 
 test('keeps its servers when the name leaves overwatch.server_networks', async () => {

@@ -56,7 +56,7 @@ describe('a shared DNS name', () => {
 
   it('keeps the form of its subject in a redacted log', () => {
     const changed = withName().events.find(({ type }) => type === 'configuration.changed');
-    const { data } = createRedactor(machine.randomness)({ ...changed, v: 3, position: 1, at: 1 });
+    const { data } = createRedactor(machine.randomness)({ ...changed, v: 3, node: 'ns1', position: 1, at: 1 });
     assert.match(data.servers.changed[0].name, /^n\d+\.n\d+\.n\d+ n\d+\.n\d+\.n\d+:80$/);
   });
 });
