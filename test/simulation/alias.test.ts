@@ -40,7 +40,9 @@ test('gives SERVFAIL and a critical problem for a target that never resolved, an
   setName('typo.example.net', []);
   await run('ns1', `records set a.b.${zone} ALIAS typo.example.net --wait`);
   for (const type of ['A', 'AAAA']) assert.equal(await dig('ns2', `a.b.${zone}`, type), 'SERVFAIL');
+  assert((await overwatches.packetOf('ns2', `a.b.${zone}`, 'A')).includes('alias not resolved'));
   assert.equal(await dig('ns2', `b.${zone}`), 'NOERROR');
+  assert.match(await run('ns2', `zones export ${zone}`), /ALIAS of typo\.example\.net\., and has no address/);
   await world.pass(1_000);
   assert.deepEqual(await problemsOf('ns2'), ['critical']);
   await run('ns1', `records remove a.b.${zone} ALIAS --wait`);

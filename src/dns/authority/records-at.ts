@@ -17,7 +17,7 @@ import type { Failure } from '../protocol/failures.ts';
 import { type Name, nameOf } from '../protocol/names.ts';
 import { addressRdata } from '../protocol/rdata.ts';
 import type { RRset, Unavailable } from '../protocol/reply.ts';
-import { unreported } from '../zones/unreported-names.ts';
+import { unreported, unresolved } from '../zones/unreported-names.ts';
 import { cutAbove, soaOf, type Zone, type ZoneNode, type ZoneSet } from '../zones/zone.ts';
 import type { ClientAddress } from './client-address.ts';
 import { answerSetFor, withheld } from './client-answer-set.ts';
@@ -208,6 +208,7 @@ function loadBalancedRecords(
 /** Why a service without addresses has SERVFAIL. */
 export function failureOfService(service: string, answer: ServiceAnswer | undefined): Failure {
   if (service === unreported) return 'noReport';
+  if (service === unresolved) return 'unresolvedAlias';
   return answer === undefined || answer.isIncomplete ? 'starting' : 'noHealthyServer';
 }
 

@@ -7,7 +7,7 @@ import { type AnswerSource, type ExistingName, fixedRecords } from '../authority
 import { types } from '../protocol/codes.ts';
 import { isAtOrBelow, type Name } from '../protocol/names.ts';
 import type { RRset } from '../protocol/reply.ts';
-import { unreported } from '../zones/unreported-names.ts';
+import { isPlaceholder, unreported } from '../zones/unreported-names.ts';
 import { addressesOf, nameserverHostsOf, soaOf, type Zone } from '../zones/zone.ts';
 import { absoluteNameText, mnemonicOfType, recordDataText } from './record-text.ts';
 
@@ -90,7 +90,7 @@ const withoutAddress = (name: Name): ServedSet => ({ name: absoluteNameText(name
  * | nothing                          | nothing               | an empty set    |
  */
 function loadBalancedSets({ zone, node, name }: ExistingName, source: AnswerSource): readonly ServedSet[] {
-  if (node.service === undefined || node.service === unreported) return [];
+  if (node.service === undefined || isPlaceholder(node.service)) return [];
   const answer = source.answerOf(node.service);
   const recordsFor = (clients: 'default' | 'all'): readonly TypedData[] =>
     families.flatMap((family) => {

@@ -20,6 +20,7 @@ export const failures = {
   noReport: { rcode: 'SERVFAIL', code: notReady, text: 'waiting for a report' },
   noLocations: { rcode: 'SERVFAIL', code: notReady, text: 'no location database' },
   noHealthyServer: { rcode: 'SERVFAIL', code: other, text: 'no healthy server' },
+  unresolvedAlias: { rcode: 'SERVFAIL', code: other, text: 'alias not resolved' },
   /** Answering threw an error. */
   internal: { rcode: 'SERVFAIL', code: other, text: 'internal error' },
   otherZone: { rcode: 'REFUSED', code: notAuthoritative, text: '' },

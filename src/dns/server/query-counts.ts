@@ -2,7 +2,7 @@
 import type { Steps } from '../../base/steps.ts';
 import type { RegionReport, RegionsOf, RegionTally } from '../compiled/counters/region-tally.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
-import { unreported } from '../zones/unreported-names.ts';
+import { isPlaceholder } from '../zones/unreported-names.ts';
 import { failedQueries, followClientCounts } from './client-counts.ts';
 import { type ReaderCounts, repliesOf } from './reader-counts.ts';
 
@@ -37,7 +37,7 @@ export function openQueryCounts(writer: TableWriter, readers: readonly ReaderCou
       for (const take of ofClients) {
         yield* take((service, client, count) => {
           const name = writer.serviceOf(service);
-          if (name === unreported) return;
+          if (isPlaceholder(name)) return;
           if (client !== failedQueries) return located(name, writer.regionOf(client), count);
           reported += count;
           failed(name, count);

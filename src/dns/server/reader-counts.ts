@@ -8,7 +8,7 @@ import { controlOf, countsOf, type TableCounts, typeLabels } from '../compiled/c
 import type { TableWriter } from '../compiled/table-writer.ts';
 import { type Rcode, rcodes, types } from '../protocol/codes.ts';
 import type { DurationCount, QueryCount } from '../protocol/statistics.ts';
-import { unreported } from '../zones/unreported-names.ts';
+import { isPlaceholder } from '../zones/unreported-names.ts';
 import { type ClientCounts, createClientCounts } from './client-counts.ts';
 
 /** Upper bounds in seconds: from 1 µs for a copied reply to the delays of a stalled machine. */
@@ -210,7 +210,7 @@ export function createCounterTotals({ writer, counts }: CounterTotalsOptions): C
       if (ofCell === undefined) continue;
       for (const [service, number] of writer().serviceNumbers()) {
         const count = ofCell[number] ?? 0;
-        if (count === 0 || service === unreported) continue;
+        if (count === 0 || isPlaceholder(service)) continue;
         rows.push({ service, type, rcode, count });
         sumOf.set(`${type} ${rcode}`, (sumOf.get(`${type} ${rcode}`) ?? 0) + count);
       }

@@ -13,7 +13,7 @@ import { type AliasTargets, aliasAddressesOf } from '../../projections/configura
 import { types } from '../protocol/codes.ts';
 import { type Name, nameOf, suffixesOf } from '../protocol/names.ts';
 import { addressRecords, type ZonesWithCopies } from './host-records.ts';
-import { unreported } from './unreported-names.ts';
+import { unresolved } from './unreported-names.ts';
 import { closestZone, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
 
 const empty: ZoneNode = { rrsets: new Map(), service: undefined };
@@ -46,6 +46,6 @@ export function withAliases(base: ZoneSet, aliases: Iterable<AliasRecord>, targe
 function aliasNode({ rrsets }: ZoneNode, name: Name, { owner, source, ttlSeconds }: AliasRecord, targets: AliasTargets): ZoneNode {
   if (source.kind === 'service') return { rrsets, service: owner };
   const { addresses } = aliasAddressesOf(targets, source);
-  if (addresses.length === 0) return { rrsets, service: unreported };
+  if (addresses.length === 0) return { rrsets, service: unresolved };
   return { rrsets: new Map([...rrsets, ...addressRecords(name, { addresses, ttlSeconds })]), service: undefined };
 }

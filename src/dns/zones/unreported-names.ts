@@ -19,6 +19,9 @@ import { closestZone, cutAbove, type Zone, type ZoneNode, type ZoneSet } from '.
 
 /** The service without an answer. No zone has this name (RFC 6761), and its queries are counted as those of other names. */
 export const unreported = 'unreported.invalid';
+/** The same for an ALIAS record without addresses. */
+export const unresolved = 'unresolved.invalid';
+export const isPlaceholder = (service: string | undefined): boolean => service === unreported || service === unresolved;
 const placeholder: ZoneNode = { rrsets: new Map(), service: unreported };
 
 /** `wildcards`: the domains below which names may be missing. `isUsed`: whether the service of one has anything to answer. */
