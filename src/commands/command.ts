@@ -10,7 +10,6 @@ import type { Grant } from '../projections/intent/api-tokens.ts';
 import type { Authority } from '../projections/overrides/overrides.ts';
 import type { AgentCommand } from './agents/agent-commands.ts';
 import type { ClientCommand } from './clients/client-commands.ts';
-import type { RecordAliasLookups, ReviewAliasTargets } from './configuration/alias-targets.ts';
 import type { ApplyFile } from './configuration/applied-file.ts';
 import type { SetZone } from './configuration/zone-commands.ts';
 import type { FreezeCommand } from './freezes/freeze-commands.ts';
@@ -18,7 +17,6 @@ import type { ChangeChallenges } from './intent/challenge-commands.ts';
 import type { KeyCommand } from './keys/key-commands.ts';
 import type { PrimaryCommand } from './primaries/primary-commands.ts';
 import type { RejectionReason } from './rejection-reasons.ts';
-import type { ChangeNamedServer } from './servers/shared-names.ts';
 import type { MoveCommand } from './traffic-moves/move-commands.ts';
 
 /** Applies a configuration. The first one is applied at the start. */
@@ -103,6 +101,18 @@ export interface DeregisterServer {
   readonly force: boolean;
 }
 
+/** Changes a server with a DNS name on all overwatches. */
+export interface ChangeNamedServer {
+  readonly kind: 'changeNamedServer';
+  readonly action: 'add' | 'update' | 'remove';
+  readonly service: string;
+  readonly dnsName: string;
+  readonly port: number;
+  /** With the names of the configuration file. Those that are left out stay, or have their defaults; null removes one. */
+  readonly settings: Readonly<Record<string, unknown>>;
+  readonly force: boolean;
+}
+
 /** Changes a domain or region at run time, in addition to the configuration file. */
 export interface ChangeAtRunTime {
   readonly kind: 'changeAtRunTime';
@@ -171,6 +181,26 @@ export interface RecordDnsNames {
   /** Successful checks of the servers that the new addresses will be. Default: none. */
   readonly passed?: readonly DataOf<'validation.recorded'>[];
   readonly names: readonly { readonly name: string; readonly addresses: readonly string[]; readonly rotates?: boolean }[];
+}
+
+/** The lookups of the targets of ALIAS records, also those that failed. Each name occurs once. */
+export interface RecordAliasLookups {
+  readonly kind: 'recordAliasLookups';
+  readonly lookups: readonly AliasLookup[];
+}
+
+/** Makes the recorded targets follow the configuration. */
+interface ReviewAliasTargets {
+  readonly kind: 'reviewAliasTargets';
+}
+
+export interface AliasLookup {
+  readonly name: string;
+  /** After a failure, the last known ones. */
+  readonly addresses: readonly string[];
+  readonly rotates: boolean;
+  /** Why they may be outdated; undefined: they are not. */
+  readonly reason: string | undefined;
 }
 
 /** Restores the values before a change, as a new change. */

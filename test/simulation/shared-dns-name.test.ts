@@ -80,7 +80,7 @@ test('--prune removes a name, and a removed domain takes its names along', async
   await apply([{ dns_name: first }], '--prune --force --reason test');
   assert.deepEqual(await serversOf('ns2'), [`${b} ${first} api`]);
   await run('ns1', `domains remove ${app} --force --reason test --wait`);
-  await apply([{ address: a }]);
+  await apply([{ address: a }], '--force --reason test');
   await world.pass(10_000);
   for (const host of ['ns1', 'ns2']) assert.deepEqual(await serversOf(host), [`${a} - api`]);
   assert.deepEqual(

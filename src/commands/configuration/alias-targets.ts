@@ -12,27 +12,9 @@
 import type { DataOf, NewEventOf } from '../../events/event.ts';
 import { aliasLookupsOf } from '../../projections/configuration/alias-records.ts';
 import type { AliasTarget } from '../../projections/configuration/alias-targets.ts';
+import type { AliasLookup, RecordAliasLookups } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
 import { mayAliasPublish } from '../servers/server-networks.ts';
-
-/** Each name occurs once. */
-export interface RecordAliasLookups {
-  readonly kind: 'recordAliasLookups';
-  readonly lookups: readonly AliasLookup[];
-}
-
-export interface ReviewAliasTargets {
-  readonly kind: 'reviewAliasTargets';
-}
-
-export interface AliasLookup {
-  readonly name: string;
-  /** After a failure, the last known ones. */
-  readonly addresses: readonly string[];
-  readonly rotates: boolean;
-  /** Why they may be outdated; undefined: they are not. */
-  readonly reason: string | undefined;
-}
 
 /** The reasons by which a resolver states that the target is gone. Some providers deny a name with NODATA (RFC 9824). */
 export const missingReasons = {

@@ -18,23 +18,12 @@ import { type Settings, serverName, settingsIn, targetOfName, toJson } from '../
 import { isOfSharedName, sharedNamesOf, sharedWeight } from '../../projections/servers/dns-names.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { serverOf, serversOf } from '../../projections/servers/registry.ts';
-import type { Rejection } from '../command.ts';
+import type { ChangeNamedServer, Rejection } from '../command.ts';
 import { unknownService } from '../configuration/unknown-service.ts';
 import { type Configured, fieldsOf, isWanted, settingsOfServer, wholeSubject } from '../intent/intent-values.ts';
 import { serverNetworkProblem } from './server-networks.ts';
 import { onlyRegion, serverSettingsProblem } from './servers.ts';
 import { type ServerEvent, withAgent } from './static-servers.ts';
-
-export interface ChangeNamedServer {
-  readonly kind: 'changeNamedServer';
-  readonly action: 'add' | 'update' | 'remove';
-  readonly service: string;
-  readonly dnsName: string;
-  readonly port: number;
-  /** With the names of the configuration file. Those that are left out stay, or have their defaults; null removes one. */
-  readonly settings: Readonly<Record<string, unknown>>;
-  readonly force: boolean;
-}
 
 /** The entry is validated with its effects. */
 export function namedServerEntries(command: ChangeNamedServer, state: Configured): readonly IntentEntry[] | Rejection {

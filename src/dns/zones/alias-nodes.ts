@@ -12,7 +12,7 @@ import type { AliasRecord } from '../../projections/configuration/alias-records.
 import { type AliasTargets, aliasAddressesOf } from '../../projections/configuration/alias-targets.ts';
 import { types } from '../protocol/codes.ts';
 import { type Name, nameOf, suffixesOf } from '../protocol/names.ts';
-import { addressRecords, type ZonesWithCopies } from './host-records.ts';
+import { addressRRsets, type ZonesWithCopies } from './host-records.ts';
 import { unresolved } from './unreported-names.ts';
 import { closestZone, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
 
@@ -47,5 +47,5 @@ function aliasNode({ rrsets }: ZoneNode, name: Name, { owner, source, ttlSeconds
   if (source.kind === 'service') return { rrsets, service: owner };
   const { addresses } = aliasAddressesOf(targets, source);
   if (addresses.length === 0) return { rrsets, service: unresolved };
-  return { rrsets: new Map([...rrsets, ...addressRecords(name, { addresses, ttlSeconds })]), service: undefined };
+  return { rrsets: new Map([...rrsets, ...addressRRsets(name, { addresses, ttlSeconds })]), service: undefined };
 }

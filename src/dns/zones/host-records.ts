@@ -28,7 +28,7 @@ export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithC
     const zone = owner && closestZone(base.zones, owner);
     if (!owner || !zone || cutAbove(zone, owner) !== undefined || zone.nodes.has(owner)) continue;
     const nodes = getOrCreate(changed, zone, () => new Map());
-    nodes.set(owner, { rrsets: addressRecords(owner, host), service: undefined });
+    nodes.set(owner, { rrsets: addressRRsets(owner, host), service: undefined });
     const wildcard = zone.nodes.get(wildcardBelow(closestEncloser(zone, owner)));
     const added = suffixesOf(owner).filter((name) => name.length > zone.apex.length && !zone.nodes.has(name) && !nodes.has(name));
     for (const name of added.flatMap((each) => (wildcard === undefined ? [each] : [each, wildcardBelow(each)]))) {
@@ -44,7 +44,7 @@ export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithC
   return { zones: { ...base, zones }, copies };
 }
 
-export function addressRecords(
+export function addressRRsets(
   owner: Name,
   { addresses, ttlSeconds }: Pick<HostName, 'addresses' | 'ttlSeconds'>,
 ): ReadonlyMap<number, RRset> {

@@ -2,7 +2,9 @@
  * Keeps the addresses of the targets of ALIAS records current. It has its own lookups beside those of servers, because other addresses
  * are allowed, and because the log also records its failures: they must outlast a restart.
  */
-import { type AliasLookup, missingReasons } from '../../commands/configuration/alias-targets.ts';
+
+import type { AliasLookup } from '../../commands/command.ts';
+import { missingReasons } from '../../commands/configuration/alias-targets.ts';
 import { mayAliasPublish } from '../../commands/servers/server-networks.ts';
 import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
 import { createNameResolver } from '../../dns/resolution/name-resolver.ts';

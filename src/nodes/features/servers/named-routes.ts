@@ -8,7 +8,7 @@ import type { commandHeaders, commandQuery } from '../../../api/operations/comma
 import { addNamedServer, removeNamedServer, updateNamedServer } from '../../../api/operations/servers.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
-import type { ChangeNamedServer } from '../../../commands/servers/shared-names.ts';
+import type { ChangeNamedServer } from '../../../commands/command.ts';
 
 interface NamedRequest {
   readonly params: { readonly service: string; readonly server: Pick<ChangeNamedServer, 'dnsName' | 'port'> };
