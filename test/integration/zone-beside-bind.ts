@@ -71,20 +71,29 @@ const pairs: readonly (readonly [record: object, line: string])[] = [
   [{ name: 'other', type: 'NS', target: 'www.example.com' }, 'other NS www'],
 ];
 
-export const staticLines = pairs.map(([, line]) => line);
+/** The old zone has addresses for these, as it would for aliases of Route 53. */
+const cnames = { lb: 'a.eu-west-1.elb.amazonaws.com', web: 'ftp.example.com', portal: 'app.example.com' };
+const cnamePairs = Object.entries(cnames).map(([name, target]) => [{ name, type: 'CNAME', target }, `${name} CNAME ${target}.`] as const);
+
+export const staticLines = [...pairs, ...cnamePairs].map(([, line]) => line);
 
 /** As another provider has it: with its own SOA and nameserver, and other addresses for the load-balanced names. */
 export const oldZone = `$TTL 300
 @ SOA old hostmaster 1 3600 600 86400 60
 @ NS old.example.net.
-${staticLines.join('\n')}
+${pairs.map(([, line]) => line).join('\n')}
+lb A 127.0.3.3
+portal A 127.0.3.1
+web A 127.0.1.2
+web A 127.0.1.3
 app A 127.0.3.1
 cdn CNAME lb.example.net.
 *.apps A 127.0.3.2
 nested NS old.example.net.
 `;
 
-export async function startNode(records: readonly object[] = pairs.map(([record]) => record)) {
+export async function startNode() {
+  const records = [...pairs, ...cnamePairs].map(([record]) => record);
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-zone-'));
   const names = ['app', 'cdn', '*.apps'].map((name) => `${name}.${zone}`);
   const servers = names.flatMap((service) => ['127.0.2.1', '127.0.2.2'].map((address) => ({ service, address, port: 80 })));

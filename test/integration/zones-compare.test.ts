@@ -44,7 +44,8 @@ test('finds no difference in an equal zone, and says what it could not compare',
   assert.deepEqual([found.code, found.result, found.differences, found.ttl_differences], [0, 'matches', [], []]);
   assert.deepEqual(listed(found.expected), ['@ NS apex', '@ SOA apex', 'nested NS nested-zone', 'ns1 A nameserver']);
   const ofAddresses = ['*.apps', 'app', 'cdn'].map((name) => `${name} addresses-only`);
-  assert.deepEqual(reasons(found.not_compared), [...ofAddresses, 'nested nested-zone', 'unlisted-names']);
+  const flattened = ['lb', 'portal', 'web'].map((name) => `${name} flattened`);
+  assert.deepEqual(reasons(found.not_compared), [...ofAddresses, ...flattened, 'nested nested-zone', 'unlisted-names'].sort());
 });
 
 /** The text in the old zone, its replacement, and what must be found. */
@@ -72,6 +73,8 @@ const planted = [
   ['ns.child A 127.0.1.7', 'ns.child A 127.0.1.99', 'child NS changed'],
   ['child DS 7', 'child DS 8', 'child DS changed'],
   ['', 'app AAAA ::1', 'app AAAA missing'],
+  ['', 'lb TXT "beside an alias"', 'lb TXT changed'],
+  ['ftp CNAME Www', 'ftp A 127.0.1.2', 'ftp A changed'],
   ['', 'logged A 127.0.1.99', 'logged A missing'],
   ['', 'a#b TXT "rejected"', 'a\\035b TXT missing'],
   ['', 'ssh LOC 52 0 0 N 4 0 0 E 0m', 'ssh TYPE29 missing'],

@@ -38,6 +38,7 @@ export const leavesUnknown = {
   'both-fail': true,
   'zone-incomplete': true,
   'addresses-only': false,
+  flattened: false,
   'nested-zone': false,
   'hidden-referral': false,
   occluded: false,
@@ -63,6 +64,7 @@ export interface NameFindings {
 const messages = {
   'both-fail': 'both sides respond with an error',
   'addresses-only': 'load-balanced or an alias: both sides have addresses, and no more was checked',
+  flattened: 'a CNAME, for which the old side has addresses as an alias of Route 53 does; no more was checked',
   'nested-zone': 'another zone of these overwatches: compare it separately',
   'hidden-referral': 'an old nameserver serves the child too, so the NS records of the child were compared in place of the referral',
 } as const;
@@ -85,7 +87,7 @@ export function judgeName(
     const results: PairResult[] = [];
     for (const before of old) for (const after of current) results.push(judgePair(planned, at, before.outcomes, after.outcomes));
     if (results.every((result) => result === 'equal')) continue;
-    for (const reason of ['both-fail', 'addresses-only', 'hidden-referral'] as const)
+    for (const reason of ['both-fail', 'addresses-only', 'flattened', 'hidden-referral'] as const)
       if (results.includes(reason)) notes.set(messages[reason], reason);
     const kind = [...differenceKinds, ...expectedKinds, 'ttl' as const].find((each) => results.includes(each));
     if (kind !== undefined) found.push(differenceAt(planned, at, kind, old, current));
@@ -113,6 +115,7 @@ const isSameList = (one: readonly string[], other: readonly string[]): boolean =
  * | one has not responded                                          | nothing; the caller notes it |
  * | both have an error, or one                                     | both-fail, or response      |
  * | a changing name, for which both lead to addresses              | addresses-only              |
+ * | addresses, and a CNAME that may lead to them                   | flattened                   |
  * | the same records                                               | equal, or ttl               |
  * | the SOA or NS of the apex, a nested zone, a new nameserver     | expected                    |
  * | an empty name that the old side denies, as some providers do   | expected                    |
@@ -128,6 +131,12 @@ function judgePair(planned: PlannedName, at: number, old: readonly NameOutcome[]
   if (before.kind === 'error' || after.kind === 'error') return before.kind === after.kind ? 'both-fail' : 'response';
   const ofChanging = role === 'changing' ? judgeChanging(planned, at, old, current) : undefined;
   if (ofChanging !== undefined) return ofChanging;
+  if (
+    after.kind === 'cname' &&
+    (before.kind === 'nodata' || (before.kind === 'records' && isAddressType(type))) &&
+    isFlattened(planned, old)
+  )
+    return 'flattened';
   if (before.response === after.response && isSameList(before.records, after.records))
     return before.ttlSeconds === after.ttlSeconds ? 'equal' : 'ttl';
   if (isApex && (type === types.SOA || type === types.NS) && after.kind === 'records') return 'apex';
@@ -137,6 +146,19 @@ function judgePair(planned: PlannedName, at: number, old: readonly NameOutcome[]
     return 'hidden-referral';
   if (isPositive(before)) return isPositive(after) ? 'changed' : 'missing';
   return isDenial(after) ? 'response' : 'extra';
+}
+
+/** Whether the old side has addresses, and exactly those that the new CNAME leads to in each of their families. */
+function isFlattened({ types: asked, flattened }: PlannedName, old: readonly NameOutcome[]): boolean {
+  const families = old.filter(({ kind }, at) => kind === 'records' && isAddressType(asked[at]));
+  if (flattened === undefined || families.length === 0) return false;
+  return (
+    flattened === 'any' ||
+    families.every(({ records }) => {
+      const prefix = records[0]?.startsWith('A ') ? 'A ' : 'AAAA ';
+      return isSameList(records, [...flattened].filter((line) => line.startsWith(prefix)).sort());
+    })
+  );
 }
 
 const nameserversIn = ({ records }: NameOutcome): readonly string[] => records.filter((line) => line.startsWith('NS '));
@@ -189,8 +211,9 @@ export function groupedOutcomes(side: readonly ServerOutcomes[], at: number): re
   return [...groups.values()];
 }
 
-/** A CNAME, a referral and NXDOMAIN answer every type, and a name that one side lacks shows in each of its records already. */
+/** A CNAME, a referral and NXDOMAIN answer every type. Each record that the other side has there shows them already. */
 function withoutRepetitions(found: readonly NameDifference[]): readonly NameDifference[] {
   const distinct = found.filter(({ type }, at) => found.findIndex((other) => other.type === type) === at);
-  return distinct.length > 1 ? distinct.filter(({ type }) => type !== anyType) : distinct;
+  const ofRecords = distinct.filter(({ type }) => type !== anyType && type !== 'CNAME');
+  return ofRecords.length > 0 ? ofRecords : distinct;
 }

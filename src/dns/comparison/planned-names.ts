@@ -13,7 +13,8 @@ import { getOrCreate } from '../../base/maps.ts';
 import { typeOfMnemonic } from '../export/record-text.ts';
 import type { ServedSet } from '../export/served-sets.ts';
 import { types } from '../protocol/codes.ts';
-import { isWildcard, type Name, parentOf, suffixesOf, wildcardBelow } from '../protocol/names.ts';
+import { dnsLimits } from '../protocol/limits.ts';
+import { isWildcard, type Name, parentOf, rootName, suffixesOf, wildcardBelow } from '../protocol/names.ts';
 import { type ListedName, nameOfEscapedText } from './name-list.ts';
 
 /** `changing`: load-balanced, or an alias. `empty`: it only has names below it. */
@@ -26,6 +27,8 @@ export interface PlannedName {
   readonly types: readonly number[];
   readonly role: NameRole;
   readonly isApex: boolean;
+  /** For a CNAME that the old provider may have as an alias: the records at the end of its chain, or `any` if its addresses change. */
+  readonly flattened?: ReadonlySet<string> | 'any' | undefined;
 }
 
 export interface NamePlan {
@@ -72,8 +75,10 @@ export function planNames(zone: ComparedZone, listed: readonly ListedName[], lab
   for (const [name, own] of wanted) {
     const cut = cutAbove(name);
     if (cut === undefined) {
-      const role = roles.get(name) ?? roleByWildcard(roles, name);
-      names.push({ name, asked: askedFor(name, label), types: typesFor(name, role, own), role, isApex: name === apex });
+      const owner = matchingOwner(roles, name);
+      const role = owner === name || roles.get(owner) === 'changing' ? (roles.get(owner) ?? 'static') : 'static';
+      const flattened = flattenedAddresses(owner, setsOf, roles);
+      names.push({ name, asked: askedFor(name, label), types: typesFor(name, role, own), role, isApex: name === apex, flattened });
     } else if (roles.get(cut) === 'delegation' && isOccluded(setsOf.get(name), setsOf.get(cut))) occluded.push(name);
   }
   return { names, occluded };
@@ -105,9 +110,30 @@ function roleOf(sets: readonly ServedSet[], isApex: boolean, isNameserver: boole
 }
 
 /** A name that does not exist has the records of the wildcard below its closest encloser (RFC 4592 section 3.3.1). */
-function roleByWildcard(roles: ReadonlyMap<Name, NameRole>, name: Name): NameRole {
+function matchingOwner(roles: ReadonlyMap<Name, NameRole>, name: Name): Name {
   const encloser = suffixesOf(name).find((suffix) => roles.has(suffix));
-  return encloser !== undefined && roles.get(wildcardBelow(encloser)) === 'changing' ? 'changing' : 'static';
+  return encloser === undefined || encloser === name ? name : wildcardBelow(encloser);
+}
+
+/** An alias of Route 53 leads to a name in its own zone, or to a service of AWS. */
+const awsHost =
+  /\.(amazonaws\.com(\.cn)?|cloudfront\.(net|cn)|elasticbeanstalk\.com|awsglobalaccelerator\.com|awsapprunner\.com|on\.aws)\.$/;
+
+function flattenedAddresses(
+  start: Name,
+  setsOf: ReadonlyMap<Name, readonly ServedSet[]>,
+  roles: ReadonlyMap<Name, NameRole>,
+): PlannedName['flattened'] {
+  for (let owner = start, steps = 0; steps <= dnsLimits.aliasesMax; steps += 1) {
+    const sets = setsOf.get(owner) ?? [];
+    const target = sets.find(({ type }) => type === 'CNAME')?.data[0];
+    if (steps > 0 && roles.get(owner) === 'changing') return 'any';
+    if (target === undefined)
+      return steps === 0 ? undefined : new Set(sets.flatMap(({ type, data }) => data.map((text) => `${type} ${text}`)));
+    if (awsHost.test(target)) return 'any';
+    owner = matchingOwner(roles, nameOfEscapedText(target) ?? rootName);
+  }
+  return undefined;
 }
 
 function askedFor(name: Name, label: string): Name {
