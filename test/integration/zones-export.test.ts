@@ -72,3 +72,19 @@ test('restores a moment with config export --at and apply, also one before the f
   assert.deepEqual([tooEarly.code, tooEarly.stdout], [1, '']);
   assert.match(tooEarly.stderr, /had no configuration/);
 });
+
+test('exports an ALIAS with its present addresses and a comment', { skip }, async () => {
+  for (const [name, target] of [
+    ['nomail', 'www'],
+    ['front', 'cdn'],
+  ]) {
+    const { code, stderr } = await own.run('records', 'set', `${name}.${zone}`, 'ALIAS', `${target}.${zone}`, '--ttl', '30');
+    assert.equal(code, 0, stderr);
+  }
+  const { stdout } = await own.run('zones', 'export', zone);
+  assert.deepEqual(stdout.match(/^; \S+ is an ALIAS of \S+: these are its present addresses/gm)?.length, 2);
+  assert.match(stdout, /^; nomail\.example\.com\. is an ALIAS of www\.example\.com\.: .*\nnomail/m);
+  const records = recordsOf(stdout).flatMap((line) => /^(front|nomail)\.\S+ \d+ IN (.*)/.exec(line)?.slice(1).join(' ') ?? []);
+  const ofNomail = ['A 127.0.1.2', 'A 127.0.1.3', 'AAAA ::1', 'MX 0 .'].map((data) => `nomail ${data}`);
+  assert.deepEqual(records.sort(), ['front A 127.0.2.1', 'front A 127.0.2.2', ...ofNomail]);
+});
