@@ -221,12 +221,20 @@ await step('the records that the check shows', async () => {
   named.kill('SIGHUP');
   await untilLoaded(2);
   // The DS record of a zone that moves here follows its NS records, because the former provider does not serve the key.
-  const [{ findings: later }] = (await ns1.json('zones', 'check', zoneOf('moved'))).zones;
+  const [{ findings: later, move }] = (await ns1.json('zones', 'check', zoneOf('moved'))).zones;
   assert.deepEqual(
-    later.map(({ kind }: Found) => kind),
-    ['ds-missing'],
+    later.map(({ kind, add }: Found) => [kind, add]),
+    [['ds-missing', []]],
   );
-  for (const server of ['primary', 'secondary'] as const) writeParent(server, [...withDs, ...later[0].add]);
+  assert.deepEqual([move.next_step.kind, move.next_step.due], ['add-ds', false]);
+  assert.match(
+    await ns1.expect(4, 'zones', 'check', zoneOf('moved')),
+    /is moving here.*wait until 20\d\d-.*add +moved\.world\. 3600 IN DS/s,
+  );
+  const back = await ns1.expect(4, 'zones', 'check', zoneOf('moved'), '--to', `provider.${parent}`);
+  assert.match(back, /moving to another provider.*add +moved\.world\. 3600 IN NS provider\.world\./s);
+  // No resolver of this test validates, so it skips the wait.
+  for (const server of ['primary', 'secondary'] as const) writeParent(server, [...withDs, ...move.next_step.add]);
   named.kill('SIGHUP');
   await untilLoaded(3);
   await ns1.expect(0, 'zones', 'check');

@@ -459,6 +459,12 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'example.com: the delegation has a nameserver that does not respond: cannot ask ns2',
     row: 'The delegation of example.com has a nameserver that does not respond',
   },
+  'zone-moving': {
+    facts: { delegations: [{ zone: 'example.com', status: 'moving', messages: ['resolvers ask ns1'], since: 0 }] },
+    severity: 'notice',
+    line: 'example.com: the delegation is moving: resolvers ask ns1',
+    row: 'The delegation of example.com is moving',
+  },
   'zone-not-delegated': {
     facts: { delegations: [{ zone: 'example.com', status: 'not-delegated', messages: ['com has no NS records'], since: 0 }] },
     severity: 'notice',

@@ -1,9 +1,9 @@
 /** The zones of an overwatch, their delegation, and the origin of an answer that a resolver gave. */
 
 import { z } from 'zod';
-import { exact } from '../../base/compatibility/response-marks.ts';
+import { exact, later } from '../../base/compatibility/response-marks.ts';
 import { domainName, isoTime } from '../../base/values/scalars.ts';
-import { checkResults, findingKinds, origins } from '../../dns/delegation/findings.ts';
+import { checkResults, findingKinds, origins, stepKinds } from '../../dns/delegation/findings.ts';
 import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';
 import { operation } from './operation.ts';
 
@@ -67,34 +67,84 @@ export const removeZone = operation({
   responses: { 200: changed.extend({ warnings: z.array(z.string()).describe('Consequences for its delegation.') }) },
 });
 
+const move = z.strictObject({
+  direction: z.enum(['in', 'out']),
+  resolvers: z.string().describe('What resolvers get now.'),
+  may_be_leaving: z.boolean().describe('Whether the zone may be moving out instead, for which the check needs a destination.'),
+  next_step: z.strictObject({
+    kind: z.enum(stepKinds),
+    text: z.string().describe('What to do, and where.'),
+    safe_at: isoTime.describe('Before this time, the step can make lookups fail.'),
+    due: z.boolean().describe('Whether that time has come.'),
+    commands: z.array(z.string()).describe('To run before any record is changed.'),
+    add: z.array(z.string()).describe('Records to enter there.'),
+    remove: z.array(z.string()).describe('Records to delete there.'),
+  }),
+});
+
+const checked = z.strictObject({
+  zone: z.string(),
+  result,
+  parent: z.string().nullable().describe('Name of the parent zone; null: not found.'),
+  parent_servers: z.array(z.string()).describe('Addresses of the parent that responded.'),
+  nameservers: nameservers.describe('As this node serves them.'),
+  findings: z
+    .array(
+      z.strictObject({
+        kind: z.enum(findingKinds),
+        severity: exact(z.enum(['critical', 'warning', 'unknown', 'notice'])).describe('The first two are differences.'),
+        message: z.string(),
+        remedy: z.string().describe('What to do, and where.'),
+        add: z.array(z.string()).describe('Records to enter there.'),
+        remove: z.array(z.string()).describe('Records to delete there.'),
+      }),
+    )
+    .describe('The worst first.'),
+  move: later(move.nullable()).describe('null: the zone is not moving.'),
+  checked_at: isoTime,
+});
+
 export const checkDelegation = operation({
   method: 'GET',
   path: '/zones/:zone/delegation',
   summary: 'Compare the delegation of a zone with its nameservers',
   access: 'viewer',
   params: z.strictObject({ zone: domainName }),
-  responses: {
-    200: z.strictObject({
-      zone: z.string(),
-      result,
-      parent: z.string().nullable().describe('Name of the parent zone; null: not found.'),
-      parent_servers: z.array(z.string()).describe('Addresses of the parent that responded.'),
-      nameservers: nameservers.describe('As this node serves them.'),
-      findings: z
-        .array(
-          z.strictObject({
-            kind: z.enum(findingKinds),
-            severity: exact(z.enum(['critical', 'warning', 'unknown', 'notice'])).describe('The first two are differences.'),
-            message: z.string(),
-            remedy: z.string().describe('What to do, and where.'),
-            add: z.array(z.string()).describe('Records to enter there.'),
-            remove: z.array(z.string()).describe('Records to delete there.'),
-          }),
-        )
-        .describe('The worst first.'),
-      checked_at: isoTime,
-    }),
-  },
+  responses: { 200: checked },
+});
+
+const destination = z.strictObject({
+  nameservers: z.array(z.strictObject({ name: z.string().max(255), addresses: z.array(z.union([z.ipv4(), z.ipv6()])).max(64) })).max(32),
+  keys: z
+    .array(
+      z.strictObject({
+        flags: z.int().min(0).max(65_535),
+        algorithm: z.int().min(0).max(255),
+        key_tag: z.int().min(0).max(65_535),
+        public_key: z.base64().max(2_000),
+        signs_keys: z.boolean().describe('Whether the DNSKEY records have a valid signature of this key.'),
+        everywhere: z.boolean().describe('Whether all nameservers publish it.'),
+      }),
+    )
+    .max(64),
+  key_ttl_seconds: z.int().min(0),
+  problem: z.string().max(1_000).nullable().describe('Why the nameservers cannot take the zone yet.'),
+});
+
+export const checkMove = operation({
+  method: 'POST',
+  path: '/zones/:zone/move-check',
+  summary: 'Check a delegation, and select the next step of a given move',
+  access: 'viewer',
+  params: z.strictObject({ zone: domainName }),
+  body: z.strictObject({
+    unsigned: z.boolean().default(false).describe('Whether the zone moves without a DS record.'),
+    destination: destination
+      .refine(({ nameservers, problem }) => nameservers.length > 0 || problem !== null, 'needs a nameserver or a problem')
+      .optional()
+      .describe('What the nameservers serve to which the zone leaves. The node sends no query to them. Default: the zone moves here.'),
+  }),
+  responses: { 200: checked },
 });
 
 export const listZoneRecords = operation({

@@ -1,7 +1,9 @@
 /**
  * Checks delegations on request and, with `overwatch.delegation.check_interval`, repeatedly: one zone after the other. A file keeps the
  * names of the zones that were ever delegated here, so that a lost delegation differs from one that is still to come, also after a restart.
+ * Each check also adds to the sightings from which a move takes its waits.
  */
+import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -13,22 +15,28 @@ import { replaceInBackground } from '../../platform/synced-files.ts';
 import type { DelegationFacts } from '../../projections/problems/facts.ts';
 import type { State } from '../../projections/state.ts';
 import type { ConfiguredParents } from '../dnssec/keys/parent-check.ts';
-import { compareDelegation, pointsHere } from './compare.ts';
-import { type Finding, findingSeverities, isDifference } from './findings.ts';
+import { pointsHere } from './compare.ts';
+import { type Finding, findingSeverities, followNextStep, isDifference } from './findings.ts';
+import type { MoveOptions, Situation } from './handover.ts';
 import { delegationLimits } from './limits.ts';
+import { type Judgement, judgeZone } from './move.ts';
 import { type Observation, type ObserveOptions, observe, withQueries } from './observe.ts';
-import { mayHaveParent, type OwnZone, ownZoneReader } from './own-zones.ts';
+import { mayHaveParent, type Nameserver, type OwnZone, ownZoneReader, type ZoneContents, zoneContentsOf } from './own-zones.ts';
+import { sidesOf } from './sides.ts';
+import { sightingsAfter } from './sightings.ts';
+import { openSightingsFile } from './sightings-file.ts';
 
-export interface DelegationCheck {
+export interface DelegationCheck extends Judgement {
   readonly zone: OwnZone;
   readonly at: number;
   readonly observation: Observation;
-  readonly findings: readonly Finding[];
+  /** Undefined: nothing was asked. */
+  readonly situation: Situation | undefined;
 }
 
 export interface DelegationChecker {
   /** `zone`: a served one. Concurrent requests share one check. */
-  check(zone: string): Promise<DelegationCheck>;
+  check(zone: string, move?: MoveOptions): Promise<DelegationCheck>;
   lastCheck(zone: string): Pick<DelegationCheck, 'at' | 'findings'> | undefined;
   isRepeated(zone: OwnZone): boolean;
   /** Of the zones whose check is repeated. */
@@ -42,19 +50,24 @@ export interface CheckerOptions {
   readonly state: State;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
-  /** Of the file with the delegated zones. */
+  /** Of the file with the delegated zones. That of the sightings is in the same folder. */
   readonly path: string;
   /** Whether the node has the nameservers and keys of its peers. Without them, its advice would break the delegation. */
   readonly isConfirmed: () => boolean;
   /** Default: real queries. */
-  readonly observeZone?: (zone: OwnZone, options: ObserveOptions) => Promise<Observation>;
+  readonly observeZone?: (zone: OwnZone, options: ObserveOptions, former: readonly Nameserver[]) => Promise<Observation>;
 }
 
 interface LastCheck extends Pick<DelegationCheck, 'at' | 'findings'> {
   readonly facts: DelegationFacts | undefined;
 }
 
-const notObserved: Observation = { parent: { zone: undefined, views: [], failures: [] }, lookups: new Map(), served: new Map() };
+const notObserved: Observation = {
+  parent: { zone: undefined, views: [], failures: [], lame: [] },
+  lookups: new Map(),
+  aliases: new Map(),
+  served: new Map(),
+};
 const unconfirmed: Finding = {
   kind: 'data-unconfirmed',
   message: 'this node waits for the data of a peer, so it may lack nameservers and keys',
@@ -62,8 +75,9 @@ const unconfirmed: Finding = {
 };
 
 export async function openDelegationChecker(host: Host, options: CheckerOptions): Promise<DelegationChecker> {
-  const { state, clock, logger, observeZone = (zone, options) => observe(host, zone, options) } = options;
+  const { state, clock, logger, observeZone = (zone, options, former) => observe(host, zone, options, former) } = options;
   const delegated = await openDelegatedZones(host.files, options);
+  const seen = await openSightingsFile(host.files, join(dirname(options.path), 'moving-zones.json'), logger);
   const lastChecks = new Map<string, LastCheck>();
   const running = new Map<string, Promise<DelegationCheck>>();
   const stopping = new AbortController();
@@ -73,11 +87,19 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
   const isRepeated = (zone: OwnZone): boolean => interval() !== undefined && mayHaveParent(zone, parents());
 
   async function compare(zone: OwnZone): Promise<DelegationCheck> {
-    if (!options.isConfirmed()) return { zone, at: clock.now(), observation: notObserved, findings: [unconfirmed] };
+    if (!options.isConfirmed())
+      return { zone, at: clock.now(), observation: notObserved, findings: [unconfirmed], move: undefined, situation: undefined };
+    const last = seen.zones.get(zone.name);
     const observation = await withQueries(host, parents(), delegationLimits.checkMs, stopping.signal, (queries) =>
-      observeZone(zone, queries),
+      observeZone(zone, queries, last?.former ?? []),
     );
-    return { zone, at: clock.now(), observation, findings: compareDelegation(zone, observation) };
+    const at = clock.now();
+    const contents = (): ZoneContents => zoneContentsOf(state, zone.name);
+    const sides = sidesOf(zone, observation, last?.former ?? []);
+    const sightings = sightingsAfter(last, observation, sides, at, () => contents().ttlSeconds);
+    if (!stopping.signal.aborted) seen.set(zone.name, sightings);
+    const situation = { zone, at, observation, sides, sightings, contents };
+    return { zone, at, observation, situation, ...judgeZone(situation) };
   }
 
   async function checkNow(zone: OwnZone): Promise<DelegationCheck> {
@@ -100,6 +122,7 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
   async function checkAll(): Promise<void> {
     for (const name of lastChecks.keys()) if (!isServed(name)) lastChecks.delete(name);
     for (const name of delegated.names) if (!isServed(name)) await delegated.set(name, false);
+    for (const name of seen.zones.keys()) if (!isServed(name)) seen.set(name, undefined);
     let count = 0;
     for (const name of state.configuration?.zones ?? []) {
       if (stopping.signal.aborted || interval() === undefined) return;
@@ -134,7 +157,11 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
   }
 
   return {
-    check: (name) => check(ownZoneReader(host.network, state)(name)),
+    async check(name, move) {
+      const result = await check(ownZoneReader(host.network, state)(name));
+      await seen.written();
+      return move === undefined || result.situation === undefined ? result : { ...result, ...judgeZone(result.situation, move) };
+    },
     lastCheck: (name) => lastChecks.get(name),
     isRepeated,
     facts: currentFacts,
@@ -150,27 +177,33 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
  *     the parent          ever delegated here   findings                    status
  *     does not respond    any                   any                         as before if that was a difference; else as below
  *     responds            no                    any                         not-delegated
+ *     responds            any                   those of a planned move     moving, unless a nameserver is silent
  *     any                 yes                   a difference                broken if it is critical or nothing points here; else differs
  *     any                 yes                   a nameserver is silent      nameserver-silent
  *     any                 any                   another unknown one         unchecked
  *     responds            yes                   none, or notices            -
  */
 function factsOf(check: DelegationCheck, wasDelegated: boolean, before: DelegationFacts | undefined): DelegationFacts | undefined {
-  const { zone, at, observation, findings } = check;
+  const { zone, at, observation, findings, move } = check;
   const isHere = pointsHere(zone, observation);
   if (isHere === undefined && (before?.status === 'broken' || before?.status === 'differs')) return before;
-  const facts = (status: DelegationFacts['status'], shown: readonly Finding[]): DelegationFacts => {
+  const facts = (status: DelegationFacts['status'], shown: readonly Pick<Finding, 'message'>[]): DelegationFacts => {
     const since = before?.status === status ? before.since : at;
     return { zone: zone.name, status, messages: shown.map(({ message }) => message), since };
   };
   const differences = findings.filter(isDifference);
-  if (isHere === false && !wasDelegated) return facts('not-delegated', differences);
-  if (wasDelegated && differences.length > 0) {
+  const ofMove = move === undefined ? [] : [{ message: move.resolvers }];
+  if (isHere === false && !wasDelegated) return facts('not-delegated', move === undefined ? differences : ofMove);
+  const isPlanned =
+    move?.isPlanned === true &&
+    differences.every(({ kind, remedy }) => remedy === followNextStep && findingSeverities[kind] !== 'critical');
+  if (wasDelegated && differences.length > 0 && !isPlanned) {
     const isBroken = isHere === false || differences.some(({ kind }) => findingSeverities[kind] === 'critical');
     return facts(isBroken ? 'broken' : 'differs', differences);
   }
   const silent = findings.filter(({ kind }) => kind === 'nameserver-unreachable');
   if (isHere && silent.length > 0) return facts('nameserver-silent', silent);
+  if (isPlanned && !(move.isDue && move.step.kind === 'stop-old-nameservers')) return facts('moving', ofMove);
   const unknown = findings.filter(({ kind }) => findingSeverities[kind] === 'unknown');
   return unknown.length > 0 ? facts('unchecked', unknown) : undefined;
 }

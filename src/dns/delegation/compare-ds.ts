@@ -20,7 +20,7 @@ import { signingPlanOf, type ZoneKey } from '../../projections/keys/key-rotation
 import { firstOf } from '../../projections/problems/words.ts';
 import { type DsAnswer, type DsRecord, isSameDs } from '../dnssec/keys/ds-query.ts';
 import { dsData, dsRecordOf, dsText, isKnownDigest } from '../dnssec/keys/key-records.ts';
-import type { Finding } from './findings.ts';
+import { type Finding, followNextStep } from './findings.ts';
 import type { OwnZone } from './own-zones.ts';
 import { inParent, parentUnknown } from './record-texts.ts';
 
@@ -32,12 +32,7 @@ export function signedElsewhere(zone: OwnZone, ds: DsAnswer, parent: string, nam
   const records = 'failure' in ds ? [] : countedRecords(ds.records);
   if (records.length === 0 || (zone.isSigned && zone.keys.some((key) => records.some((record) => isOfKey(record, key))))) return undefined;
   const message = `${parent} delegates to ${firstOf(nameservers)}, and has a DS record that matches no key here, so it cannot delegate here yet`;
-  const first = `to move the zone here, first delete its DS records in ${parent}, which leaves it unsigned, and wait for their TTL`;
-  return {
-    kind: 'signed-elsewhere',
-    message,
-    remedy: `${first}. Only then change the NS records, and after their TTL add the new DS record`,
-  };
+  return { kind: 'signed-elsewhere', message, remedy: followNextStep };
 }
 
 /** `others`: the nameservers in the delegation that have no key of this node. */
@@ -84,7 +79,8 @@ function compareRecords(zone: OwnZone, ds: DsAnswer, parent: string): readonly F
     const isAwaited = wanted.stage === 'announced' && hasRecord(plan.signsData);
     const effect = counted.length === 0 ? ', so resolvers do not validate the zone' : '';
     const message = `${parent} has no DS record of key ${wanted.keyTag}${isAwaited ? ', for which the rotation waits' : effect}`;
-    findings.push({ kind: isAwaited ? 'ds-awaited' : 'ds-missing', message, remedy, add: [dsText(wanted)] });
+    const when = counted.length === 0 ? '. If other nameservers served the zone until recently, wait for their TTLs first' : '';
+    findings.push({ kind: isAwaited ? 'ds-awaited' : 'ds-missing', message, remedy: `${remedy}${when}`, add: [dsText(wanted)] });
   }
   if (others.length > 0) {
     const message = `${parent} has a DS record that matches no key of the zone (key tag ${tags})`;
@@ -93,12 +89,12 @@ function compareRecords(zone: OwnZone, ds: DsAnswer, parent: string): readonly F
   return findings;
 }
 
-function countedRecords(records: readonly DsRecord[]): readonly DsRecord[] {
+export function countedRecords(records: readonly DsRecord[]): readonly DsRecord[] {
   const known = records.filter(({ digestType }) => isKnownDigest(digestType));
   const strong = known.filter(({ digestType }) => digestType !== sha1);
   return strong.length > 0 ? strong : known;
 }
 
-function isOfKey(record: DsRecord, key: ZoneKey): boolean {
+export function isOfKey(record: DsRecord, key: Parameters<typeof dsRecordOf>[0]): boolean {
   return isKnownDigest(record.digestType) && isSameDs(record, dsRecordOf(key, record.digestType));
 }

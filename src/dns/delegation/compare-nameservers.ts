@@ -4,6 +4,7 @@
  *
  *     the name of a nameserver                                  finding
  *     has no known address, or the resolver fails               address-unknown
+ *     is an alias                                               nameserver-alias; only-aliases if all are
  *     is outside the zone, and has no or other addresses        nameserver-address-differs
  *
  *     one of its addresses                                      finding
@@ -21,17 +22,32 @@ import { foundAddresses, type Observation, type Served } from './observe.ts';
 import { addressesIn, type Nameserver, type OwnZone } from './own-zones.ts';
 import { addressRecords } from './record-texts.ts';
 
-export function compareNameservers(zone: OwnZone, { lookups, served }: Observation): readonly Finding[] {
+export function compareNameservers(zone: OwnZone, { lookups, aliases, served }: Observation): readonly Finding[] {
   const notAsked = { failure: 'not asked, because the zone has too many addresses' };
   return zone.nameservers.flatMap((nameserver) => {
     const addresses = [...new Set([...nameserver.addresses, ...foundAddresses(lookups, nameserver.name)])];
     const responses = addresses.map((address) => ({ address, ...(served.get(address) ?? { udp: notAsked, tcp: notAsked }) }));
     const isSilent = responses.every(({ udp, tcp }) => 'failure' in udp && 'failure' in tcp);
     return [
+      ...compareAlias(zone, nameserver.name, aliases),
       ...compareName(zone, nameserver, lookups),
       ...responses.flatMap(({ address, udp, tcp }) => compareAddress(zone, `${nameserver.name} (${address})`, udp, tcp, isSilent)),
     ];
   });
+}
+
+/** RFC 2181 section 10.3. */
+function compareAlias(zone: OwnZone, name: string, aliases: Observation['aliases']): readonly Finding[] {
+  const target = aliases.get(name);
+  if (target === undefined) return [];
+  const areAll = zone.nameservers.every((nameserver) => aliases.has(nameserver.name));
+  return [
+    {
+      kind: areAll ? 'only-aliases' : 'nameserver-alias',
+      message: `${name} is an alias of ${target}, so resolvers such as BIND ${areAll ? 'find no nameserver for the zone' : 'do not ask it'}`,
+      remedy: `replace the CNAME record of ${name} by its addresses, or use ${target} as the name of the nameserver`,
+    },
+  ];
 }
 
 function compareName(zone: OwnZone, { name, addresses }: Nameserver, lookups: Observation['lookups']): readonly Finding[] {
@@ -80,7 +96,7 @@ function compareAddress(zone: OwnZone, server: string, udp: Served, tcp: Served,
     findings.push({ kind: 'nameserver-other-records', message: `${server} serves other nameservers: ${firstOf(listed)}`, remedy });
   }
   const key = zone.isSigned ? activeKeyOf(zone.keys) : undefined;
-  if (key !== undefined && answers.some(({ keys }) => !keys.includes(key.publicKey))) {
+  if (key !== undefined && answers.some(({ keys }) => !keys.some(({ publicKey }) => publicKey === key.publicKey))) {
     const remedy = 'make the overwatches peers, so that they share one key; see "opengslb dnssec status" on each';
     findings.push({
       kind: 'nameserver-other-key',

@@ -4,12 +4,13 @@
  *
  *     the parent, or one of its nameservers                             finding
  *     is not found, or has no address that responds                     parent-unknown
+ *     is lame, while another one responds                               parent-server-lame
  *     has no NS records for the zone                                    not-delegated, and no other
  *     answers for the zone itself, and is no zone of this node          parent-serves-zone, and no other
  *     delegates only to others, and has DS records, none of a key here  signed-elsewhere, and no other
  *     lacks a nameserver                                                ns-missing
  *     has one that the zone does not have                               ns-extra
- *     has an address of a nameserver in the zone that this has not      glue-wrong
+ *     has an address of a nameserver that this has not                  glue-wrong
  *     lacks an address of a nameserver in the zone                      glue-missing
  */
 
@@ -22,10 +23,11 @@ import { type Finding, findingKinds } from './findings.ts';
 import { foundAddresses, type Observation, type ObservedDelegation, type ParentView } from './observe.ts';
 import { addressesIn, type Nameserver, type OwnZone } from './own-zones.ts';
 import { addressRecords, delegationRecords, inParent, nsRecord, parentUnknown } from './record-texts.ts';
+import { isOwnKey, ownAddresses } from './sides.ts';
 
 /** The worst first. */
 export function compareDelegation(zone: OwnZone, observation: Observation): readonly Finding[] {
-  const { views, failures } = observation.parent;
+  const { views, failures, lame } = observation.parent;
   const found = new Map<string, { readonly finding: Finding; readonly from: string[] }>();
   for (const view of views) {
     for (const finding of compareView(zone, view, observation)) {
@@ -35,8 +37,17 @@ export function compareDelegation(zone: OwnZone, observation: Observation): read
   const ofParent = Array.from(found.values(), ({ finding, from }) =>
     from.length === views.length ? finding : { ...finding, message: `${finding.message} (only at ${firstOf(from)})` },
   );
-  const findings = [...failures.map(parentUnknown), ...ofParent, ...compareNameservers(zone, observation)];
-  return findings.sort((a, b) => findingKinds.indexOf(a.kind) - findingKinds.indexOf(b.kind));
+  const findings = [...failures.map(parentUnknown), ...lame.map(lameParent), ...ofParent, ...compareNameservers(zone, observation)];
+  return sortedFindings(findings);
+}
+
+export function sortedFindings(findings: readonly Finding[]): readonly Finding[] {
+  return findings.toSorted((a, b) => findingKinds.indexOf(a.kind) - findingKinds.indexOf(b.kind));
+}
+
+function lameParent(why: string): Finding {
+  const message = `resolvers skip a nameserver of the parent: ${why}`;
+  return { kind: 'parent-server-lame', message, remedy: 'tell the operator of the parent; a key rotation waits for that nameserver' };
 }
 
 /**
@@ -70,11 +81,13 @@ function compareView(zone: OwnZone, view: ParentView, observation: Observation):
     return [{ kind: 'parent-serves-zone', message, remedy, add: delegationRecords(zone, zone.nameservers) }];
   }
   const isHere = pointsHere(zone, { ...observation, parent: { ...observation.parent, views: [view] } });
-  const others = view.nameservers.filter((nameserver) => !isHere || lacksAllKeys(zone, nameserver, observation)).map(({ name }) => name);
+  const others = view.nameservers
+    .filter((nameserver) => !isHere || signsWithoutOwnKey(zone, nameserver, observation))
+    .map(({ name }) => name);
   const elsewhere = isHere ? undefined : signedElsewhere(zone, view.ds, parent, others);
   if (elsewhere !== undefined) return [elsewhere];
   return [
-    ...zone.nameservers.flatMap((nameserver) => compareNameserver(zone, nameserver, view, parent)),
+    ...zone.nameservers.flatMap((nameserver) => compareNameserver(zone, nameserver, view, observation)),
     ...view.nameservers
       .filter(({ name }) => !zone.nameservers.some((own) => own.name === name))
       .map((nameserver) => extraNameserver(zone, nameserver, observation, parent)),
@@ -82,19 +95,21 @@ function compareView(zone: OwnZone, view: ParentView, observation: Observation):
   ];
 }
 
-function lacksAllKeys(zone: OwnZone, { name, addresses }: Nameserver, { lookups, served }: Observation): boolean {
+function signsWithoutOwnKey(zone: OwnZone, { name, addresses }: Nameserver, { lookups, served }: Observation): boolean {
   return [...addresses, ...foundAddresses(lookups, name)].some((address) => {
     const response = served.get(address)?.udp;
-    return response !== undefined && 'keys' in response && !zone.keys.some(({ publicKey }) => response.keys.includes(publicKey));
+    return response !== undefined && 'keys' in response && !response.keys.some((key) => key.signsKeys && isOwnKey(zone, key));
   });
 }
 
-function compareNameserver(zone: OwnZone, own: Nameserver, view: ParentView, parent: string): readonly Finding[] {
-  const { name, addresses } = own;
+function compareNameserver(zone: OwnZone, own: Nameserver, view: ParentView, observation: Observation): readonly Finding[] {
+  const { zone: parent = '' } = observation.parent;
+  const { name } = own;
+  const addresses = ownAddresses(own, observation.lookups);
   const remedy = inParent(parent);
   if (!view.nameservers.some((delegated) => delegated.name === name))
     return [{ kind: 'ns-missing', message: `${parent} does not delegate to ${name}`, remedy, add: delegationRecords(zone, [own]) }];
-  if (!isInZone(name, zone.name) || addresses.length === 0) return [];
+  if (addresses.length === 0) return [];
   const glue = addressesIn(view.nameservers, name);
   const wrong = glue.filter((address) => !addresses.includes(address));
   const missing = addresses.filter((address) => !glue.includes(address));
@@ -103,7 +118,8 @@ function compareNameserver(zone: OwnZone, own: Nameserver, view: ParentView, par
     const message = `${parent} has the address ${firstOf(wrong)} for ${name}, which is at ${firstOf(addresses)}`;
     return [{ kind: 'glue-wrong', message, remedy, add, remove: addressRecords(name, wrong) }];
   }
-  if (missing.length === 0) return [];
+  // Resolvers follow the glue of a name outside the zone too, but need none (RFC 9471 section 2.2).
+  if (missing.length === 0 || !isInZone(name, zone.name)) return [];
   return [{ kind: 'glue-missing', message: `${parent} lacks the address ${firstOf(missing)} of ${name}`, remedy, add }];
 }
 

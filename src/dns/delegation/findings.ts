@@ -9,8 +9,12 @@ export const findingSeverities = {
   'parent-serves-zone': 'critical',
   'ds-mismatch': 'critical',
   'ds-without-signatures': 'critical',
+  'broken-elsewhere': 'critical',
+  'only-aliases': 'critical',
   'signed-elsewhere': 'warning',
+  'former-nameserver-lame': 'warning',
   'nameserver-lame': 'warning',
+  'nameserver-alias': 'warning',
   'nameserver-other-key': 'warning',
   'nameserver-other-records': 'warning',
   'nameserver-without-udp': 'warning',
@@ -30,6 +34,7 @@ export const findingSeverities = {
   'key-unknown': 'unknown',
   'ds-awaited': 'notice',
   'parent-unsigned': 'notice',
+  'parent-server-lame': 'notice',
 } as const;
 
 export type FindingKind = keyof typeof findingSeverities;
@@ -45,6 +50,24 @@ export interface Finding {
   readonly add?: readonly string[];
   readonly remove?: readonly string[];
 }
+
+/** The remedy of a finding that a move corrects in its own order. */
+export const followNextStep = 'follow the next step of the move';
+
+/** The rows of the table in `next-step.ts`. */
+export const stepKinds = [
+  'check-again',
+  'prepare',
+  'publish-key-there',
+  'publish-key-here',
+  'add-ds',
+  'remove-ds',
+  'change-ns',
+  'remove-old-ds',
+  'remove-old-key',
+  'stop-old-nameservers',
+] as const;
+export type StepKind = (typeof stepKinds)[number];
 
 export const checkResults = ['matches', 'differs', 'unknown'] as const;
 export type CheckResult = (typeof checkResults)[number];

@@ -7,6 +7,16 @@ export const delegationLimits = {
   checkMs: 25_000,
   /** A new problem is checked again after this time, and then after its age, so that a short fault raises no alert. */
   recheckMsMin: 60_000,
+  /** Keys of one nameserver that are read, and signatures over them that are verified. */
+  keysMax: 32,
+  signaturesMax: 8,
+  /** The TTLs that a move assumes where it has seen none: those of DS and NS records in `com`. */
+  unseenDsTtlSeconds: 86_400,
+  unseenNsTtlSeconds: 172_800,
+  /** Added to each wait of a move, because resolvers round TTLs. */
+  marginMs: 2_000,
+  /** How long after the last wait of a move the former nameservers are still asked, if they go on serving the zone. */
+  formerMs: 7 * 86_400_000,
   /** Zones of a round after which the event loop has a turn. */
   zonesPerTurn: 20,
   /** Time for asking the parents before a reload, whose client waits 10 s by default. */

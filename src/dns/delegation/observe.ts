@@ -7,6 +7,7 @@ import { isInZone } from '../../projections/configuration/configuration.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type DsSet, queryDs } from '../dnssec/keys/ds-query.ts';
 import {
+  aliasTargetOf,
   type ConfiguredParents,
   dnsPort,
   findParent,
@@ -17,6 +18,7 @@ import {
 import { type DnsResponse, type QueryResult, queryServer, type ServerAddress } from '../resolution/query-server.ts';
 import { delegationLimits } from './limits.ts';
 import type { Nameserver, OwnZone } from './own-zones.ts';
+import { type ServedKey, servedKeysIn } from './served-keys.ts';
 
 export interface Failure {
   readonly failure: string;
@@ -31,8 +33,13 @@ export interface ParentView {
   readonly servesZone: boolean;
   /** The target of a CNAME in place of the delegation. */
   readonly alias?: string | undefined;
+  /** The longest TTL of the NS records and their glue. */
+  readonly ttlSeconds: number;
   readonly ds: DsSet | Failure;
 }
+
+/** `isLame`: the server has responded, with nothing that a resolver would use. */
+type ParentFailure = Failure & { readonly isLame: boolean };
 
 export interface ObservedParent {
   /** Undefined: it was not found. */
@@ -40,13 +47,20 @@ export interface ObservedParent {
   readonly views: readonly ParentView[];
   /** Why the parent was not found, or one of its nameservers has no address that responds. */
   readonly failures: readonly string[];
+  /** The nameservers that resolvers skip, because they have no address or do not serve the parent. */
+  readonly lame: readonly string[];
 }
 
-/** The response of a nameserver over one transport. `keys`: public keys in base64. */
-export type Served =
-  | Failure
-  | { readonly lame: string }
-  | { readonly nameservers: readonly Nameserver[]; readonly keys: readonly string[] };
+export interface ServedZone {
+  readonly nameservers: readonly Nameserver[];
+  readonly keys: readonly ServedKey[];
+  /** The longest TTL of the NS records and their addresses. */
+  readonly nsTtlSeconds: number;
+  readonly keyTtlSeconds: number;
+}
+
+/** The response of a nameserver over one transport. */
+export type Served = Failure | { readonly lame: string } | ServedZone;
 
 export interface ObservedDelegation {
   readonly parent: ObservedParent;
@@ -55,6 +69,8 @@ export interface ObservedDelegation {
 }
 
 export interface Observation extends ObservedDelegation {
+  /** The nameservers outside the zone that have a CNAME record, with its target. */
+  readonly aliases: ReadonlyMap<string, string>;
   /** By address. Those beyond the limit are missing. */
   readonly served: ReadonlyMap<string, { readonly udp: Served; readonly tcp: Served }>;
 }
@@ -81,7 +97,12 @@ export async function withQueries<T>(
     if (signal.aborted) throw new Error('no response in time');
     return system[method](name);
   };
-  const resolver = { resolveNs: unlessAborted('resolveNs'), resolve4: unlessAborted('resolve4'), resolve6: unlessAborted('resolve6') };
+  const resolver = {
+    resolveNs: unlessAborted('resolveNs'),
+    resolveCname: unlessAborted('resolveCname'),
+    resolve4: unlessAborted('resolve4'),
+    resolve6: unlessAborted('resolve6'),
+  };
   signal.addEventListener('abort', cancel);
   try {
     return await run({ parents, resolver, signal });
@@ -93,27 +114,50 @@ export async function withQueries<T>(
 /** Where the parent sends resolvers. Never rejects. */
 export async function observeDelegation(host: Host, zone: OwnZone, options: ObserveOptions): Promise<ObservedDelegation> {
   const parent = await observeParent(host, zone.name, options);
-  const names = new Set(allNameservers(zone, parent).map(({ name }) => name));
-  const outside = [...names].filter((name) => !isInZone(name, zone.name)).slice(0, delegationLimits.nameserversMax);
-  return { parent, lookups: await mapOf(outside, (name) => lookUp(name, options.resolver)) };
+  return { parent, lookups: await lookUpNameservers(zone.name, allNameservers(zone, parent), options.resolver) };
+}
+
+/** Resolves the names outside the zone. Never rejects. */
+export function lookUpNameservers(
+  zone: string,
+  nameservers: readonly Nameserver[],
+  resolver: ParentResolver,
+): Promise<Observation['lookups']> {
+  const names = new Set(nameservers.map(({ name }) => name));
+  const outside = [...names].filter((name) => !isInZone(name, zone)).slice(0, delegationLimits.nameserversMax);
+  return mapOf(outside, (name) => lookUpNameserver(name, resolver));
 }
 
 function allNameservers(zone: OwnZone, { views }: ObservedParent): readonly Nameserver[] {
   return [zone, ...views].flatMap(({ nameservers }) => nameservers);
 }
 
-/** The same, with what each of the nameservers serves. Never rejects. */
-export async function observe(host: Host, zone: OwnZone, options: ObserveOptions): Promise<Observation> {
+/** The same, with what each of the nameservers serves. `former`: those that the parent has named before. Never rejects. */
+export async function observe(host: Host, zone: OwnZone, options: ObserveOptions, former: readonly Nameserver[]): Promise<Observation> {
   const { parent, lookups } = await observeDelegation(host, zone, options);
-  const addresses = new Set(
-    allNameservers(zone, parent).flatMap(({ name, addresses }) => [...addresses, ...foundAddresses(lookups, name)]),
-  );
-  const served = await mapOf([...addresses].slice(0, delegationLimits.addressesMax), async (address) => {
-    const over = (overTcp: boolean): Promise<Served> => observeNameserver(host, address, zone.name, overTcp, options.signal);
-    const [udp, tcp] = await Promise.all([over(false), over(true)]);
-    return { udp, tcp };
-  });
-  return { parent, lookups, served };
+  const nameservers = [...allNameservers(zone, parent), ...former];
+  return { parent, lookups, ...(await observeNameservers(host, zone.name, nameservers, lookups, options)) };
+}
+
+/** Never rejects. */
+export async function observeNameservers(
+  host: Host,
+  zone: string,
+  nameservers: readonly Nameserver[],
+  lookups: Observation['lookups'],
+  { resolver, signal }: ObserveOptions,
+): Promise<Pick<Observation, 'aliases' | 'served'>> {
+  const addresses = new Set(nameservers.flatMap(({ name, addresses }) => [...addresses, ...foundAddresses(lookups, name)]));
+  const resolved = [...lookups.keys()].filter((name) => foundAddresses(lookups, name).length > 0);
+  const [targets, served] = await Promise.all([
+    mapOf(resolved, (name) => aliasTargetOf(name, resolver).catch(() => undefined)),
+    mapOf([...addresses].slice(0, delegationLimits.addressesMax), async (address) => {
+      const over = (overTcp: boolean): Promise<Served> => observeNameserver(host, address, zone, overTcp, signal);
+      const [udp, tcp] = await Promise.all([over(false), over(true)]);
+      return { udp, tcp };
+    }),
+  ]);
+  return { aliases: new Map([...targets].flatMap(([name, target]) => (target === undefined ? [] : [[name, target] as const]))), served };
 }
 
 export function foundAddresses(lookups: Observation['lookups'], name: string): readonly string[] {
@@ -125,7 +169,7 @@ async function mapOf<T>(keys: readonly string[], read: (key: string) => Promise<
   return new Map(await Promise.all(keys.map(async (key) => [key, await read(key)] as const)));
 }
 
-async function lookUp(name: string, resolver: ParentResolver): Promise<readonly string[] | Failure> {
+export async function lookUpNameserver(name: string, resolver: ParentResolver): Promise<readonly string[] | Failure> {
   try {
     return (await resolveServer(name, dnsPort, resolver)).flatMap(({ address }) => canonicalAddress(address) ?? []);
   } catch (error) {
@@ -133,33 +177,65 @@ async function lookUp(name: string, resolver: ParentResolver): Promise<readonly 
   }
 }
 
-/** A nameserver fails only if all its addresses fail, because this machine may lack IPv4 or IPv6. */
+/**
+ * A nameserver fails only if all its addresses fail, because this machine may lack IPv4 or IPv6. Silence may be a fault of the network of
+ * this node, so it leaves open what resolvers get from that server.
+ *
+ *     a nameserver of the parent                                   result
+ *     has an address that responds for the parent                  a view for each such address
+ *     has no address, or is lame where it responds                 lame; a failure if no nameserver has a view
+ *     cannot be resolved, or is silent                             a failure
+ */
 async function observeParent(host: Host, zone: string, { parents, resolver, signal }: ObserveOptions): Promise<ObservedParent> {
   const parent = await findParent(zone, parents, resolver).catch((error: Error): Failure => ({ failure: error.message }));
-  if ('failure' in parent) return { zone: undefined, views: [], failures: [parent.failure] };
-  const views: ParentView[] = [];
-  const failures: string[] = [];
-  const responses = parent.servers.map(({ addresses }) => Promise.all(addresses.map((server) => queryParent(host, server, zone, signal))));
-  for (const [index, results] of (await Promise.all(responses)).entries()) {
-    const usable = results.flatMap((result) => ('failure' in result ? [] : [result]));
-    views.push(...usable);
-    if (usable.length > 0) continue;
-    const [first] = results;
-    failures.push(first !== undefined && 'failure' in first ? first.failure : `${parent.servers[index]?.name}: no address`);
-  }
+  if ('failure' in parent) return { zone: undefined, views: [], failures: [parent.failure], lame: [] };
+  const results = await Promise.all(
+    parent.servers.map(async ({ name, addresses, failure }): Promise<readonly (ParentView | ParentFailure)[]> => {
+      if (addresses.length === 0) return [{ failure: `${name}: ${failure ?? 'no address'}`, isLame: failure === undefined }];
+      const each = await Promise.all(addresses.map((server) => queryParent(host, server, zone, signal)));
+      const usable = each.filter((result) => !('failure' in result));
+      return usable.length > 0 ? usable : [...each.filter((result) => 'failure' in result && result.isLame), ...each].slice(0, 1);
+    }),
+  );
   // Resolvers rotate the nameservers.
-  return { zone: parent.zone, views: views.sort((a, b) => (a.from < b.from ? -1 : 1)), failures: failures.sort() };
+  const views = results
+    .flat()
+    .flatMap((result) => ('failure' in result ? [] : [result]))
+    .sort((a, b) => (a.from < b.from ? -1 : 1));
+  const failed = (isSkipped: boolean): readonly string[] =>
+    results
+      .flat()
+      .flatMap((result) => ('failure' in result && (result.isLame && views.length > 0) === isSkipped ? [result.failure] : []))
+      .sort();
+  return { zone: parent.zone, views, failures: failed(false), lame: failed(true) };
 }
 
-async function queryParent(host: Host, server: ServerAddress, zone: string, signal: AbortSignal): Promise<ParentView | Failure> {
+async function queryParent(host: Host, server: ServerAddress, zone: string, signal: AbortSignal): Promise<ParentView | ParentFailure> {
   const [response, ds] = await Promise.all([
     queryServer(host, server, { type: 'NS', name: zone }, { signal }),
     queryDs(host, server, zone, { signal }),
   ]);
   const from = endpointText(server.address, server.port);
-  const referral = 'failure' in response ? response : referralOf(response, zone);
-  if (!('failure' in referral)) return { from, ...referral, ds };
-  return { failure: referral.failure.startsWith(from) ? referral.failure : `${from}: ${referral.failure}` };
+  const failed = ({ failure }: Failure, isLame: boolean): ParentFailure => ({
+    failure: failure.startsWith(from) ? failure : `${from}: ${failure}`,
+    isLame,
+  });
+  if ('failure' in response) return failed(response, false);
+  const referral = referralOf(response, zone);
+  if ('failure' in referral) return failed(referral, true);
+  return { from, ...referral, ttlSeconds: nameserverTtlSeconds(response, zone), ds };
+}
+
+function nameserverTtlSeconds({ answers, authorities, additionals }: DnsResponse, zone: string): number {
+  const isAddress = ({ type, name }: Answer): boolean => (type === 'A' || type === 'AAAA') && isInZone(name.toLowerCase(), zone);
+  return longestTtlSeconds([
+    ...[...answers, ...authorities].filter((record) => record.type === 'NS' && isAt(record, zone)),
+    ...additionals.filter(isAddress),
+  ]);
+}
+
+function longestTtlSeconds(records: readonly Answer[]): number {
+  return Math.max(0, ...records.map((record) => ('ttl' in record ? (record.ttl ?? 0) : 0)));
 }
 
 /**
@@ -171,7 +247,7 @@ async function queryParent(host: Host, server: ServerAddress, zone: string, sign
  *     a referral to another zone                    failure: this is not the parent
  *     any other                                     failure, because it may come from a cache
  */
-export function referralOf(response: DnsResponse, zone: string): Omit<ParentView, 'from' | 'ds'> | Failure {
+export function referralOf(response: DnsResponse, zone: string): Omit<ParentView, 'from' | 'ttlSeconds' | 'ds'> | Failure {
   const { rcode, isAuthoritative, answers, authorities, additionals } = response;
   if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') return { failure: `response code ${rcode}` };
   if (isAuthoritative) {
@@ -185,7 +261,7 @@ export function referralOf(response: DnsResponse, zone: string): Omit<ParentView
   return { failure: other === undefined ? 'response is not authoritative' : `it is not the parent, and refers to ${other.name}` };
 }
 
-async function observeNameserver(host: Host, address: string, zone: string, overTcp: boolean, signal: AbortSignal): Promise<Served> {
+export async function observeNameserver(host: Host, address: string, zone: string, overTcp: boolean, signal: AbortSignal): Promise<Served> {
   const query = (type: 'NS' | 'DNSKEY'): Promise<QueryResult> =>
     queryServer(host, { address, port: dnsPort }, { type, name: zone }, { signal, overTcp });
   const [ns, dnskey] = await Promise.all([query('NS'), query('DNSKEY')]);
@@ -194,8 +270,13 @@ async function observeNameserver(host: Host, address: string, zone: string, over
   const nameservers = nameserversIn(ns.answers, ns.additionals, zone);
   if (!ns.isAuthoritative || nameservers.length === 0) return { lame: 'the response is not authoritative for it' };
   if ('failure' in dnskey) return dnskey;
-  const keys = dnskey.answers.flatMap((record) => (record.type === 'DNSKEY' ? [record.data.key.toString('base64')] : []));
-  return { nameservers, keys };
+  if (dnskey.rcode !== 'NOERROR') return { lame: `response code ${dnskey.rcode} for its keys` };
+  return {
+    nameservers,
+    keys: servedKeysIn(dnskey.answers, zone, host.time.wall()),
+    nsTtlSeconds: nameserverTtlSeconds(ns, zone),
+    keyTtlSeconds: longestTtlSeconds(dnskey.answers.filter(({ type }) => type === 'DNSKEY')),
+  };
 }
 
 const isAt = (record: Answer, name: string): boolean => record.name.toLowerCase() === name;

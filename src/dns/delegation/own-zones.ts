@@ -4,7 +4,7 @@ import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
-import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import { type ActiveConfiguration, isInZone, namesOf, ttlSecondsOf } from '../../projections/configuration/configuration.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
 import { isSigned, keysOf, type ZoneKey } from '../../projections/keys/key-rotation.ts';
 import type { State } from '../../projections/state.ts';
@@ -53,6 +53,24 @@ export function ownZoneReader(network: Network, state: State): (name: string) =>
       inside: namesAbove(name).find((above) => zones.has(above)),
     };
   };
+}
+
+export interface ZoneContents {
+  /** It has neither a domain nor a record besides keys. */
+  readonly isEmpty: boolean;
+  /** The longest one of these. The copy at another provider is assumed to have the same. */
+  readonly ttlSeconds: number;
+}
+
+export function zoneContentsOf(state: State, zone: string): ZoneContents {
+  const { configuration } = state.configuration as ActiveConfiguration;
+  const records = configuration.dns.zones.find(({ name }) => name === zone)?.records ?? [];
+  const domains = configuration.domains.filter((domain) => namesOf(domain).some((name) => isInZone(name, zone)));
+  const ttls = [
+    ...records.filter(({ type }) => type !== 'DNSKEY').map(({ ttl }) => ttl ?? configuration.dns.default_ttl),
+    ...domains.map((domain) => ttlSecondsOf(configuration, domain)),
+  ];
+  return { isEmpty: ttls.length === 0, ttlSeconds: ttls.reduce((longest, ttl) => Math.max(longest, ttl), 0) };
 }
 
 /** The addresses of a name in static records, or the target of its CNAME. */

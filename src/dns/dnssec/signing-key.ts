@@ -54,13 +54,13 @@ function readPrivateKey(key: KeyObject): Curve & { readonly publicKey: Uint8Arra
  */
 
 /** Zone key and secure entry point: one combined key does both. */
-const combinedKeyFlags = 257;
+export const combinedKeyFlags = 257;
 const protocolDnssec = 3;
 const digestSha256 = 2;
 
-export function dnskeyRdata(algorithm: SigningAlgorithm, publicKey: Uint8Array): Uint8Array {
+export function dnskeyRdata(algorithm: number, publicKey: Uint8Array, flags: number = combinedKeyFlags): Uint8Array {
   const fixed = Buffer.alloc(4);
-  fixed.writeUInt16BE(combinedKeyFlags, 0);
+  fixed.writeUInt16BE(flags, 0);
   fixed.writeUInt8(protocolDnssec, 2);
   fixed.writeUInt8(algorithm, 3);
   return Buffer.concat([fixed, publicKey]);

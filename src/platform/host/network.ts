@@ -12,7 +12,7 @@ import type { NetConnectOpts, Server, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 
-export type Resolver = Pick<NodeResolver, 'cancel' | 'getServers' | 'resolve4' | 'resolve6' | 'resolveNs' | 'setServers'>;
+export type Resolver = Pick<NodeResolver, 'cancel' | 'getServers' | 'resolve4' | 'resolve6' | 'resolveCname' | 'resolveNs' | 'setServers'>;
 
 export interface Network {
   readonly interfaces: typeof networkInterfaces;

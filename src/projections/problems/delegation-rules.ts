@@ -37,6 +37,13 @@ export const delegationRules = {
     runbook: 'delegation.md',
     find: ({ delegations }) => occurrences(delegations, { 'not-delegated': { severity: 'notice', title: 'is not set up yet' } }),
   },
+  'zone-moving': {
+    meaning: 'A zone is moving between the overwatches and another provider, and resolvers get its answers',
+    severities: ['notice'],
+    remedy: 'Follow the next step that the check of the zone shows.',
+    runbook: 'reference/moving-a-zone.md',
+    find: ({ delegations }) => occurrences(delegations, { moving: { severity: 'notice', title: 'is moving' } }),
+  },
 } satisfies Record<string, Rule>;
 
 function occurrences(delegations: readonly DelegationFacts[] | undefined, shown: Shown): readonly Occurrence[] {

@@ -82,7 +82,7 @@ export interface Fault {
 
 export interface DelegationFacts {
   readonly zone: string;
-  readonly status: 'broken' | 'differs' | 'nameserver-silent' | 'unchecked' | 'not-delegated';
+  readonly status: 'broken' | 'differs' | 'nameserver-silent' | 'unchecked' | 'not-delegated' | 'moving';
   /** The worst first. */
   readonly messages: readonly string[];
   readonly since: number;

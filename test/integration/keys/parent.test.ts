@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet';
 import fc from 'fast-check';
+import { observeDelegation } from '../../../src/dns/delegation/observe.ts';
 import { type DsRecord, queryDs } from '../../../src/dns/dnssec/keys/ds-query.ts';
 import { dsRecordOf, dsRecordsOf, dsText } from '../../../src/dns/dnssec/keys/key-records.ts';
 import {
@@ -133,6 +134,20 @@ describe('all nameservers of a parent', () => {
   });
 });
 
+describe('a delegation check', () => {
+  it('tells a lame nameserver of the parent from one that cannot be asked', async (test) => {
+    const [right, lame] = [await startParentServer(test), await startParentServer(test)];
+    lame.manner = 'servfail';
+    async function counts(...servers: readonly string[]) {
+      const options = { parents: [{ zone: 'example.com', servers }], resolver: {}, signal: new AbortController().signal };
+      const { parent } = await observeDelegation(machine, { name: zone, nameservers: [] }, options);
+      return [parent.views.length, parent.lame.length, parent.failures.length];
+    }
+    assert.deepEqual(await counts(right.address, lame.address, '127.0.0.1:9'), [1, 1, 1]);
+    assert.deepEqual(await counts(lame.address), [0, 0, 1]);
+  });
+});
+
 /** A `node:dns` resolver with a nameserver that has only these records. */
 async function resolverWith(test: TestContext, records: Readonly<Record<string, readonly string[]>>, failing: readonly string[] = []) {
   const socket = createSocket('udp4');
@@ -190,6 +205,22 @@ describe('findParent', () => {
     await assert.rejects(findParent(zone, undefined, resolver), /resolver failed/);
     const look = await checkParent(machine, { zone, expected: [wanted], parents: undefined, resolver });
     assert.equal(look.result, 'failed');
+  });
+
+  it('skips an alias, whose target has nameservers', async (test) => {
+    const aliased = { ...records, 'example.com CNAME': [zone], 'example.com NS': ['b.example'] };
+    assert.equal((await findParent(zone, undefined, await resolverWith(test, aliased))).zone, 'com');
+  });
+
+  it('keeps the addresses that it finds if other lookups fail', async (test) => {
+    const { servers } = await findParent(zone, undefined, await resolverWith(test, records, ['a.example AAAA', 'b.example A']));
+    assert.deepEqual(
+      servers.map(({ name, addresses, failure }) => [name, addresses.length, /resolver failed/.test(failure ?? '')]).sort(),
+      [
+        ['a.example', 2, false],
+        ['b.example', 0, true],
+      ],
+    );
   });
 
   it('fails if no zone above has nameservers', async (test) => {

@@ -71,6 +71,7 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'DELETE /zones/{zone}': 'admin',
   'GET /zones/{zone}/delegation': 'viewer',
   'GET /zones/{zone}/records': 'viewer',
+  'POST /zones/{zone}/move-check': 'viewer',
   'GET /names/{name}/origins': 'viewer',
   'GET /traffic': 'viewer',
   'GET /traffic/history': 'viewer',

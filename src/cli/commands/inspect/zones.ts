@@ -3,7 +3,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { checkDelegation, listZones } from '../../../api/operations/zones.ts';
 import { domainName } from '../../../base/values/scalars.ts';
-import type { CheckResult } from '../../../dns/delegation/findings.ts';
+import { type CheckResult, followNextStep } from '../../../dns/delegation/findings.ts';
 import type { Answer, NodeClient } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
@@ -14,9 +14,10 @@ import { columns, minuteOf, plain } from '../../terminal/table.ts';
 import { zoneChangeCommand } from '../change/zone-changes.ts';
 import { zonesCompareCommand } from './zones-compare.ts';
 import { zonesExportCommand } from './zones-export.ts';
+import { checkZoneMove, destinationArgument, type MoveFlags, moveLines, recordLines } from './zones-move.ts';
 import { checkResolver, resolverArgument, resolverText } from './zones-resolver.ts';
 
-interface CheckFlags extends NodeFlags {
+interface CheckFlags extends NodeFlags, MoveFlags {
   readonly resolver?: string;
 }
 
@@ -46,6 +47,8 @@ export function zonesCommand(io: Io): Command {
       withNodeFlags(commandWith('check', 'Check the delegation of zones', ...examples))
         .argument('[zone]', 'zone name; with --resolver also a name in a zone (default: all zones)', zoneArgument)
         .option('--resolver <address>', 'resolver whose answers are compared with the log instead', resolverArgument)
+        .option('--to <nameserver>', 'name or address of a nameserver to which the zone moves', destinationArgument)
+        .option('--unsigned', 'steps of a move without a DS record')
         .addHelpText('after', 'Exit codes: 0 no difference, 4 difference found, 6 a server could not be asked.\n')
         .action((name: string | undefined, flags: CheckFlags) => check(io, name, flags)),
     );
@@ -83,12 +86,21 @@ function worstOf(checks: readonly { readonly result: CheckResult }[]): CheckResu
   return checks.every(({ result }) => result === 'matches') ? 'matches' : 'unknown';
 }
 
-async function check(io: Io, name: string | undefined, { resolver, ...flags }: CheckFlags): Promise<void> {
+async function check(io: Io, name: string | undefined, { resolver, to, unsigned, ...flags }: CheckFlags): Promise<void> {
+  const isMove = to !== undefined || unsigned === true;
+  if (isMove && (name === undefined || resolver !== undefined))
+    throw new CommandFailure(
+      '--to and --unsigned concern the move of one zone',
+      exitCodes.usage,
+      'name the zone, and leave out --resolver',
+    );
   if (resolver !== undefined) {
     const names = await requestOne(io, { timeout, ...flags }, (client) => checkResolver(io, client, resolver, name));
     return report(io, flags, { result: worstOf(names), resolver, names }, resolverText(resolver, names));
   }
-  const zones = await requestOne(io, { timeout, ...flags }, (client) => checkZones(client, name));
+  const zones = await requestOne(io, { timeout, ...flags }, async (client) =>
+    isMove && name !== undefined ? [await checkZoneMove(io, client, name, { to, unsigned })] : checkZones(client, name),
+  );
   report(io, flags, { result: worstOf(zones), zones }, zones.map(checkText).join('\n\n'));
 }
 
@@ -106,23 +118,35 @@ async function checkZones(client: NodeClient, name: string | undefined): Promise
   return checks;
 }
 
+const isOfMove = ({ remedy, severity }: Check['findings'][number]): boolean => remedy === followNextStep && severity !== 'critical';
+
+function moveHeadline({ findings, move }: Check): { readonly paint: typeof style.bad; readonly text: string } | undefined {
+  if (!move) return undefined;
+  const { direction, next_step: step } = move;
+  if (step.kind === 'stop-old-nameservers' && step.due)
+    return direction === 'out' ? { paint: style.good, text: 'the zone has moved to another provider' } : undefined;
+  const paint = findings.some(({ severity }) => severity === 'critical') ? style.bad : style.odd;
+  return { paint, text: `the zone is moving ${direction === 'out' ? 'to another provider' : 'here'}` };
+}
+
 function checkText(checked: Check): string {
-  const { zone, result, parent, parent_servers: servers, findings } = checked;
-  const { paint, text } = results[result];
+  const { zone, result, parent, parent_servers: servers, findings, move } = checked;
+  const { paint, text } = moveHeadline(checked) ?? results[result];
   const asked = servers.length > 3 ? `${servers.length} addresses` : servers.join(', ');
   const lines = [
     ...(parent === null ? [] : [`${style.dim('parent')}       ${plain(`${parent} (${asked || 'no response'})`)}`]),
     `${style.dim('nameservers')}  ${nameserversText(checked)}`,
-    ...findings.flatMap(findingLines),
+    // The next step replaces the differences that every move has.
+    ...findings.filter((finding) => !move || !isOfMove(finding)).flatMap(findingLines),
+    ...(move ? moveLines(zone, move) : []),
   ];
   return [`${style.strong(plain(zone))}: ${paint(text)}`, ...lines.map((line) => `  ${line}`)].join('\n');
 }
 
 function findingLines({ severity, message, remedy, add, remove }: Check['findings'][number]): readonly string[] {
-  const details = [
-    `${style.dim('what to do:')} ${plain(remedy)}`,
-    ...remove.map((record) => `${style.dim('remove')}  ${plain(record)}`),
-    ...add.map((record) => `${style.dim('add')}     ${plain(record)}`),
+  return [
+    `${severityStyles[severity](severity.padEnd(11))}  ${plain(message)}`,
+    `${' '.repeat(13)}${style.dim('what to do:')} ${plain(remedy)}`,
+    ...(remedy === followNextStep ? [] : recordLines({ add, remove })),
   ];
-  return [`${severityStyles[severity](severity.padEnd(11))}  ${plain(message)}`, ...details.map((line) => `${' '.repeat(13)}${line}`)];
 }

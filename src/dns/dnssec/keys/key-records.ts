@@ -12,15 +12,19 @@ export type DigestType = keyof typeof digests;
 
 export const isKnownDigest = (type: number): type is DigestType => type in digests;
 
-type PublicKey = Pick<ZoneKey, 'zone' | 'keyTag' | 'algorithm' | 'publicKey'>;
+interface PublicKey extends Pick<ZoneKey, 'zone' | 'keyTag' | 'publicKey'> {
+  readonly algorithm: number;
+  /** Default: those of the keys of this program. */
+  readonly flags?: number;
+}
 
 /** The apex of a configured zone, whose name is always valid. */
 export function apexOf(zone: string): Name {
   return nameOf(zone) ?? rootName;
 }
 
-export function dsRecordOf({ zone, keyTag, algorithm, publicKey }: PublicKey, digestType: DigestType): DsRecord {
-  const dnskey = dnskeyRdata(algorithm, Buffer.from(publicKey, 'base64'));
+export function dsRecordOf({ zone, keyTag, algorithm, publicKey, flags }: PublicKey, digestType: DigestType): DsRecord {
+  const dnskey = dnskeyRdata(algorithm, Buffer.from(publicKey, 'base64'), flags);
   const digest = createHash(digests[digestType]).update(apexOf(zone), 'latin1').update(dnskey).digest('hex');
   return { keyTag, algorithm, digestType: Number(digestType), digest };
 }
@@ -31,7 +35,7 @@ export function dsRecordsOf(key: PublicKey): readonly DsRecord[] {
 }
 
 /** TTL in the suggested DS record; parents use their own. */
-const dsTtlSeconds = 3_600;
+export const dsTtlSeconds = 3_600;
 
 /** `example.com. 3600 IN DS 12345 13 2 HEX`, as registrars take it. */
 export function dsText(key: PublicKey): string {

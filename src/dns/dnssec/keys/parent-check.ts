@@ -139,10 +139,11 @@ export interface NameserverAnswers {
 
 async function queryNameserver(
   host: Host,
-  { name, addresses }: ParentServer,
+  { name, addresses, failure }: ParentServer,
   zone: string,
   signal: AbortSignal | undefined,
 ): Promise<NameserverAnswers> {
+  if (failure !== undefined) return { name, answers: [{ from: name, failure }] };
   const answers = addresses.map(async (server) => ({
     from: endpointText(server.address, server.port),
     ...(await queryDs(host, server, zone, { signal })),
@@ -185,6 +186,7 @@ function waiting(name: string, from: string, records: readonly DsRecord[]): stri
 /** The functions of `node:dns/promises` that are used. */
 export interface ParentResolver {
   resolveNs(name: string): Promise<string[]>;
+  resolveCname(name: string): Promise<string[]>;
   resolve4(name: string): Promise<string[]>;
   resolve6(name: string): Promise<string[]>;
 }
@@ -197,6 +199,8 @@ export function systemResolver(network: Network): Resolver {
 export interface ParentServer {
   readonly name: string;
   readonly addresses: readonly ServerAddress[];
+  /** Why the resolver returned no address. */
+  readonly failure?: string;
 }
 
 export interface Parent {
@@ -216,11 +220,13 @@ export async function findParent(zone: string, configured: ConfiguredParents, re
     return { zone: configuredParent.zone, servers };
   }
   for (const candidate of namesAbove(zone)) {
+    // A query for NS records follows an alias, and would return the nameservers of its target (RFC 1034 section 3.6.2).
+    if (candidate !== '.' && (await aliasTargetOf(candidate, resolver)) !== undefined) continue;
     const names = await orNone(resolver.resolveNs(candidate));
     if (names.length === 0) continue;
     if (names.length > keyLimits.serversMax)
       throw new Error(`${candidate} has ${names.length} nameservers, more than the supported ${keyLimits.serversMax}`);
-    const servers = await Promise.all(names.map(async (name) => ({ name, addresses: await resolveServer(name, dnsPort, resolver) })));
+    const servers = await Promise.all(names.map((name) => parentServer(name, name, dnsPort, resolver)));
     return { zone: candidate, servers };
   }
   throw new Error(`no nameservers found above ${zone}`);
@@ -242,13 +248,29 @@ export function closestAbove<T extends { readonly zone: string }>(zone: string, 
 
 async function configuredServer(text: string, resolver: ParentResolver): Promise<ParentServer> {
   const { host, port = 53 } = splitHostPort(text);
-  return { name: text, addresses: isIP(host) === 0 ? await resolveServer(host, port, resolver) : [{ address: host, port }] };
+  return isIP(host) === 0 ? parentServer(text, host, port, resolver) : { name: text, addresses: [{ address: host, port }] };
 }
 
-/** Rejects if the resolver fails. */
+/** One name that cannot be resolved must not hide what the other nameservers publish. */
+function parentServer(name: string, host: string, port: number, resolver: ParentResolver): Promise<ParentServer> {
+  return resolveServer(host, port, resolver).then(
+    (addresses) => ({ name, addresses }),
+    (error: Error) => ({ name, addresses: [], failure: error.message }),
+  );
+}
+
+/** Undefined: the name has no CNAME record. Rejects if the resolver fails. */
+export async function aliasTargetOf(name: string, resolver: ParentResolver): Promise<string | undefined> {
+  return (await orNone(resolver.resolveCname(name)))[0];
+}
+
+/** Rejects if the resolver fails and returns no address. Some nameservers fail only for AAAA records (RFC 4074). */
 export async function resolveServer(name: string, port: number, resolver: ParentResolver): Promise<readonly ServerAddress[]> {
-  const found = await Promise.all([orNone(resolver.resolve4(name)), orNone(resolver.resolve6(name))]);
-  return found.flat().map((address) => ({ address, port }));
+  const results = await Promise.allSettled([orNone(resolver.resolve4(name)), orNone(resolver.resolve6(name))]);
+  const found = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+  const failed = results.find((result) => result.status === 'rejected');
+  if (found.length === 0 && failed !== undefined) throw failed.reason;
+  return found.map((address) => ({ address, port }));
 }
 
 /** Codes of negative answers; any other error means that the resolver failed. */

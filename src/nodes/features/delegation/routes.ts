@@ -1,10 +1,11 @@
 /** The zones of an overwatch, and the check of their delegation. */
 
+import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import type { ResponseOf } from '../../../api/operations/operation.ts';
-import { checkDelegation, findOrigins, listZones, namesShown } from '../../../api/operations/zones.ts';
+import { checkDelegation, checkMove, findOrigins, listZones, namesShown } from '../../../api/operations/zones.ts';
 import type { OverwatchContext, RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
@@ -13,6 +14,8 @@ import type { Steps } from '../../../base/steps.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import type { DelegationChecker } from '../../../dns/delegation/checker.ts';
 import { delegationResultOf, findingSeverities } from '../../../dns/delegation/findings.ts';
+import type { Destination, MoveOptions } from '../../../dns/delegation/handover.ts';
+import type { Move } from '../../../dns/delegation/move.ts';
 import { type OwnZone, ownZoneReader } from '../../../dns/delegation/own-zones.ts';
 import { namesAbove } from '../../../dns/dnssec/keys/parent-check.ts';
 import { currentAnswersOf, originsOf } from '../../../history/answer-origins.ts';
@@ -35,13 +38,13 @@ export function delegationRoutes(api: Api, context: RouteContext, checker: Deleg
     generated_at: generatedAt(),
   }));
 
-  serve(api, checkDelegation, async ({ params }) => {
-    const containing = zoneOf(state, params.zone);
-    if (containing !== params.zone) {
+  async function check(name: string, options?: MoveOptions): Promise<Checked> {
+    const containing = zoneOf(state, name);
+    if (containing !== name) {
       const remedy = containing === undefined ? listRemedy : `check ${containing}, which contains this name`;
-      throw new ApiError('zone-not-served', `${params.zone} is not a zone of this node`, remedy);
+      throw new ApiError('zone-not-served', `${name} is not a zone of this node`, remedy);
     }
-    const { zone, at, observation, findings } = await checker.check(params.zone);
+    const { zone, at, observation, findings, move } = await checker.check(name, options);
     return {
       zone: zone.name,
       result: delegationResultOf(findings),
@@ -54,9 +57,39 @@ export function delegationRoutes(api: Api, context: RouteContext, checker: Deleg
         add: [...add],
         remove: [...remove],
       })),
+      move: move === undefined ? null : shownMove(move, at),
       checked_at: formatTime(at),
     };
-  });
+  }
+  serve(api, checkDelegation, ({ params }) => check(params.zone));
+  serve(api, checkMove, ({ params, body }) =>
+    check(params.zone, { isUnsigned: body.unsigned, destination: body.destination && destinationIn(body.destination) }),
+  );
+}
+
+type Checked = ResponseOf<typeof checkDelegation>;
+
+function destinationIn(sent: NonNullable<z.output<typeof checkMove.body>['destination']>): Destination {
+  const keys = sent.keys.map(({ flags, algorithm, key_tag: keyTag, public_key: publicKey, signs_keys: signsKeys, everywhere }) => ({
+    flags,
+    algorithm,
+    keyTag,
+    publicKey,
+    signsKeys,
+    isEverywhere: everywhere,
+  }));
+  return { nameservers: sent.nameservers, keys, keyTtlSeconds: sent.key_ttl_seconds, problem: sent.problem ?? undefined };
+}
+
+function shownMove({ direction, resolvers, mayBeLeaving, isDue, step }: Move, at: number): NonNullable<Checked['move']> {
+  const { kind, text, safeAt = at, commands = [], add = [], remove = [] } = step;
+  const shownAt = formatTime(isDue ? safeAt : Math.ceil(safeAt / 1_000) * 1_000);
+  return {
+    direction,
+    resolvers,
+    may_be_leaving: mayBeLeaving,
+    next_step: { kind, text, safe_at: shownAt, due: isDue, commands: [...commands], add: [...add], remove: [...remove] },
+  };
 }
 
 export function originRoute(api: Api, { engine: { state }, log, clock, history, generatedAt, host }: OverwatchContext): void {

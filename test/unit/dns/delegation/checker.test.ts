@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { openDelegationChecker } from '../../../../src/dns/delegation/checker.ts';
+import { dsRecordOf } from '../../../../src/dns/dnssec/keys/key-records.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
 import { acknowledgment } from '../../../e2e/overwatch-process.ts';
 import { at, configurationOf, configured, stateOf } from '../../../support/given.ts';
 import { until } from '../../../support/until.ts';
-import { dsOf, ns1, ns2, observed, silent, view } from './delegated-zone.ts';
+import { answering, dsOf, keyOf, ns1, ns2, observed, servedKey, silent, view } from './delegated-zone.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-delegation-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -29,7 +30,7 @@ async function open(file: string, { delegation = { check_interval: '10m' }, host
     state,
     clock,
     logger: { info() {}, warn: assert.fail, error: assert.fail },
-    path: join(folder, file),
+    path: join(folder, file, 'delegated'),
     isConfirmed: () => world.isConfirmed,
     async observeZone() {
       world.askedAt.push(clock.now() / minute);
@@ -47,7 +48,7 @@ async function open(file: string, { delegation = { check_interval: '10m' }, host
     await clock.moveTo(clock.now() + minutes * minute);
     return world.askedAt;
   }
-  return { checker, statusAfter, runFor, world };
+  return { checker, statusAfter, runFor, world, clock };
 }
 
 test('tells a delegation that is to come from one that differs, is lost or cannot be asked', async () => {
@@ -70,6 +71,35 @@ test('tells a delegation that is to come from one that differs, is lost or canno
 test('knows after a restart that a zone was delegated', async () => {
   await (await open('restart')).statusAfter(right);
   assert.equal(await (await open('restart')).statusAfter(delegating()), 'broken');
+});
+
+const old = { name: 'old.example.com', addresses: ['192.0.2.9'] };
+const others = { '192.0.2.9': { ...answering, nameservers: [old], keys: [] } };
+
+test('has only notices while a zone moves here, and keeps the wait over a restart', async () => {
+  const unsigned = { ...answering, keys: [] };
+  const arrived = { ...right, udp: unsigned, others: { ...others, '192.0.2.53': unsigned } };
+  const first = await open('move');
+  assert.equal(await first.statusAfter({ ...delegating(old), others }), 'not-delegated');
+  assert.equal(await first.statusAfter({ views: [...delegating(old).views, ...right.views], others }), 'moving');
+  assert.equal(await first.statusAfter(arrived), 'moving');
+
+  const { checker, statusAfter, clock } = await open('move');
+  assert.equal(await statusAfter({ ...arrived, others: { ...arrived.others, '192.0.2.9': { lame: 'REFUSED' } } }), 'differs');
+  assert.equal(await statusAfter(arrived), 'moving');
+  assert.equal((await checker.check('example.com')).move?.step.safeAt, 182_000);
+  await clock.moveTo(182_000);
+  assert.equal(await statusAfter(arrived), undefined);
+});
+
+test('takes a lost delegation for a move only if the other nameservers sign with a key that is published here', async () => {
+  const { statusAfter } = await open('leaving');
+  const key = keyOf(9, 'active');
+  const views = [view({ nameservers: [old], ds: dsOf(dsRecordOf(key, 2)) })];
+  const left = { views, others: { '192.0.2.9': { ...others['192.0.2.9'], keys: [servedKey(key)] } } };
+  assert.equal(await statusAfter(right), undefined);
+  assert.equal(await statusAfter(left), 'broken');
+  assert.equal(await statusAfter({ ...left, udp: { ...answering, keys: [servedKey(key, false)] } }), 'moving');
 });
 
 test('gives no advice while the node waits for the data of a peer', async () => {

@@ -7,7 +7,7 @@ import { compareNameservers } from '../../../../src/dns/delegation/compare-names
 import { delegationResultOf } from '../../../../src/dns/delegation/findings.ts';
 import { referralOf } from '../../../../src/dns/delegation/observe.ts';
 import { dsRecordOf, dsText } from '../../../../src/dns/dnssec/keys/key-records.ts';
-import { active, answering, dsOf, keyOf, ns1, ns2, observed, silent, view, zone } from './delegated-zone.ts';
+import { active, answering, dsOf, keyOf, ns1, ns2, observed, servedKey, silent, view, zone } from './delegated-zone.ts';
 
 const kinds = (findings) => findings.map(({ kind }) => kind).join(' ');
 const delegating = (...nameservers) => ({ views: [view({ nameservers })] });
@@ -19,6 +19,7 @@ describe('a delegation', () => {
     ['cannot be asked', { views: [], failures: ['timeout'] }, 'parent-unknown', 'unknown'],
     ['is right where it can be asked', { failures: ['timeout'] }, 'parent-unknown', 'unknown'],
     ['is wrong where it can be asked', { ...delegating(ns1), failures: ['timeout'] }, 'ns-missing parent-unknown', 'differs'],
+    ['has a lame server beside a right one', { lame: ['response code REFUSED'] }, 'parent-server-lame', 'matches'],
     ['is missing', delegating(), 'not-delegated', 'differs'],
     ['is hidden by a copy of the zone', { views: [view({ servesZone: true })] }, 'parent-serves-zone', 'differs'],
     ['lacks a nameserver', delegating(ns1), 'ns-missing', 'differs'],
@@ -54,7 +55,7 @@ describe('a delegation', () => {
 
   const old = { name: 'old.example.com', addresses: ns2.addresses };
   const [ours, theirs] = [dsRecordOf(active, 2), dsRecordOf(keyOf(9, 'active'), 2)];
-  const udp = { nameservers: [old], keys: [keyOf(9, 'active').publicKey] };
+  const udp = { nameservers: [old], keys: [servedKey(keyOf(9, 'active')), servedKey(active, false)] };
   for (const [what, nameservers, records, expected] of [
     ['is signed by its former provider', [old], [theirs], ['signed-elsewhere']],
     ['is unsigned at its former provider', [old], [], ['ns-missing +', 'ns-extra -', 'ds-missing']],
@@ -74,6 +75,22 @@ describe('a delegation', () => {
   }
 
   const outside = { ...provider, addresses: ns1.addresses };
+  for (const [what, glue, expected] of [
+    ['no glue', [], ''],
+    ['its address', ns1.addresses, ''],
+    ['an address that only the resolver adds', ['2001:db8::53'], ''],
+    ['old glue', ['192.0.2.9'], 'glue-wrong'],
+  ] as const) {
+    it(`has ${what} for a nameserver outside the zone: ${expected || 'no finding'}`, () => {
+      const lookups = { [provider.name]: [...ns1.addresses, '2001:db8::53'] };
+      const findings = compareDelegation(
+        { ...zone, nameservers: [outside] },
+        observed({ ...delegating({ ...provider, addresses: glue }), lookups }),
+      );
+      assert.equal(kinds(findings.filter(({ kind }) => kind.startsWith('glue'))), expected);
+    });
+  }
+
   const resolving = (found) => ({ ...delegating(provider), lookups: { [provider.name]: found } });
   for (const [what, nameservers, changes, expected] of [
     ['one of the addresses', [ns1, ns2], delegating(ns2), true],
@@ -132,12 +149,18 @@ describe('a nameserver', () => {
       'nameserver-other-records',
     ],
     ['omits the addresses', { udp: { ...answering, nameservers: [ns1, { ...ns2, addresses: [] }] } }, ''],
-    ['has another key', { udp: { ...answering, keys: [keyOf(2, 'active').publicKey] } }, 'nameserver-other-key'],
+    ['has another key', { udp: { ...answering, keys: [servedKey(keyOf(2, 'active'))] } }, 'nameserver-other-key'],
   ] as const) {
     it(`${what}: ${expected || 'no finding'}`, () => assert.equal(kinds(compareNameservers(zone, observed(changes))), expected));
   }
 
   const outside = { ...provider, addresses: ns2.addresses };
+  it('is an alias, which is critical if no other one is left', () => {
+    const observation = observed({ lookups: { [provider.name]: ns2.addresses }, aliases: { [provider.name]: 'host.example.net' } });
+    const first = (...nameservers) => compareNameservers({ ...zone, nameservers }, observation)[0].kind;
+    assert.deepEqual([first(outside, ns1), first(outside)], ['nameserver-alias', 'only-aliases']);
+  });
+
   for (const [what, nameserver, found, expected] of [
     ['has no address in the zone', { ...ns2, addresses: [] }, [], 'address-unknown'],
     ['has a silent second address', { ...ns2, addresses: [...ns2.addresses, '2001:db8::53'] }, [], 'address-unreachable'],

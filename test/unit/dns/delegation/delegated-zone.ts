@@ -25,22 +25,48 @@ export const zone: OwnZone = {
 export const dsOf = (...records: readonly DsRecord[]) => ({ records, ttlSeconds: 60, isParentSigned: true });
 
 export function view(changes: Partial<ParentView> = {}): ParentView {
-  return { from: '203.0.113.1:53', nameservers: [ns1, ns2], servesZone: false, ds: dsOf(dsRecordOf(active, 2)), ...changes };
+  return {
+    from: '203.0.113.1:53',
+    nameservers: [ns1, ns2],
+    servesZone: false,
+    ttlSeconds: 60,
+    ds: dsOf(dsRecordOf(active, 2)),
+    ...changes,
+  };
 }
 
-export const answering: Served = { nameservers: [ns1, ns2], keys: [active.publicKey] };
+export const servedKey = ({ keyTag, algorithm, publicKey }: ZoneKey, signsKeys = true) => ({
+  flags: 257,
+  keyTag,
+  algorithm,
+  publicKey,
+  signsKeys,
+});
+
+export const answering: Served = { nameservers: [ns1, ns2], keys: [servedKey(active)], nsTtlSeconds: 60, keyTtlSeconds: 60 };
 export const silent = { failure: 'no response in time' };
 
 interface Changes {
   readonly views?: readonly ParentView[];
   readonly failures?: readonly string[];
+  readonly lame?: readonly string[];
+  readonly aliases?: Readonly<Record<string, string>>;
+  /** Of further addresses. */
+  readonly others?: Readonly<Record<string, Served>>;
   readonly lookups?: Readonly<Record<string, readonly string[] | typeof silent>>;
   /** Of the second nameserver. */
   readonly udp?: Served;
   readonly tcp?: Served;
 }
 
-export function observed({ views = [view()], failures = [], lookups = {}, udp = answering, tcp = udp }: Changes = {}): Observation {
+export function observed(changes: Changes = {}): Observation {
+  const { views = [view()], failures = [], lame = [], lookups = {}, aliases = {}, others = {}, udp = answering, tcp = udp } = changes;
   const served = { '192.0.2.53': { udp: answering, tcp: answering }, '198.51.100.53': { udp, tcp } };
-  return { parent: { zone: 'com', views, failures }, lookups: new Map(Object.entries(lookups)), served: new Map(Object.entries(served)) };
+  const further = Object.entries(others).map(([address, response]) => [address, { udp: response, tcp: response }] as const);
+  return {
+    parent: { zone: 'com', views, failures, lame },
+    lookups: new Map(Object.entries(lookups)),
+    aliases: new Map(Object.entries(aliases)),
+    served: new Map([...Object.entries(served), ...further]),
+  };
 }

@@ -37,7 +37,12 @@ export function createNames(): Names {
       await answered();
       return query(syscall, name, family).map((address) => (options?.ttl ? { address, ttl } : address));
     };
-    const queries = { resolve4: resolve('queryA', 4), resolve6: resolve('queryAaaa', 6), resolveNs: resolve('queryNs', 0) };
+    const queries = {
+      resolve4: resolve('queryA', 4),
+      resolve6: resolve('queryAaaa', 6),
+      resolveNs: resolve('queryNs', 0),
+      resolveCname: resolve('queryCname', 0),
+    };
     return {
       async lookup(name) {
         await answered();

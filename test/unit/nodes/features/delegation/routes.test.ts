@@ -24,6 +24,8 @@ test('lists zones with their names and last check, and rejects what is no zone',
       last_check: { result: 'unknown', at },
     },
   ]);
+  const destination = { nameservers: [], keys: [], key_ttl_seconds: 0, problem: null };
+  assert.equal((await ask('POST', '/zones/example.com/move-check', { body: { destination } })).status, 400);
   for (const path of [`/zones/${app}/delegation`, '/names/example.org/origins'])
     assert.equal((await ask('GET', path)).body.reason, 'zone-not-served');
 });

@@ -1,0 +1,131 @@
+/**
+ * Judges a zone with regard to a move: whether one is under way, what resolvers get now, and which findings its next step replaces. Pure.
+ * The records that would correct the parent break the zone if they are entered in another order, so only those of a due step are listed.
+ */
+import { firstOf } from '../../projections/problems/words.ts';
+import { compareDelegation, sortedFindings } from './compare.ts';
+import { countedRecords, isOfKey } from './compare-ds.ts';
+import { type Finding, type FindingKind, followNextStep } from './findings.ts';
+import { handoverOf, type MoveOptions, parentDsOf, type Situation } from './handover.ts';
+import { nextStep } from './next-step.ts';
+import { borrowedKeys, isOwnKey, type Side } from './sides.ts';
+import { isParentKnown, unusedAt } from './sightings.ts';
+import { type Step, steps } from './steps.ts';
+
+export interface Move {
+  readonly direction: 'in' | 'out';
+  /** What resolvers get now, as a sentence without a full stop. */
+  readonly resolvers: string;
+  readonly step: Step;
+  readonly isDue: boolean;
+  /** Whether the operators of this node have evidently begun it. A lost delegation otherwise looks like a move. */
+  readonly isPlanned: boolean;
+  /** Whether the operator may have meant the other direction. */
+  readonly mayBeLeaving: boolean;
+}
+
+export interface Judgement {
+  readonly findings: readonly Finding[];
+  readonly move: Move | undefined;
+}
+
+const ofDs: readonly FindingKind[] = ['signed-elsewhere', 'ds-mismatch', 'ds-without-signatures', 'ds-missing', 'ds-extra'];
+const ofNameservers: readonly FindingKind[] = [
+  'not-delegated',
+  'parent-serves-zone',
+  'ns-missing',
+  'ns-extra',
+  'glue-missing',
+  'glue-wrong',
+];
+
+export function judgeZone(situation: Situation, options: MoveOptions = {}): Judgement {
+  const { zone, observation, sides } = situation;
+  const compared = compareDelegation(zone, observation);
+  if (!isMoving(situation, options)) return { findings: compared, move: undefined };
+  const move = moveOf(situation, options);
+  const isReplaced = ({ kind, message }: Finding): boolean => {
+    if (kind === 'nameserver-address-differs') return sides.reused.some((name) => message.startsWith(`${name} `));
+    return ofDs.includes(kind) || (ofNameservers.includes(kind) && (sides.place !== 'here' || move.direction === 'out'));
+  };
+  const findings = compared.map((finding) => (isReplaced(finding) ? withRecordsOf(move, finding) : finding));
+  return { findings: sortedFindings([...findings, ...findingsOfOthers(situation)]), move };
+}
+
+/**
+ *     the parent names                      and                                                               the zone moves
+ *     no nameserver                         any                                                               no
+ *     any                                   a destination is given                                            out
+ *     other nameservers                     any                                                               in
+ *     only those of the zone                one of them signs with another key, as in RFC 8901                no
+ *     only those of the zone                it has named others, or the zone has the key of another signer    in
+ */
+function isMoving({ zone, sides: { place, own, other } }: Situation, { destination }: MoveOptions): boolean {
+  if (place === 'nowhere') return false;
+  if (destination !== undefined || place !== 'here') return true;
+  if (own.keys.some((key) => key.signsKeys && !isOwnKey(zone, key))) return false;
+  return other.nameservers.length > 0 || borrowedKeys(zone, own).length > 0;
+}
+
+function moveOf(situation: Situation, options: MoveOptions): Move {
+  const { zone, at, observation, sides, sightings } = situation;
+  const { place, own, other } = sides;
+  const step =
+    sightings !== undefined && isParentKnown(observation)
+      ? nextStep(handoverOf(situation, sightings, options))
+      : steps.checkAgain('a nameserver of the parent could not be asked');
+  const sharesKey = borrowedKeys(zone, own).some(({ publicKey }) => other.keys.some((key) => key.signsKeys && key.publicKey === publicKey));
+  const before = sightings?.delegation.before;
+  return {
+    direction: options.destination === undefined ? 'in' : 'out',
+    resolvers: resolversText(situation),
+    step,
+    isDue: (step.safeAt ?? at) <= at,
+    isPlanned: place === 'here' || sharesKey || (place === 'both' && before === 'elsewhere'),
+    mayBeLeaving:
+      options.destination === undefined &&
+      (place === 'here' ? borrowedKeys(zone, own).length > 0 : before !== undefined && before !== 'nowhere'),
+  };
+}
+
+function withRecordsOf({ step, isDue }: Move, { add = [], remove = [], ...finding }: Finding): Finding {
+  const due = (records: readonly string[], ofStep: readonly string[] = []): readonly string[] =>
+    records.filter((record) => isDue && ofStep.includes(record));
+  return { ...finding, remedy: followNextStep, add: due(add, step.add), remove: due(remove, step.remove) };
+}
+
+function isBogus({ zone, observation }: Situation, { serving, keys }: Side): boolean {
+  const records = countedRecords(parentDsOf(observation));
+  const isTrusted = keys.some((key) => key.signsKeys && records.some((record) => isOfKey(record, { ...key, zone: zone.name })));
+  return serving.length > 0 && records.length > 0 && !isTrusted;
+}
+
+function resolversText(situation: Situation): string {
+  const { place, own, other } = situation.sides;
+  const asked = { here: [own], elsewhere: [other], both: [own, other], nowhere: [] }[place];
+  const names = firstOf([...new Set(asked.flatMap(({ nameservers }) => nameservers.map(({ name }) => name)))]);
+  if (asked.every(({ serving }) => serving.length === 0)) return `resolvers ask ${names}, from which this node gets no answer`;
+  if (countedRecords(parentDsOf(situation.observation)).length === 0) return `resolvers ask ${names}, and do not validate the zone`;
+  return `resolvers ask ${names}, and ${asked.some((side) => isBogus(situation, side)) ? 'cannot validate' : 'validate'} the zone`;
+}
+
+/**
+ *     the other nameservers            and                                                    finding
+ *     are in the delegation            all are lame, or no DS record is of a key that signs   broken-elsewhere
+ *     have left it, but are in use     one is lame                                            former-nameserver-lame
+ */
+function findingsOfOthers(situation: Situation): readonly Finding[] {
+  const { at, sides, sightings } = situation;
+  const { nameservers, lame, serving } = sides.other;
+  if (sides.place === 'here') {
+    if (lame.length === 0 || sightings === undefined || at >= unusedAt(sightings, undefined, 0)) return [];
+    const message = `${firstOf(lame)} no longer serves the zone, but resolvers may still ask it`;
+    return [{ kind: 'former-nameserver-lame', message, remedy: 'restore the zone there until the move is complete' }];
+  }
+  const kind = 'broken-elsewhere';
+  if (lame.length === nameservers.length) return [{ kind, message: `${firstOf(lame)} does not serve the zone`, remedy: followNextStep }];
+  if (!isBogus(situation, sides.other)) return [];
+  return [
+    { kind, message: `no DS record matches a key that signs at ${firstOf(serving)}, so validating resolvers fail`, remedy: followNextStep },
+  ];
+}

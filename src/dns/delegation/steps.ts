@@ -1,0 +1,161 @@
+/** The texts, records and commands of the steps of a move. `next-step.ts` selects one. */
+import { isInZone } from '../../projections/configuration/configuration.ts';
+import { firstOf } from '../../projections/problems/words.ts';
+import type { DsRecord } from '../dnssec/keys/ds-query.ts';
+import { dsData, dsTtlSeconds } from '../dnssec/keys/key-records.ts';
+import type { StepKind } from './findings.ts';
+import type { Handover, Party } from './handover.ts';
+import { addressesIn } from './own-zones.ts';
+import { addressRecords, nsRecord } from './record-texts.ts';
+import type { ServedKey } from './served-keys.ts';
+import { delegatedNameservers } from './sides.ts';
+
+export interface Step {
+  readonly kind: StepKind;
+  /** What to do, and where. Without a full stop. */
+  readonly text: string;
+  /** Omitted: at once. */
+  readonly safeAt?: number;
+  /** To run before any record is changed. */
+  readonly commands?: readonly string[];
+  readonly add?: readonly string[];
+  readonly remove?: readonly string[];
+}
+
+const namesOf = ({ nameservers }: Party): string => firstOf(nameservers.map(({ name }) => name));
+const inParent = ({ observation }: Handover): string =>
+  `in the zone ${observation.parent.zone}, at its DNS provider or through your registrar`;
+const keyData = ({ flags, algorithm, publicKey }: ServedKey): string => `${flags} 3 ${algorithm} ${publicKey}`;
+const algorithmsOf = ({ ownKeys }: Party): string => [...new Set(ownKeys.map(({ algorithm }) => algorithm))].join(' and ');
+const dsToRemove = ({ zone }: Handover, records: readonly DsRecord[]): readonly string[] =>
+  records.map((record) => `${zone.name}. IN DS ${dsData(record)}`);
+
+/** The records of a set have one TTL. */
+function dsToAdd({ zone, observation }: Handover, records: readonly DsRecord[]): readonly string[] {
+  const present = Math.max(0, ...observation.parent.views.map(({ ds }) => ('records' in ds ? ds.ttlSeconds : 0)));
+  return records.map((record) => `${zone.name}. ${present || dsTtlSeconds} IN DS ${dsData(record)}`);
+}
+
+/** Why a zone moves without a DS record. Each signer would have to sign with both algorithms (RFC 8901 section 4). */
+const unsignedReasons = {
+  unsigned: () => 'The unsigned way is selected',
+  'new-unsigned': ({ to }: Handover) => `${to.isThisNode ? 'This node' : namesOf(to)} has no valid signatures for the zone`,
+  'old-unsigned': ({ from }: Handover) => `${from.isThisNode ? 'This node' : namesOf(from)} has no valid signatures for the zone`,
+  algorithms: ({ from, to }: Handover) =>
+    `The old keys have the algorithm ${algorithmsOf(from)} and the new ones ${algorithmsOf(to)}, which some resolvers reject together. ` +
+    'To keep the zone signed, have the other provider change its algorithm instead',
+} as const;
+
+/** What the parent must gain and lose to name only the new party. */
+function delegationChange({ zone, to, observation }: Handover): Pick<Step, 'add' | 'remove'> {
+  const { views } = observation.parent;
+  const delegated = delegatedNameservers(observation);
+  const wrongAddresses = (name: string): readonly string[] => {
+    const isKept = to.nameservers.some((each) => each.name === name);
+    if (!isKept && !isInZone(name, zone.name)) return [];
+    return addressesIn(delegated, name).filter((address) => !addressesIn(to.nameservers, name).includes(address));
+  };
+  const add = to.nameservers.flatMap(({ name, addresses }) => {
+    const isNamed = views.every((view) => view.nameservers.some((each) => each.name === name));
+    const needsAddresses = isInZone(name, zone.name) || wrongAddresses(name).length > 0;
+    const missing = addresses.filter((address) => views.some((view) => !addressesIn(view.nameservers, name).includes(address)));
+    return [
+      ...(isNamed ? [] : [nsRecord(zone.name, name, zone.ttlSeconds)]),
+      ...addressRecords(name, needsAddresses ? missing : [], zone.ttlSeconds),
+    ];
+  });
+  const remove = delegated.flatMap(({ name }) => [
+    ...(to.nameservers.some((each) => each.name === name) ? [] : [nsRecord(zone.name, name)]),
+    ...addressRecords(name, wrongAddresses(name)),
+  ]);
+  return { add, remove };
+}
+
+/** Another server chooses its names, so a command that a shell will run contains only an address. */
+function comparison({ zone, from, to }: Handover): readonly string[] {
+  const addresses = (from.isThisNode ? to : from).nameservers.flatMap((nameserver) => nameserver.addresses);
+  const address = addresses.find((each) => !each.includes(':')) ?? addresses[0];
+  return address === undefined ? [] : [`opengslb zones compare ${zone.name} --with ${address}`];
+}
+
+export const steps = {
+  checkAgain: (why: string): Step => ({ kind: 'check-again', text: `change nothing, and check again: ${why}` }),
+
+  prepare({ zone, to, isEmpty, hasArrived }: Handover): Step {
+    if (isEmpty && !hasArrived) {
+      const text = `the zone has no records here. Save the export of its present provider as ${zone.name}.zone, and import it`;
+      const commands = [`opengslb zones import ${zone.name}.zone > ${zone.name}.yaml`, `opengslb apply ${zone.name}.yaml`];
+      return { kind: 'prepare', text, commands };
+    }
+    if (to.isThisNode || hasArrived) return { kind: 'prepare', text: `repair the new nameservers: ${to.problem}` };
+    const text = `load the zone at the new provider, with NS records that name only its nameservers: ${to.problem}`;
+    return { kind: 'prepare', text, commands: [`opengslb zones export ${zone.name} > ${zone.name}.zone`] };
+  },
+
+  publishKeyThere: ({ zone }: Handover, there: Party, keys: readonly ServedKey[]): Step => ({
+    kind: 'publish-key-there',
+    text: `add the key of this node to the zone at ${namesOf(there)}, and have it signed there. If that provider cannot, check with --unsigned`,
+    add: keys.map((key) => `${zone.name}. ${there.keyTtlSeconds} IN DNSKEY ${keyData(key)}`),
+  }),
+
+  publishKeyHere: ({ zone }: Handover, there: Party): Step => ({
+    kind: 'publish-key-here',
+    text: `publish the keys of ${namesOf(there)} here. Their holder can then sign for the zone, so compare them with those that your provider shows`,
+    commands: [`opengslb records set ${zone.name} DNSKEY ${there.ownKeys.map((key) => `"${keyData(key)}"`).join(' ')}`],
+  }),
+
+  addDs: (handover: Handover, records: readonly DsRecord[]): Step => ({
+    kind: 'add-ds',
+    text: `add to the DS records ${inParent(handover)}, in one change. Keep the present ones`,
+    add: dsToAdd(handover, records),
+  }),
+
+  removeDs: (handover: Handover, reason: keyof typeof unsignedReasons): Step => ({
+    kind: 'remove-ds',
+    text: `remove all DS records ${inParent(handover)}, so that resolvers no longer validate the zone. ${unsignedReasons[reason](handover)}`,
+    remove: dsToRemove(handover, handover.ds),
+  }),
+
+  changeNs(handover: Handover, safeAt: number): Step {
+    const { observation, ds, from, now, isDsUnseen } = handover;
+    const notes = [
+      `compare both copies of the zone. If they agree, change the delegation ${inParent(handover)}`,
+      ...(observation.parent.views.some(({ servesZone }) => servesZone)
+        ? ['Then delete the zone on the nameservers of the parent, which answer from it in place of the delegation']
+        : ['Keep the zone at the old nameservers']),
+      ...(isDsUnseen && now < safeAt ? ['The wait assumes that a DS record was removed just before the first check of this node'] : []),
+      ...(from.isThisNode && ds.length === 0 ? ['The overwatches will report the lost delegation until you remove the zone'] : []),
+    ];
+    return { kind: 'change-ns', text: notes.join('. '), safeAt, commands: comparison(handover), ...delegationChange(handover) };
+  },
+
+  removeOldDs: (handover: Handover, records: readonly DsRecord[]): Step => ({
+    kind: 'remove-old-ds',
+    text: `remove the old DS records ${inParent(handover)}. Until then, the old nameservers must serve the zone`,
+    safeAt: handover.unusedAt,
+    remove: dsToRemove(handover, records),
+  }),
+
+  addFirstDs: (handover: Handover, records: readonly DsRecord[]): Step => ({
+    kind: 'add-ds',
+    text: `add the DS record ${inParent(handover)}. Until then, the old nameservers must serve the zone`,
+    safeAt: handover.unusedAt,
+    add: dsToAdd(handover, records),
+  }),
+
+  removeOldKey({ zone, to, unusedAt: safeAt }: Handover): Step {
+    const kind = 'remove-old-key';
+    if (to.isThisNode)
+      return { kind, text: 'remove the keys of the other provider', safeAt, commands: [`opengslb records remove ${zone.name} DNSKEY`] };
+    const remove = to.borrowed.map((key) => `${zone.name}. IN DNSKEY ${keyData(key)}`);
+    return { kind, text: `remove the key of this node from the zone at ${namesOf(to)}`, safeAt, remove };
+  },
+
+  stopOldNameservers: ({ from, unusedAt: safeAt }: Handover): Step => ({
+    kind: 'stop-old-nameservers',
+    text: from.isThisNode
+      ? 'the move is complete. Remove the domains and records of the zone here, and then the zone: in dns.zones, or with "opengslb zones remove"'
+      : `the move is complete. Delete the zone at ${namesOf(from)}`,
+    safeAt,
+  }),
+};
