@@ -33,7 +33,7 @@ export interface Edns {
 }
 
 /** The options of a response that are for people, and repeat nothing of the query. */
-export interface Diagnostics {
+interface Diagnostics {
   readonly failure?: Failure | undefined;
   readonly nsid?: Uint8Array | undefined;
 }
