@@ -19,10 +19,17 @@ const fieldsByType: Readonly<Record<string, readonly string[]>> = {
   DS: ['key_tag', 'algorithm', 'digest_type', 'digest'],
   DNSKEY: ['flags', 'protocol', 'algorithm', 'public_key'],
   TLSA: ['usage', 'selector', 'matching_type', 'certificate'],
+  SSHFP: ['algorithm', 'fingerprint_type', 'fingerprint'],
+  NAPTR: ['order', 'preference', 'flags', 'service', 'regexp', 'target'],
   SVCB: binding,
   HTTPS: binding,
 };
 export const fieldsOfRecordType = (type: string) => (Object.hasOwn(fieldsByType, type) && fieldsByType[type]) || ['data'];
+
+/** Whether the field is a character-string, which is written in quotes. */
+export function isQuotedField(type: string, field: string): boolean {
+  return type === 'NAPTR' ? ['flags', 'service', 'regexp'].includes(field) : field === 'text' || field === 'value';
+}
 
 export function recordText(type: string, record: Fields): string {
   const parameter = ([key, value]: [string, unknown]) => {
@@ -31,7 +38,7 @@ export function recordText(type: string, record: Fields): string {
   };
   const words = fieldsOfRecordType(type).flatMap((field) => {
     if (field === 'params') return Object.entries(record.params ?? {}).flatMap(parameter);
-    return field === 'text' || field === 'value' ? [record[field]].flat().map((text) => JSON.stringify(text)) : [String(record[field])];
+    return isQuotedField(type, field) ? [record[field]].flat().map((text) => JSON.stringify(text)) : [String(record[field])];
   });
   return words.join(' ');
 }

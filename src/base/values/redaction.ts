@@ -14,9 +14,20 @@ import { z } from 'zod';
  *     hexadecimal  bytes                                      as many random bytes
  *     base64       bytes                                      32 random bytes
  *     key          bytes in base64                            as many random bytes
+ *     substitution `!^.*$!sip:a@example.com!`                 `!text-1!!`
  *     condition    `$.status == UP`                           `body == text-1`
  */
-export type RedactedAs = 'kept' | 'pseudonym' | 'word' | 'qualified' | 'email' | 'hexadecimal' | 'base64' | 'key' | 'condition';
+export type RedactedAs =
+  | 'kept'
+  | 'pseudonym'
+  | 'word'
+  | 'qualified'
+  | 'email'
+  | 'hexadecimal'
+  | 'base64'
+  | 'key'
+  | 'condition'
+  | 'substitution';
 
 type Redaction =
   /** `except`: words of this program, which stay. */

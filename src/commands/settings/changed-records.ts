@@ -11,7 +11,16 @@ import { closestZoneName, ownerOfSet, recordSetIn } from '../../projections/conf
 export const setBytesMax = 48_000;
 
 /** Both forms of a type are one set in DNS. */
-const otherForms: Readonly<Record<string, string>> = { SVCB: 'TYPE64', HTTPS: 'TYPE65', TYPE64: 'SVCB', TYPE65: 'HTTPS' };
+const otherForms: Readonly<Record<string, string>> = {
+  NAPTR: 'TYPE35',
+  SSHFP: 'TYPE44',
+  SVCB: 'TYPE64',
+  HTTPS: 'TYPE65',
+  TYPE35: 'NAPTR',
+  TYPE44: 'SSHFP',
+  TYPE64: 'SVCB',
+  TYPE65: 'HTTPS',
+};
 
 /** `names`: of the sets that were changed, and exist. */
 export function* changedRecordProblems(
@@ -61,7 +70,9 @@ function dataBytes(record: StaticRecord, zone: string): number {
   if ('digest' in record) return 4 + record.digest.length / 2;
   if ('public_key' in record) return 4 + record.public_key.length;
   if ('certificate' in record) return 3 + record.certificate.length / 2;
+  if ('fingerprint' in record) return 2 + record.fingerprint.length / 2;
   if ('tag' in record) return 2 + record.tag.length + textBytes(record.value);
   const parameters = 'params' in record ? textBytes(JSON.stringify(record.params)) + 16 * (record.params.ipv6hint?.length ?? 0) : 0;
-  return 8 + (record.target === '@' ? zone : record.target).length + parameters;
+  const strings = 'regexp' in record ? 3 + textBytes(record.flags + record.service + record.regexp) : 0;
+  return 8 + (record.target === '@' ? zone : record.target).length + parameters + strings;
 }

@@ -16,6 +16,7 @@ import { wrongDigestLength } from './ds-digest.ts';
 import { genericTypeProblem } from './generic-types.ts';
 import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, warning } from './problem.ts';
 import { serviceBindingProblems } from './service-bindings.ts';
+import { fingerprintProblems, rewriteProblems } from './values/record-lengths.ts';
 
 export function* zoneProblems({ dns, domains }: Configuration): Iterable<ConfigurationProblem> {
   // A domain behind a wildcard has no records.
@@ -159,6 +160,8 @@ function* valueProblems(record: StaticRecord, path: ConfigurationPath, zone: str
     const message = `a digest of matching_type ${record.matching_type} has ${certificateBytes} bytes, and this one has ${record.certificate.length / 2}`;
     yield error([...path, 'certificate'], message, 'copy the complete digest and its matching_type');
   }
+  if (record.type === 'SSHFP') yield* fingerprintProblems(record, path);
+  if (record.type === 'NAPTR') yield* rewriteProblems(record, path);
   const generic = 'data' in record ? genericTypeProblem(genericTypeNumber(record.type)) : undefined;
   if (generic !== undefined) yield error([...path, 'type'], generic.message, generic.remedy);
   if (record.type === 'TXT' && recordBytes([record], zone) > setBytesMax)

@@ -24,6 +24,9 @@ export interface Problem {
   readonly problem: string;
 }
 
+/** Queries are counted by `types`, so the rare ones are not listed there. */
+const recordTypes = { ...types, NAPTR: 35, SSHFP: 44 } as const;
+
 /** An alias has no form in DNS: its name gets the records of its target. */
 export type ServedRecord = Exclude<StaticRecord, { readonly type: 'ALIAS' }>;
 
@@ -32,7 +35,7 @@ export function zoneRecord(record: ServedRecord, zone: Name, defaultTtlSeconds: 
   if (typeof owner !== 'string') return owner;
   const rdata = rdataOf(record, zone);
   if ('problem' in rdata) return rdata;
-  const type = 'data' in record ? genericTypeNumber(record.type) : types[record.type];
+  const type = 'data' in record ? genericTypeNumber(record.type) : recordTypes[record.type];
   return { owner, type, ttlSeconds: record.ttl ?? defaultTtlSeconds, rdata };
 }
 
@@ -60,11 +63,16 @@ function rdataOf(record: ServedRecord, zone: Name): Buffer | Problem {
     const target = targetOf(record, zone);
     return typeof target === 'string' ? serviceBindingRdata(record.priority, nameOf(target) ?? rootName, record.params) : target;
   }
+  // The library rejects digest types that it does not know.
+  if (record.type === 'SSHFP')
+    return Buffer.concat([Buffer.from([record.algorithm, record.fingerprint_type]), Buffer.from(record.fingerprint, 'hex')]);
   const body = bodyOf(record, zone);
   return 'problem' in body ? body : encodeRdata(body);
 }
 
-function bodyOf(record: Exclude<ServedRecord, { readonly data: string } | { readonly params: object }>, zone: Name): RecordBody | Problem {
+type LibraryRecord = Exclude<ServedRecord, { readonly data: string } | { readonly params: object } | { readonly type: 'SSHFP' }>;
+
+function bodyOf(record: LibraryRecord, zone: Name): RecordBody | Problem {
   switch (record.type) {
     case 'A':
     case 'AAAA':
@@ -83,6 +91,12 @@ function bodyOf(record: Exclude<ServedRecord, { readonly data: string } | { read
       const target = targetOf(record, zone);
       const { priority, weight, port } = record;
       return typeof target === 'string' ? { type: 'SRV', data: { priority, weight, port, target } } : target;
+    }
+    case 'NAPTR': {
+      const replacement = targetOf(record, zone);
+      const { order, preference, flags, service: services, regexp } = record;
+      if (typeof replacement !== 'string') return replacement;
+      return { type: 'NAPTR', data: { order, preference, flags, services, regexp, replacement } };
     }
     case 'TXT':
       return { type: 'TXT', data: textChunks(typeof record.text === 'string' ? [record.text] : record.text) };

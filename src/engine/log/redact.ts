@@ -171,6 +171,7 @@ function createPseudonyms(key: Uint8Array): Readonly<Record<RedactedAs, (text: s
     hexadecimal: hexFor,
     base64: (text) => bytesFor(text).toString('base64'),
     key: (text) => Buffer.from(hexFor(Buffer.from(text, 'base64').toString('hex')), 'hex').toString('base64'),
+    substitution: (text) => text && `!${numbered(text)}!!`,
     condition: (text) => `body == ${numbered(text)}`,
   };
 }

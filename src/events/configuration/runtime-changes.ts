@@ -31,7 +31,7 @@ export const recordType = z
   .string()
   .toUpperCase()
   .regex(
-    /^(?:A|AAAA|ALIAS|CAA|CNAME|DNSKEY|DS|HTTPS|MX|NS|PTR|SRV|SVCB|TLSA|TXT|TYPE[1-9]\d{0,4})$/,
+    /^(?:A|AAAA|ALIAS|CAA|CNAME|DNSKEY|DS|HTTPS|MX|NAPTR|NS|PTR|SRV|SSHFP|SVCB|TLSA|TXT|TYPE[1-9]\d{0,4})$/,
     'expected a record type such as A, TXT or TYPE65280',
   );
 

@@ -163,6 +163,34 @@ const recordWithFields = z.discriminatedUnion('type', [
   }),
   /** Answers A and AAAA queries with the addresses of the target. Unlike a CNAME, it may be at the apex and beside other records. */
   z.strictObject({ ...recordBase, type: z.literal('ALIAS'), target: hostTarget }),
+  /** Fingerprint of the key of an SSH server (RFC 4255). */
+  z.strictObject({
+    ...recordBase,
+    type: z.literal('SSHFP'),
+    algorithm: z.int().min(1).max(255),
+    /** Digest algorithm: 1 is SHA-1, 2 SHA-256. */
+    fingerprint_type: z.int().min(1).max(255),
+    /** Digest in hexadecimal, as `ssh-keygen -r` prints it. */
+    fingerprint: hexBytes(255),
+  }),
+  /** Rule that rewrites a name or a telephone number, as for SIP (RFC 3403). Its target is the replacement. */
+  z.strictObject({
+    ...recordBase,
+    type: z.literal('NAPTR'),
+    /** Rules with lower values are applied first. */
+    order: z.int().min(0).max(65_535),
+    preference: z.int().min(0).max(65_535).default(10),
+    flags: z
+      .string()
+      .regex(/^[a-zA-Z0-9]{0,255}$/, 'expected letters such as S or U')
+      .register(redaction, { as: 'kept' })
+      .default(''),
+    /** Service and protocol, such as `SIP+D2U`. */
+    service: z.string().default(''),
+    /** Substitution such as `!^.*$!sip:info@example.com!`, without the doubled backslashes of a zone file. */
+    regexp: z.string().register(redaction, { as: 'substitution' }).default(''),
+    target: hostTargetOrNone.default('.'),
+  }),
 ]);
 
 const genericRecord = z.strictObject({

@@ -13,6 +13,9 @@ describe('the value of a record', () => {
       ['CAA', '0 issue "ca.example.net; account=7"'],
       ['DS', '1 13 2 abcd'],
       ['TLSA', '3 1 0 abcd'],
+      ['SSHFP', '4 9 abcd'],
+      ['NAPTR', String.raw`100 10 "u" "E2U+sip" "!^(.*)$!sip:\\1 \"ä@example.com!" .`],
+      ['NAPTR', '10 0 "S" "SIP+D2U" "" _sip._udp.example.com'],
       ['HTTPS', '1 . alpn=h3,h2 port=8443 ohttp'],
       ['TYPE65280', '\\# 2 abcd'],
     ] as const) {

@@ -191,6 +191,20 @@ const rows: readonly Row[] = [
     records: [{ name: '_443._tcp', type: 'TLSA', usage: 3, selector: 1, matching_type: 1, certificate: 'ab'.repeat(31) }],
     says: ['error records.0.certificate: a digest of matching_type 1 has 32 bytes, and this one has 31'],
   },
+  {
+    what: 'rejects a truncated SSHFP fingerprint',
+    records: [1, 2, 9].map((type) => ({ type: 'SSHFP', algorithm: 4, fingerprint_type: type, fingerprint: 'ab'.repeat(20) }) as const),
+    says: ['error records.1.fingerprint: a fingerprint of type 2 has 32 bytes, and this one has 20'],
+  },
+  {
+    what: 'rejects a NAPTR record that resolvers cannot parse',
+    records: [
+      { type: 'NAPTR', order: 1, flags: 'u', regexp: '!^(.*)\\!$!sip:\\1@example.com!i' },
+      { type: 'NAPTR', order: 2, regexp: '!^.*$!sip:a@example.com' },
+      { type: 'NAPTR', order: 3, service: 'ä'.repeat(128) },
+    ],
+    says: ['error records.1.regexp: is no substitution', 'error records.2.service: has more than 255 bytes'],
+  },
   // Records that exclude each other.
   ...[
     { type: 'A', address: '192.0.2.1' } as const,

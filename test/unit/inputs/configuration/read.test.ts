@@ -188,7 +188,7 @@ const schemaRows: readonly (readonly [what: string, text: string, expected: read
     'a wrong type of record',
     `${valid}dns:\n  zones: [{ name: example.com, records: [{ type: TXTT }] }]\n`,
     [
-      '9:50 dns.zones[0].records[0].type: expected one of A, AAAA, CNAME, NS, MX, SRV, TXT, CAA, DS, PTR, TLSA, SVCB, HTTPS, DNSKEY, ALIAS; did you mean TXT?',
+      '9:50 dns.zones[0].records[0].type: expected one of A, AAAA, CNAME, NS, MX, SRV, TXT, CAA, DS, PTR, TLSA, SVCB, HTTPS, DNSKEY, ALIAS, SSHFP, NAPTR; did you mean TXT?',
     ],
   ],
   [
@@ -210,7 +210,7 @@ const schemaRows: readonly (readonly [what: string, text: string, expected: read
     'a misspelled key that chooses the form',
     `${valid}dns:\n  zones: [{ name: example.com, records: [{ tipe: TXT, text: x }] }]\n`,
     [
-      '9:42 dns.zones[0].records[0].type: is missing; expected one of A, AAAA, CNAME, NS, MX, SRV, TXT, CAA, DS, PTR, TLSA, SVCB, HTTPS, DNSKEY, ALIAS',
+      '9:42 dns.zones[0].records[0].type: is missing; expected one of A, AAAA, CNAME, NS, MX, SRV, TXT, CAA, DS, PTR, TLSA, SVCB, HTTPS, DNSKEY, ALIAS, SSHFP, NAPTR',
       '9:44 dns.zones[0].records[0].tipe: unknown key; did you mean type?',
     ],
   ],
