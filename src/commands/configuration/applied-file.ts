@@ -26,6 +26,8 @@ export interface ApplyFile extends AppliedWebhooks {
   readonly prune: boolean;
   /** Limits `prune` to these names, and those below wildcards among them. */
   readonly pruneNames?: readonly string[];
+  /** Adds the zones of the file that the node lacks. Without it, a misspelled zone is rejected. */
+  readonly addsZones?: true;
   /** The command is rejected unless it does what this dry run showed. */
   readonly plan?: ReviewedPlan;
   /** Omitted: all peers are confirmed. */

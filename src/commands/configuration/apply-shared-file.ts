@@ -34,12 +34,21 @@ import {
 import { allServers, type Server, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
 import type { Rejection } from '../command.ts';
-import { activeSettings, type Configured, currentValue, isWanted, liveEntries, serverNamed } from '../intent/intent-values.ts';
+import {
+  activeSettings,
+  type Configured,
+  currentValue,
+  isWanted,
+  liveEntries,
+  serverNamed,
+  wholeSubject,
+} from '../intent/intent-values.ts';
 import { type AppliedFile, type ApplyFile, type Difference, isDrift, type ReviewedPlan } from './applied-file.ts';
 import { webhookPlan } from './apply-webhooks.ts';
 import { assertionEntries } from './assert-file.ts';
 import { isProtected, isTakenOver, revertedBy, wouldRevert } from './reverted-changes.ts';
 import { outdatedPlan, planToReview, subjectOfKey } from './reviewed-plan.ts';
+import { newZoneRejection } from './zones.ts';
 
 export interface FileSubject extends Subject {
   readonly settings: Settings;
@@ -73,6 +82,10 @@ export function* fileEntries(command: ApplyFile, state: Configured): Steps<reado
     const error = `the file has more than ${runtimeChangesMax} domains or regions`;
     return { rejected: 'too-many-changes', error, remedy: 'use it as part of the configuration file of each overwatch' };
   }
+  const invalid = newZones(command, state)
+    .map((zone) => newZoneRejection(zone, state))
+    .find(Boolean);
+  if (invalid !== undefined) return invalid;
   const { entries, differences } = yield* planOf(command, state);
   const outdated = command.plan && outdatedPlan(command.plan, currentPlan(command, differences, state), state);
   const rejection = outdated ?? (isProtected(state) && !command.force ? wouldRevert(revertedBy(differences, state)) : undefined);
@@ -101,9 +114,20 @@ export function statementOf({ file, prune, pruneNames, webhooks, made = [] }: Om
   return { digest: digestOfValue(stated), ...stated };
 }
 
+function newZones({ file, addsZones }: Pick<ApplyFile, 'file' | 'addsZones'>, state: Configured): readonly string[] {
+  const names = addsZones ? (file.zones ?? []).map(({ name }) => name) : [];
+  return names.filter((name) => activeSettings(state, { section: 'zone', name }) === undefined);
+}
+
 /** Implements the table above, one subject per step. */
 export function* planOf(
-  { file, prune, pruneNames, ...ofWebhooks }: Pick<ApplyFile, 'file' | 'prune' | 'pruneNames' | 'webhooks' | 'made'>,
+  {
+    file,
+    prune,
+    pruneNames,
+    addsZones,
+    ...ofWebhooks
+  }: Pick<ApplyFile, 'file' | 'prune' | 'pruneNames' | 'addsZones' | 'webhooks' | 'made'>,
   state: Configured,
 ): Steps<{ readonly entries: readonly IntentEntry[]; readonly differences: readonly Difference[] }> {
   const subjects = subjectsOfFile(file);
@@ -112,6 +136,10 @@ export function* planOf(
   const differences: Difference[] = [];
   const addEntry = (subject: Subject, value: Json) =>
     entries.push({ ...subject, value, previous: { value: currentValue(state, subject) } });
+  for (const name of newZones({ file, ...(addsZones && { addsZones }) }, state)) {
+    differences.push({ section: 'zone', name, action: 'added', after: {} });
+    entries.push(wholeSubject({ section: 'zone', name }, { settings: {} }, state));
+  }
   const conflicts = new Set(conflictsIn(state).map(({ entry }) => subjectKey(entry)));
   for (const ofFile of subjects) {
     yield;

@@ -28,11 +28,11 @@ const local = (subject: string, what: string): Rejection => ({
 
 /** `file`: with this node's digests of its secrets. Returns notes about what is not shared, for the configuration at the first step. */
 export function* localSettings(
-  { file, ...pruning }: Pick<ApplyFile, 'file'> & Pruning,
+  { file, addsZones, ...pruning }: Pick<ApplyFile, 'file' | 'addsZones'> & Pruning,
   state: Configured,
 ): Steps<readonly string[] | Rejection> {
   const notes: string[] = [];
-  for (const found of [secrets(file, state), namedServers(file, pruning, state), zones(file, state)]) {
+  for (const found of [secrets(file, state), namedServers(file, pruning, state), zones(file, addsZones === true, state)]) {
     for (const each of found) {
       if (typeof each === 'object') return each;
       if (each !== undefined) notes.push(each);
@@ -102,31 +102,31 @@ function* namedServers({ regions, domains }: AppliedFile, { prune, pruneNames }:
   }
 }
 
-function* zones({ zones = [] }: AppliedFile, { configuration }: Configured): Findings {
+function* zones({ zones = [] }: AppliedFile, addsZones: boolean, { configuration }: Configured): Findings {
   const own = new Map(
     [...configuration.configuration.dns.zones, ...configuration.file.configuration.dns.zones].map((zone) => [zone.name, zone]),
   );
   const apexes = new Set(zones.map(({ name }) => name));
+  const served = { has: (name: string) => configuration.zones.has(name) || apexes.has(name) };
   for (const { name, nameservers, records } of zones) {
     const zone = own.get(name);
-    if (zone === undefined)
+    if (zone === undefined && !addsZones)
       yield {
         ...local(`zone ${name}`, 'a new zone'),
-        remedy: `add it first with "opengslb zones add ${name}", or remove it from this file`,
+        remedy: `use --add-zones, add it first with "opengslb zones add ${name}", or remove it from this file`,
       };
-    else if (nameservers.length > 0 && !isSame(nameservers, zone.nameservers)) yield local(`zone ${name}, nameservers`, 'nameservers');
+    else if (nameservers.length > 0 && !isSame(nameservers, zone?.nameservers)) yield local(`zone ${name}, nameservers`, 'nameservers');
     for (const record of records) {
       const owner = ownerName(record.name, name);
       const key = `record ${recordSetName(record, name)}`;
-      const closest =
-        closestZoneName(apexes, owner) === name ? closestZoneName(configuration.zones, owner) : closestZoneName(apexes, owner);
+      const closest = closestZoneName(closestZoneName(apexes, owner) === name ? served : apexes, owner);
       if (closest === name) continue;
       yield zone?.records.some((each) => isSame(each, record))
         ? `${key}: each overwatch uses that of its own configuration file`
         : {
             rejected: 'configuration-inconsistent',
             error: `${key}: ${owner} is ${closest === undefined ? 'outside of' : `in the zone ${closest}, not in`} the zone ${name}`,
-            remedy: 'move it to its zone',
+            remedy: `move it to its zone${closest === undefined ? '' : `, or import the zone with --skip ${closest}`}`,
           };
     }
   }

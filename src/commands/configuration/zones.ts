@@ -16,15 +16,16 @@ type Problem = Pick<Rejection, 'error' | 'remedy'>;
 
 const rejected = (error: string, remedy: string): Rejection => ({ rejected: 'configuration-inconsistent', error, remedy });
 
+export function newZoneRejection(zone: string, state: Configured): Rejection | undefined {
+  if (/^[\d.]+$/.test(zone)) return rejected(`${zone} is an address, not a zone`, 'use a DNS name such as gslb.example.org');
+  const isTaken = zonesWithNameservers(state).some(({ nameservers }) => nameservers.some(({ name }) => name === zone));
+  return isTaken ? rejected(`${zone} is the name of a nameserver`, 'use another name') : undefined;
+}
+
 export function zoneEntries({ zone, isServed }: SetZone, state: Configured): readonly IntentEntry[] | Rejection {
   const subject = { section: 'zone', name: zone };
   const exists = settingsIn(state.configuration, subject) !== undefined;
-  if (isServed) {
-    if (/^[\d.]+$/.test(zone)) return rejected(`${zone} is an address, not a zone`, 'use a DNS name such as gslb.example.org');
-    const hosts = zonesWithNameservers(state).flatMap(({ nameservers }) => nameservers);
-    if (!exists && hosts.some(({ name }) => name === zone)) return rejected(`${zone} is the name of a nameserver`, 'use another name');
-    return exists ? [] : [wholeSubject(subject, { settings: {} }, state)];
-  }
+  if (isServed) return exists ? [] : (newZoneRejection(zone, state) ?? [wholeSubject(subject, { settings: {} }, state)]);
   if (state.configuration.file.zones.has(zone)) {
     const remedy = 'remove it from the configuration file of each overwatch, and reload';
     return { rejected: 'local-setting', error: `${zone} is a zone of the configuration file`, remedy };

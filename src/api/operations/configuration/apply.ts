@@ -19,7 +19,7 @@ const plan = z.strictObject({ request: z.string().max(64), subjects: z.record(z.
 const answer = z.strictObject({
   differences: z.array(
     z.strictObject({
-      section: z.string().describe('`region`, `domain`, `server`, `record` or `webhook`.'),
+      section: z.string().describe('`region`, `domain`, `server`, `zone`, `record` or `webhook`.'),
       name: z.string(),
       action: z
         .enum(['added', 'changed', 'removed', 'shared', 'left'])
@@ -63,6 +63,7 @@ export const applyConfiguration = operation({
         .pipe(z.array(serviceName).max(100))
         .optional()
         .describe('Limits `prune` to the domains, servers and records of these names, with commas. `*.example.com`: all below.'),
+      add_zones: flag.describe('Adds the zones of the file that the node lacks.'),
       save_plan: flag.describe('Returns `plan` with a dry run.'),
     })
     .refine((query) => query.prune || query.prune_names === undefined, { path: ['prune_names'], message: 'requires prune' })

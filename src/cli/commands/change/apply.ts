@@ -21,6 +21,7 @@ import { type Plan, planText, replacedText } from './apply-text.ts';
 interface ApplyFlags extends ChangeFlags {
   readonly prune?: true;
   readonly pruneNames?: readonly string[];
+  readonly addZones?: true;
   readonly webhooks?: true;
   readonly reason?: string;
   readonly check?: true;
@@ -53,6 +54,7 @@ export function applyCommand(io: Io): Command {
     .argument('[file]', 'regions, domains and dns.zones, or webhooks, as in a configuration file')
     .option('--prune', 'removal of what the file lacks, except what agents added')
     .option('--prune-names <names>', 'limit of --prune, such as *.shop.example.com,shop.example.com', names)
+    .option('--add-zones', 'also the zones of the file that the overwatches lack')
     .option('--webhooks', 'also the webhooks of a file that has other sections')
     .option('--reason <text>', 'reason, required with --force')
     .addOption(new Option('--check', 'comparison without changes; exit code 4 if the file differs').conflicts(['wait', 'plan']))
@@ -96,7 +98,11 @@ async function readSource(io: Io, path: string | undefined, flags: ApplyFlags): 
 /** Without a key, a dry run. */
 async function send(client: NodeClient, source: Source, flags: ApplyFlags, key?: string): Promise<Plan> {
   const { body, prune, pruneNames, locate } = source;
-  const later = { prune_names: pruneNames?.join(','), save_plan: yes(flags.savePlan !== undefined) };
+  const later = {
+    prune_names: pruneNames?.join(','),
+    save_plan: yes(flags.savePlan !== undefined),
+    add_zones: yes(flags.addZones ?? false),
+  };
   const query = { reason: flags.reason, force: yes(flags.force ?? false), prune: yes(prune), dry_run: yes(key === undefined), ...later };
   try {
     return await client.call(applyConfiguration, { query, body, key });
@@ -105,6 +111,8 @@ async function send(client: NodeClient, source: Source, flags: ApplyFlags, key?:
     const { kind, endpoint, message, remedy, reason } = error;
     if (/(?:unknown|unrecognized).*\b(?:save_plan|prune_names|plan)\b/i.test(message) && reason === 'request-invalid')
       throw new NodeError(kind, endpoint, `its release knows neither plans nor --prune-names: ${message}`, 'upgrade the overwatch', reason);
+    if (/(?:unknown|unrecognized).*\badd_zones\b/i.test(message) && reason === 'request-invalid')
+      throw new NodeError(kind, endpoint, 'its release does not know --add-zones', 'use "opengslb zones add" first', reason);
     const place = locate(message);
     throw place === undefined ? error : new NodeError(kind, endpoint, `${place}: ${message}`, remedy, reason);
   }
@@ -126,10 +134,11 @@ async function sendWithTrial(client: NodeClient, source: Source, flags: ApplyFla
 async function apply(io: Io, path: string | undefined, given: ApplyFlags): Promise<void> {
   requireUsage(io.system, path, given);
   const source = await readSource(io, path, given);
-  const { regions = [], domains = [] } = source.body;
+  const { regions = [], domains = [], dns } = source.body;
   const count = regions.reduce((sum, { servers }) => sum + servers.length, domains.length);
   if (count >= manySubjects) warn(io, `sending ${count} domains and servers`);
-  const flags = count >= manySubjects ? { timeout: '2m', ...given } : given;
+  const recordCount = (dns?.zones ?? []).reduce((sum, { records }) => sum + records.length, 0);
+  const flags = count + recordCount >= manySubjects ? { timeout: '2m', ...given } : given;
   if (flags.check || (flags.dryRun && !flags.wait)) return dryRun(io, path, source, flags);
   // Nodes that have received the change from a peer report no differences.
   let plan: Plan = { differences: [], notes: [], changes: [], repeated: true };

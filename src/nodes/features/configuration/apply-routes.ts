@@ -70,7 +70,12 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     const identity = identityOf(request);
     // The digest of the command must be the same on all nodes, and must not depend on secrets.
     const file = redactSections(written, undefined);
-    const command = { kind: 'applyFile', file, prune, force, ...(pruneNames && { pruneNames }), ...(plan && { plan }) } as const;
+    const options = {
+      ...(pruneNames && { pruneNames }),
+      ...(plan && { plan }),
+      ...(request.query.add_zones && { addsZones: true as const }),
+    };
+    const command = { kind: 'applyFile', file, prune, force, ...options } as const;
     const permitted = commandEnvelope(identity, request.headers['idempotency-key'], command);
     request.socket.setTimeout(apiLimits.fileIdleMs);
     await sharing?.caughtUp;
