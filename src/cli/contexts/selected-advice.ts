@@ -8,7 +8,7 @@ import type { ClientFlags } from './settings.ts';
 const quotedCommand =
   /"(opengslb (?:apply|changes|config reload|dnssec status|explain|failover|freeze|invite|peers list|status|sync|undo)\b[^"]*)"/g;
 
-const shellWord = (word: string): string => (/^[\w.:/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+export const shellWord = (word: string): string => (/^[\w.:/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
 export function selectedCommand(command: string, { api = [], context }: ClientFlags): string {
   if (/ --(?:api|context) /.test(command)) return command;

@@ -70,7 +70,7 @@ export function readZoneFile(text: string, zone?: Name): ZoneSource {
   const isOfCloudflare =
     /\.ns\.cloudflare\.com\.?$/i.test(primary) ||
     /^;; Domain:.*\n;; Exported:/m.test(lines) ||
-    records.some(({ comment }) => comment.includes('cf_tags='));
+    records.some(({ comment }) => /cf_tags=|cf-proxied/.test(comment));
   return { zone: apex, records, findings, isOfCloudflare };
 }
 
@@ -123,8 +123,7 @@ function readGenerated(directive: Entry, reading: Reading): void {
   for (const entry of generatedEntries(directive)) {
     // The directive counts too, because the part of it that is a comment costs time and produces no word.
     for (const { text } of [...directive.words, ...entry.words]) reading.generatedBytes += text.length + 1;
-    if (reading.generatedBytes > zoneFileLimits.generatedBytesMax)
-      throw new ZoneFileError(`$GENERATE produces more than ${zoneFileLimits.generatedBytesMax} bytes`, 'use a smaller range', line);
+    if (reading.generatedBytes > zoneFileLimits.dataBytesMax) throw tooManyRecords(line);
     readEntry(entry, reading);
   }
   reading.owner = owner;

@@ -5,8 +5,8 @@ import type { Name } from '../protocol/names.ts';
 export const zoneFileLimits = {
   /** Of one file, including those of `$GENERATE` and the signatures of a signed zone. */
   recordsMax: 250_000,
-  /** Of all lines that `$GENERATE` produces in one file. */
-  generatedBytesMax: 16 * 1024 * 1024,
+  /** Of all lines that `$GENERATE` produces in one file, and of the data of all records. */
+  dataBytesMax: 16 * 1024 * 1024,
 } as const;
 
 export interface SourceRecord {
@@ -65,6 +65,6 @@ export class ZoneFileError extends ProgramError {
 export const compileRemedy = 'convert the file first: named-compilezone -i none -s full -o NEW_FILE ZONE FILE';
 
 export function tooManyRecords(line: number): ZoneFileError {
-  const message = `the file has more than ${zoneFileLimits.recordsMax} records`;
+  const message = `the file has more than ${zoneFileLimits.recordsMax} records, or ${zoneFileLimits.dataBytesMax} bytes of data`;
   return new ZoneFileError(message, 'remove the signatures, or split the zone', line);
 }

@@ -41,12 +41,17 @@ export function readSourceFile(host: Host, file: string, reportFile: ReportFile,
 
 /** The same for a file that the command line names. */
 export function readArgumentFile(host: Host, file: string, reportFile: ReportFile): SourceFile | undefined {
+  return sourceOf(file, argumentFileContent(host, file, 'YAML file'), reportFile);
+}
+
+/** The bytes of a file that the command line names, in whatever encoding. */
+export function argumentFileContent(host: Host, file: string, expected: string): FileContent {
   // A configuration with problems is read twice.
   const { pipes } = host.system;
-  if (!pipes.has(file) && !isPipe(host.files, file)) return readSourceFile(host, file, reportFile);
-  const content = pipes.get(file) ?? contentOf(host, file, true, 'YAML file');
+  if (!pipes.has(file) && !isPipe(host.files, file)) return contentOf(host, file, false, expected);
+  const content = pipes.get(file) ?? contentOf(host, file, true, expected);
   pipes.set(file, content);
-  return sourceOf(file, content, reportFile);
+  return content;
 }
 
 const isStandardInput = (file: string) => file === '-' || file === '/dev/stdin';
@@ -114,13 +119,13 @@ function sourceOf(file: string, content: FileContent, reportFile: ReportFile): S
   if ('problem' in content) return void reportFile(...content.problem);
   const { bytes, mode } = content;
   if ((mode & 0o002) !== 0) reportFile('is world-writable', modeRemedy(`chmod o-w ${file}`));
-  const text = decode(bytes);
+  const text = decodeSource(bytes);
   if (typeof text !== 'string') return void reportFile(...text);
   return { text, bytes: bytes.length, worldReadable: (mode & 0o004) !== 0 };
 }
 
 /** UTF-16 begins with a byte order mark, or with an ASCII character, of which one byte is zero (YAML 1.2 section 5.2). */
-function decode(bytes: Buffer): string | FileProblem {
+export function decodeSource(bytes: Buffer): string | FileProblem {
   const start = bytes.toString('hex', 0, 2);
   const isBigEndian = /^(?:feff|00..)$/.test(start);
   if (!isBigEndian && !/^(?:fffe|..00)$/.test(start))

@@ -12,6 +12,7 @@ import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../ter
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, minuteOf, plain } from '../../terminal/table.ts';
 import { zoneChangeCommand } from '../change/zone-changes.ts';
+import { zonesImportCommand } from '../set-up/zones-import.ts';
 import { zonesCompareCommand } from './zones-compare.ts';
 import { zonesExportCommand } from './zones-export.ts';
 import { checkZoneMove, destinationArgument, type MoveFlags, moveLines, recordLines } from './zones-move.ts';
@@ -39,6 +40,7 @@ export function zonesCommand(io: Io): Command {
   const examples = ['opengslb zones check', 'opengslb zones check app.example.com --resolver 127.0.0.1'];
   return commandWith('zones', 'Manage zones and check their delegation', 'opengslb zones list')
     .addCommand(withNodeFlags(commandWith('list', 'List zones', 'opengslb zones list')).action((flags: NodeFlags) => list(io, flags)))
+    .addCommand(zonesImportCommand(io, zoneArgument))
     .addCommand(zoneChangeCommand(io, 'add', zoneArgument))
     .addCommand(zoneChangeCommand(io, 'remove', zoneArgument))
     .addCommand(zonesExportCommand(io, zoneArgument))

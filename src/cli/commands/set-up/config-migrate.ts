@@ -7,12 +7,12 @@ import type { Command } from 'commander';
 import { type Change, migrateConfiguration } from '../../../inputs/configuration/migration/migrate.ts';
 import { ConfigurationError } from '../../../inputs/configuration/problem.ts';
 import { readConfiguration } from '../../../inputs/configuration/read.ts';
-import type { Files } from '../../../platform/host/files.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { columns, plain } from '../../terminal/table.ts';
+import { writeOutputFile } from '../output-file.ts';
 
 export function configMigrateCommand(io: Io): Command {
   return commandWith('migrate', 'Convert a file of the original OpenGSLB', 'opengslb config migrate config/minimal.yaml')
@@ -39,7 +39,7 @@ function migrate(io: Io, file: string, { output, force, json }: MigrateOptions):
   const { text, changes } = migrateConfiguration(io, file);
   const { warnings, problems } = validate(io, text, output ?? basename(file));
   const isValid = problems.length === 0;
-  if (isValid && output !== undefined) write(io.files, output, text, force === true);
+  if (isValid && output !== undefined) writeOutputFile(io.files, output, text, force === true);
   if (json) printJson(io, { valid: isValid, changes, warnings, problems, ...(output === undefined ? { text } : { output }) });
   else {
     // Without a file, standard output contains the configuration only.
@@ -76,17 +76,6 @@ function validate(io: Io, text: string, name: string): Validated {
     return { warnings: [], problems };
   } finally {
     io.files.rmSync(folder, { recursive: true });
-  }
-}
-
-function write(files: Files, output: string, text: string, replace: boolean): void {
-  try {
-    // A replaced file keeps its mode.
-    if (replace && files.statSync(output, { throwIfNoEntry: false })?.isFile()) files.chmodSync(output, 0o600);
-    files.writeFileSync(output, text, { mode: 0o600, flag: replace ? 'w' : 'wx' });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    throw new CommandFailure(`${plain(output)} exists`, exitCodes.failed, 'choose another file, or replace it with --force');
   }
 }
 

@@ -1,0 +1,68 @@
+/** Reads and converts the files of one import. Each has one zone, as a zone file or as the JSON of Route 53. */
+import { type Name, nameOf } from '../../dns/protocol/names.ts';
+import { escapedName } from '../../dns/zone-file/presentation.ts';
+import { readRoute53Listing } from '../../dns/zone-file/read-route53-listing.ts';
+import { readZoneFile } from '../../dns/zone-file/read-zone-file.ts';
+import { ZoneFileError, type ZoneSource } from '../../dns/zone-file/zone-source.ts';
+import { argumentFileContent, decodeSource } from '../../inputs/configuration/source-file.ts';
+import type { Host } from '../../platform/host/host.ts';
+import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { convertZone, type ImportedZone } from './convert-zone.ts';
+import type { ImportChoices } from './zone-conversion.ts';
+
+export interface ImportedFile extends ImportedZone {
+  readonly file: string;
+}
+
+/** A zone file has no encoding: its bytes are served as they are. Only what Windows adds is undone, UTF-16 and the byte order mark. */
+export function zoneSourceOf(written: Buffer, zone?: Name): ZoneSource {
+  const decoded = decodeSource(written);
+  const bytes = typeof decoded === 'string' ? Buffer.from(decoded) : written;
+  const text = bytes.toString('latin1').replace(/^\xef\xbb\xbf/, '');
+  if (text.includes('\0')) {
+    const remedy = "unpack an archive, or convert BIND's raw format: named-compilezone -f raw -i none -s full -o NEW_FILE ZONE FILE";
+    throw new ZoneFileError('the file is not text', remedy);
+  }
+  if (!/^\s*[[{]/.test(text)) return readZoneFile(text, zone);
+  if (typeof decoded !== 'string') throw new ZoneFileError(`the file ${decoded[0]}`, decoded[1], decoded[2]);
+  return readRoute53Listing(decoded, zone);
+}
+
+function bytesOfFile(host: Host, file: string): Buffer {
+  const content = argumentFileContent(host, file, 'zone file');
+  if ('bytes' in content) return content.bytes;
+  const [message, remedy] = content.problem;
+  throw new ZoneFileError(message, message.startsWith('is larger') ? 'remove the signatures, or split the zone' : remedy);
+}
+
+function inFile<T>(file: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (!(error instanceof ZoneFileError)) throw error;
+    throw new CommandFailure(
+      `${file}${error.line === undefined ? '' : `:${error.line}`}: ${error.message}`,
+      exitCodes.failed,
+      error.remedy,
+    );
+  }
+}
+
+export function importFiles(
+  host: Host,
+  files: readonly string[],
+  zone: string | undefined,
+  choices: ImportChoices,
+): readonly ImportedFile[] {
+  const apex = zone === undefined ? undefined : nameOf(zone);
+  const sources = new Map<Name, { readonly file: string; readonly source: ZoneSource }>();
+  for (const file of files) {
+    const source = inFile(file, () => zoneSourceOf(bytesOfFile(host, file), apex));
+    const other = sources.get(source.zone);
+    if (other !== undefined)
+      throw new CommandFailure(`${other.file} and ${file} both have the zone ${escapedName(source.zone)}`, exitCodes.failed, 'name one');
+    sources.set(source.zone, { file, source });
+  }
+  const zones = new Set(sources.keys());
+  return Array.from(sources.values(), ({ file, source }) => ({ file, ...inFile(file, () => convertZone(source, choices, zones)) }));
+}

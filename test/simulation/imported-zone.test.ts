@@ -1,0 +1,39 @@
+/** A zone file is imported, and applied to overwatches of `init` and `join` that lack its zone. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { before, test } from 'node:test';
+import { createOverwatches } from './overwatches.ts';
+
+const { dig, attempt, run, write, init, join, until } = createOverwatches();
+
+before(async () => {
+  await init('gslb.example.org');
+  await join('ns2');
+  write('ns2', '/tmp/db', `${readFileSync('config/zones/example.com.zone', 'utf8')}@ NAPTR 10 0 S SIP+D2T "" _sip._tcp\n`);
+});
+
+test('the printed command adds the zone and its records to all overwatches in one change', async () => {
+  const report = await run('ns2', 'zones import /tmp/db --output /tmp/zone.yaml');
+  const [, command = ''] = /^ {2}opengslb (apply .*)$/m.exec(report) ?? [];
+  assert.match((await attempt('ns2', 'apply /tmp/zone.yaml')).stderr, /zone example\.com: a new zone.*\n.*--add-zones/);
+  assert.match(await run('ns2', 'apply /tmp/zone.yaml --add-zones --dry-run'), /^\+ zone example\.com$/m);
+  assert.equal(await dig('ns2', 'mail.example.com'), 'REFUSED');
+
+  await run('ns2', command);
+  for (const host of ['ns1', 'ns2']) await until('the record', async () => (await dig(host, 'mail.example.com')) === '192.0.2.25');
+  assert.equal(await dig('ns2', 'example.com', 'DNSKEY'), await dig('ns1', 'example.com', 'DNSKEY'));
+  assert.match(await run('ns1', 'records list'), /NAPTR .* 10 0 "S" "SIP\+D2T" "" _sip\._tcp\.example\.com/);
+  write('ns1', '/tmp/zone.yaml', await run('ns2', 'zones import /tmp/db'));
+  assert.match(await run('ns1', 'apply /tmp/zone.yaml --check'), /nothing to change/);
+});
+
+test('a file with one record that cannot be served adds no zone', async () => {
+  write('ns2', '/tmp/db2', 'example.net. 60 SOA a. b. 1 2 3 4 5\nns1 A 192.0.2.1\nwww A 192.0.2.2\n');
+  const [, skip = ''] = /(--skip \S+)/.exec(await run('ns2', 'zones import /tmp/db2 --output /tmp/net.yaml')) ?? [];
+  assert.match((await attempt('ns2', 'apply /tmp/net.yaml --add-zones')).stderr, /the nameserver ns1\.example\.net gets the address/);
+  assert.equal(await dig('ns2', 'www.example.net'), 'REFUSED');
+  assert.match((await attempt('ns2', 'zones import /tmp/db2 --output /tmp/net.yaml')).stderr, /net\.yaml exists/);
+  await run('ns2', `zones import /tmp/db2 --output /tmp/net.yaml --force ${skip}`);
+  await run('ns2', 'apply /tmp/net.yaml --add-zones --wait');
+  await until('the record', async () => (await dig('ns1', 'www.example.net')) === '192.0.2.2');
+});
