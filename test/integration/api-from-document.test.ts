@@ -69,7 +69,11 @@ const likely: Readonly<Record<string, readonly string[]>> = {
   service: [app, 'other.example.com'],
   zone: [app, 'other.example.com'],
   target: [a, `${a}:80`, `[${a6}]:443`, a6, '192.0.2.99'],
-  server: [`${a}:80`, `${b}:80`, '192.0.2.99:80', `[${a6}]:443`, 'lb.example.net:80'],
+  server: [`${a}:80`, `${b}:80`, '192.0.2.99:80', `[${a6}]:443`, 'lb.example.net:80', 'lb.example.net:443'],
+  cidr: ['198.51.100.0/24'],
+  subnet: ['198.51.100.0/24'],
+  host: [a, 'www.example.net'],
+  type: ['A', 'TXT', 'ALIAS'],
   id: [`${app}:${a}:80`, `${app}:192.0.2.99:8080`],
   address: [a, b, a6, '192.0.2.99'],
   port: ['80', '443', '0'],
@@ -198,7 +202,7 @@ it('a generated request gets a documented response, and changes nothing without 
       const name = `${method} ${request.template}`;
       seen.set(name, (seen.get(name) ?? new Set()).add(answer.status));
     }),
-    { numRuns: 12 * all.length },
+    { numRuns: 20 * all.length },
   );
   assert.deepEqual(
     running.logged.filter((line) => !line.includes(' with force"')),
