@@ -27,7 +27,7 @@ export interface ComparedServer extends ServerAddress {
   readonly host: string;
 }
 
-export interface ComparisonRequest {
+interface ComparisonRequest {
   readonly zone: ComparedZone;
   readonly old: readonly ComparedServer[];
   readonly new: readonly ComparedServer[];

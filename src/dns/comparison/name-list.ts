@@ -7,7 +7,7 @@ export interface ListedName {
   readonly type?: number | undefined;
 }
 
-export interface NameList {
+interface NameList {
   readonly names: readonly ListedName[];
   /** The numbers of the lines that do not begin with a name in the zone. */
   readonly skipped: readonly number[];

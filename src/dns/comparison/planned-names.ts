@@ -18,7 +18,7 @@ import { isWildcard, type Name, parentOf, rootName, suffixesOf, wildcardBelow } 
 import { type ListedName, nameOfEscapedText } from './name-list.ts';
 
 /** `changing`: load-balanced, or an alias. `empty`: it only has names below it. */
-export type NameRole = 'static' | 'changing' | 'empty' | 'nameserver' | 'delegation' | 'nested-zone';
+type NameRole = 'static' | 'changing' | 'empty' | 'nameserver' | 'delegation' | 'nested-zone';
 
 export interface PlannedName {
   readonly name: Name;
@@ -31,7 +31,7 @@ export interface PlannedName {
   readonly flattened?: ReadonlySet<string> | 'any' | undefined;
 }
 
-export interface NamePlan {
+interface NamePlan {
   readonly names: readonly PlannedName[];
   /** Names with addresses below a delegation that are no nameservers of it. */
   readonly occluded: readonly Name[];

@@ -26,7 +26,7 @@ export interface ServedSet {
   readonly others?: string[] | undefined;
 }
 
-export interface ServedZone {
+interface ServedZone {
   /** The SOA is first, and each name is followed by the names below it. */
   readonly sets: ServedSet[];
   /** False: names may be missing, because the node lacks its data or the list of a cluster. */
