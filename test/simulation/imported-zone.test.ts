@@ -2,6 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
+import { convertZone } from '../../src/cli/zone-import/convert-zone.ts';
+import { zoneSourceOf } from '../../src/cli/zone-import/import-files.ts';
+import { randomZoneFile } from '../support/zone-files.ts';
 import { createOverwatches } from './overwatches.ts';
 
 const { dig, attempt, run, write, init, join, until } = createOverwatches();
@@ -27,13 +30,26 @@ test('the printed command adds the zone and its records to all overwatches in on
   assert.match(await run('ns1', 'apply /tmp/zone.yaml --check'), /nothing to change/);
 });
 
+test('the export of an imported zone has the records of its file', async () => {
+  const original = randomZoneFile(1, 150);
+  write('ns2', '/tmp/db', original);
+  await run('ns2', 'zones import /tmp/db --output /tmp/zone.yaml --force');
+  await run('ns2', 'apply /tmp/zone.yaml --prune --force --reason test');
+  const recordsOf = (text: string) =>
+    convertZone(zoneSourceOf(Buffer.from(text)), { skip: ['ns1.example.com', 'ns2.example.com'] })
+      .records.map((record) => JSON.stringify(record))
+      .sort();
+  assert(recordsOf(original).length > 200);
+  assert.deepEqual(recordsOf(await run('ns2', 'zones export example.com')), recordsOf(original));
+});
+
 test('a file with one record that cannot be served adds no zone', async () => {
-  write('ns2', '/tmp/db2', 'example.net. 60 SOA a. b. 1 2 3 4 5\nns1 A 192.0.2.1\nwww A 192.0.2.2\n');
-  const [, skip = ''] = /(--skip \S+)/.exec(await run('ns2', 'zones import /tmp/db2 --output /tmp/net.yaml')) ?? [];
-  assert.match((await attempt('ns2', 'apply /tmp/net.yaml --add-zones')).stderr, /the nameserver ns1\.example\.net gets the address/);
-  assert.equal(await dig('ns2', 'www.example.net'), 'REFUSED');
-  assert.match((await attempt('ns2', 'zones import /tmp/db2 --output /tmp/net.yaml')).stderr, /net\.yaml exists/);
-  await run('ns2', `zones import /tmp/db2 --output /tmp/net.yaml --force ${skip}`);
-  await run('ns2', 'apply /tmp/net.yaml --add-zones --wait');
-  await until('the record', async () => (await dig('ns1', 'www.example.net')) === '192.0.2.2');
+  write('ns2', '/tmp/db2', 'example.info. 60 SOA a. b. 1 2 3 4 5\nns1 A 192.0.2.1\nwww A 192.0.2.2\n');
+  const [, skip = ''] = /(--skip \S+)/.exec(await run('ns2', 'zones import /tmp/db2 --output /tmp/info.yaml')) ?? [];
+  assert.match((await attempt('ns2', 'apply /tmp/info.yaml --add-zones')).stderr, /the nameserver ns1\.example\.info gets the address/);
+  assert.equal(await dig('ns2', 'www.example.info'), 'REFUSED');
+  assert.match((await attempt('ns2', 'zones import /tmp/db2 --output /tmp/info.yaml')).stderr, /info\.yaml exists/);
+  await run('ns2', `zones import /tmp/db2 --output /tmp/info.yaml --force ${skip}`);
+  await run('ns2', 'apply /tmp/info.yaml --add-zones --wait');
+  await until('the record', async () => (await dig('ns1', 'www.example.info')) === '192.0.2.2');
 });

@@ -79,6 +79,7 @@ function withoutLargeSets(records: readonly Converted[], zone: string, conversio
   for (const { source, record } of records) getOrCreate(sets, setKeyOf(source), () => []).push(record);
   const large = new Set([...sets].filter(([, set]) => recordBytes(set, zone) > setBytesMax).map(([key]) => key));
   const reason = leftOut(`more than ${setBytesMax} bytes of one name and type do not fit into a DNS message`, 'remove some of the records');
+  if (large.size === 0) return records;
   for (const { source } of records) if (large.has(setKeyOf(source))) addFinding(conversion, source, reason);
   return records.filter(({ source }) => !large.has(setKeyOf(source)));
 }

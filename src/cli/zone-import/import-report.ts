@@ -43,7 +43,7 @@ export function nextSteps(zones: readonly ImportedFile[], output = 'FILE'): read
     return [`${limit}. Add the records to dns.zones in the configuration file of each overwatch`];
   }
   const comparisons = zones.map(({ name, nameservers }) => `opengslb zones compare ${name} --with ${nameservers[0] ?? 'OLD_NAMESERVER'}`);
-  return [`opengslb apply ${shellWord(output)} --add-zones --wait`, ...comparisons];
+  return [`opengslb apply ${shellWord(output)} --add-zones --wait`, ...comparisons, 'opengslb zones check'];
 }
 
 export function importReport(zones: readonly ImportedFile[], output: string | undefined): string {

@@ -27,7 +27,8 @@ export function withImportedTtls(records: readonly SourceRecord[], conversion: Z
   let part = 0;
   for (const [index, record] of records.entries()) {
     if (record.owner !== records[index - 1]?.owner) part += 1;
-    if (ttls.get(setKeyOf(record))?.part !== part) ttls.set(setKeyOf(record), { part, seconds: ownTtl(record, isOfCloudflare)[0] });
+    const key = setKeyOf(record);
+    if (ttls.get(key)?.part !== part) ttls.set(key, { part, seconds: ownTtl(record, isOfCloudflare)[0] });
   }
   return records.map((record) => {
     const [own, reason] = ownTtl(record, isOfCloudflare);

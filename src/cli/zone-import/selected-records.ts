@@ -1,5 +1,5 @@
 /** Decides which records of a file move. No hidden origin of Cloudflare and no routing policy of Route 53 passes without the user's choice. */
-import { isAtOrBelow, type Name, nameOf, suffixesOf } from '../../dns/protocol/names.ts';
+import { type Name, nameOf, suffixesOf } from '../../dns/protocol/names.ts';
 import { escapedName } from '../../dns/zone-file/presentation.ts';
 import { type SourceRecord, ZoneFileError, type ZoneSource } from '../../dns/zone-file/zone-source.ts';
 import { firstOf } from '../../projections/problems/words.ts';
@@ -31,7 +31,10 @@ function proxiedError(records: readonly SourceRecord[], isTagged: boolean): Zone
 
 const reasons = {
   soa: routine(leftOut('the SOA and NS records of the apex', 'nothing: the overwatches generate their own')),
-  key: leftOut('the keys of the old signer', 'to move a signed zone without an unsigned interval, repeat the import with --keep-dnskey'),
+  key: leftOut(
+    'the keys of the old signer',
+    'publish them when "opengslb zones check" prints that step, or repeat the import with --keep-dnskey',
+  ),
   skipped: leftOut('the name is in --skip', 'nothing'),
   outside: leftOut('the name is outside of the zone', 'import it with its own zone'),
   nested: leftOut(
@@ -61,10 +64,10 @@ const reasons = {
 function reasonToLeaveOut(record: SourceRecord, conversion: ZoneConversion, skipped: ReadonlySet<Name | undefined>): Reason | undefined {
   const { source, choices, zones } = conversion;
   const { owner, type } = record;
-  if (!isAtOrBelow(owner, source.zone)) return reasons.outside;
+  const suffixes = suffixesOf(owner);
+  if (!suffixes.includes(source.zone)) return reasons.outside;
   if (type === 'SOA' || (type === 'NS' && owner === source.zone)) return reasons.soa;
   if (type === 'DNSKEY' && !choices.keepDnskey) return reasons.key;
-  const suffixes = suffixesOf(owner);
   if (suffixes.some((suffix) => skipped.has(suffix))) return reasons.skipped;
   if (suffixes.find((suffix) => zones.has(suffix)) !== source.zone) return reasons.nested;
   if (suffixes.includes(`${source.zone.slice(0, -1)}${source.zone}` as Name)) return reasons.twice;

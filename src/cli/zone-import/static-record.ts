@@ -29,7 +29,8 @@ function take(cursor: Cursor, count: number): Buffer {
 const takeAll = (cursor: Cursor): Buffer => take(cursor, cursor.rest.length);
 const takeNumber = (cursor: Cursor, count: number): number => take(cursor, count).readUIntBE(0, count);
 const takeString = (cursor: Cursor): Buffer => take(cursor, takeNumber(cursor, 1));
-const takeAddress = (cursor: Cursor, count: 4 | 16): string => ipaddr.fromByteArray([...take(cursor, count)]).toString();
+const takeAddress = (cursor: Cursor, count: 4 | 16): string =>
+  count === 4 ? take(cursor, 4).join('.') : ipaddr.fromByteArray([...take(cursor, 16)]).toString();
 
 function takeList<T>(cursor: Cursor, takeItem: (cursor: Cursor) => T): T[] {
   const items: T[] = [];

@@ -52,7 +52,7 @@ export function parseName(text: string, { origin, radix }: Notation): Name {
     throw new RecordError(`${shownWord(text)} has an empty label, or one of more than 63 bytes`);
   const wire = labels.map((label) => String.fromCharCode(label.length) + label).join('') + (isAbsolute ? rootName : origin());
   if (wire.length > 255) throw new RecordError(`${shownWord(text)} is a name of more than 255 bytes`);
-  return nameOfWire(Buffer.from(wire, 'latin1'));
+  return /[A-Z]/.test(wire) ? nameOfWire(Buffer.from(wire, 'latin1')) : (wire as Name);
 }
 
 /** Without the final dot. Unusual bytes are escaped, so that a dot inside a label never becomes the end of one. */

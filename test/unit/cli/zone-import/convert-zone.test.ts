@@ -89,11 +89,11 @@ describe('a zone file', () => {
   });
 
   it('keeps the keys of the old signer on request, and never its signatures', () => {
-    const key = `257 3 15 ${'A'.repeat(43)}=`;
+    const key = `257 3 13 ${'A'.repeat(86)}==`;
     const signed = [
       soa,
       `@ DNSKEY ${key}`,
-      '@ RRSIG SOA 15 2 30 ( 20300101000000 20200101000000 1 @ AAAA )',
+      '@ RRSIG SOA 13 2 30 ( 20300101000000 20200101000000 1 @ AAAA )',
       '@ NSEC a SOA',
       '@ CDS 0 0 0 00',
     ];
@@ -278,6 +278,7 @@ describe('the report', () => {
       'next:',
       "  opengslb apply 'my zone.yaml' --add-zones --wait",
       '  opengslb zones compare example.com --with old.example.net',
+      '  opengslb zones check',
       '',
     ]));
 
