@@ -47,7 +47,7 @@ export function sortedFindings(findings: readonly Finding[]): readonly Finding[]
 
 function lameParent(why: string): Finding {
   const message = `resolvers skip a nameserver of the parent: ${why}`;
-  return { kind: 'parent-server-lame', message, remedy: 'tell the operator of the parent; a key rotation waits for that nameserver' };
+  return { kind: 'parent-server-lame', message, remedy: 'tell the operator of the parent' };
 }
 
 /**

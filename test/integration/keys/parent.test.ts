@@ -12,6 +12,7 @@ import { dsRecordOf, dsRecordsOf, dsText } from '../../../src/dns/dnssec/keys/ke
 import {
   checkParent,
   findParent,
+  isConfirmed,
   type NameserverAnswers,
   type ParentResolver,
   parentCheckOf,
@@ -54,8 +55,8 @@ describe('nameserver of a parent', () => {
   for (const [manner, expected] of [
     ['well', { records: [old, wanted], ttlSeconds: 600, isParentSigned: false }],
     ['truncated', { records: [old, wanted], ttlSeconds: 600, isParentSigned: false }],
-    ['lame', { failure: 'response is not authoritative' }],
-    ['servfail', { failure: 'response code SERVFAIL' }],
+    ['lame', { failure: 'response is not authoritative', isLame: true }],
+    ['servfail', { failure: 'response code SERVFAIL', isLame: true }],
     ['garbage', { failure: 'invalid response' }],
   ] as const) {
     it(`returns the expected result if its response is ${manner}`, async (test) => {
@@ -109,7 +110,9 @@ describe('all nameservers of a parent', () => {
     name,
     answers: answers.map((answer, index) => ({
       from: `${name}/${index}`,
-      ...(typeof answer === 'string' ? { failure: answer } : { records: answer, ttlSeconds: 60 * (index + 1) }),
+      ...(typeof answer === 'string'
+        ? { failure: answer, ...(answer === 'lame' && { isLame: true }) }
+        : { records: answer, ttlSeconds: 60 * (index + 1) }),
     })),
   });
   for (const [name, heard, expected] of [
@@ -120,12 +123,22 @@ describe('all nameservers of a parent', () => {
     ['one does not respond', [says('a', [wanted]), says('b', 'silence')], 'failed'],
     ['one address of one does not respond', [says('a', 'silence', [wanted]), says('b', [wanted])], 'published'],
     ['addresses of one disagree', [says('a', [old], [wanted])], 'waiting'],
-    ['one has no address', [says('a', [wanted]), says('b')], 'failed'],
+    ['one has no address', [says('a', [wanted]), says('b')], 'published'],
+    ['one is lame', [says('a', [wanted]), says('b', 'silence', 'lame')], 'published'],
+    ['one is lame, and one does not respond', [says('a', [wanted]), says('b', 'lame'), says('c', 'silence')], 'failed'],
+    ['one is lame, and one has only the old one', [says('a', [wanted]), says('b', 'lame'), says('c', [old])], 'waiting'],
+    ['all are lame', [says('a', 'lame'), says('b')], 'failed'],
     ['one waits and one does not respond', [says('a', 'silence'), says('b', [old])], 'waiting'],
     ['the same tag with another digest', [says('a', [{ ...wanted, digest: 'cc'.repeat(32) }])], 'waiting'],
   ] as const) {
     it(`${expected}: ${name}`, () => assert.equal(parentCheckOf('com', [wanted], heard).result, expected));
   }
+
+  it('must have the DS for more checks in a row if one is lame', () => {
+    const needed = (other: NameserverAnswers) =>
+      [1, 2, 11, 12].find((inRow) => isConfirmed({ ...parentCheckOf('com', [wanted], [says('a', [wanted]), other]), inRow }));
+    assert.deepEqual([needed(says('b', [wanted])), needed(says('b', 'lame'))], [2, 12]);
+  });
 
   it('return the longest TTL', () => {
     const look = parentCheckOf('com', [wanted], [says('a', [wanted], [wanted]), says('b', [wanted])]);

@@ -18,8 +18,8 @@ export interface DsSet {
   readonly isParentSigned: boolean;
 }
 
-/** The DS records that one server returned, or an error. */
-export type DsAnswer = DsSet | { readonly failure: string };
+/** The DS records that one server returned, or an error. `isLame`: the server has responded, with nothing that a resolver would use. */
+export type DsAnswer = DsSet | { readonly failure: string; readonly isLame?: true };
 
 /** Never rejects. */
 export async function queryDs(host: Host, server: ServerAddress, zone: string, options: QueryOptions = {}): Promise<DsAnswer> {
@@ -29,14 +29,14 @@ export async function queryDs(host: Host, server: ServerAddress, zone: string, o
 
 /**
  *     response                                 result
- *     rcode other than NOERROR, NXDOMAIN       failure
- *     not authoritative                        failure, because it may come from a cache
+ *     rcode other than NOERROR, NXDOMAIN       lame
+ *     not authoritative                        lame, because it may come from a cache
  *     with DS records of the zone              these records
  *     without                                  no records
  */
 function dsAnswerOf({ rcode, isAuthoritative, answers, authorities }: DnsResponse, zone: string): DsAnswer {
-  if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') return { failure: `response code ${rcode}` };
-  if (!isAuthoritative) return { failure: 'response is not authoritative' };
+  if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') return { failure: `response code ${rcode}`, isLame: true };
+  if (!isAuthoritative) return { failure: 'response is not authoritative', isLame: true };
   const records = answers.flatMap((record) => {
     if (record.type !== 'DS' || record.name.toLowerCase() !== zone) return [];
     const { keyTag, algorithm, digestType, digest } = record.data;

@@ -13,6 +13,8 @@ export const keyLimits = {
    * forged.
    */
   checksInRow: 2,
+  /** The same while a nameserver of the parent is lame: one that only restarts may return with the old DS record. */
+  checksInRowBesideLame: 12,
   /** Longest response over TCP; a DS response has a few hundred bytes. */
   answerBytesMax: 65_535,
   /** Nameservers of a parent, which are queried in parallel. A parent with more is not checked, because all must respond. */

@@ -47,7 +47,8 @@ export interface ParentMonitorOptions {
 
 /** Whether a check continues the rotation. */
 export function isConfirmed(parentCheck: LastParentCheck): parentCheck is LastParentCheck & { readonly result: 'published' } {
-  return parentCheck.result === 'published' && parentCheck.inRow >= keyLimits.checksInRow;
+  const needed = parentCheck.hasLame ? keyLimits.checksInRowBesideLame : keyLimits.checksInRow;
+  return parentCheck.result === 'published' && parentCheck.inRow >= needed;
 }
 
 const nameOf = ({ zone, keyTag }: Pick<ZoneKey, 'zone' | 'keyTag'>) => `${zone}+${keyTag}`;
@@ -90,13 +91,14 @@ export function createParentMonitor(host: Host, { clock, intervalMs, parents, re
 
 /*
  * One check of a parent: queries all of its servers for the DS of a zone and combines the responses. Only `published` continues a
- * rotation; a failed server delays it.
+ * rotation. A silent server delays it, because resolvers may reach that server. Resolvers skip a lame one, and so does the check.
  *
  *     the nameservers of the parent                                            result
  *     unknown                                                                  failed
  *     an address responds without the new DS                                   waiting
- *     no address of a nameserver responds                                      failed
- *     each has an address that responds, and all responses have the new DS     published
+ *     one cannot be resolved, or none of its addresses responds                failed
+ *     all are lame, or have no address                                         failed
+ *     all others have the new DS                                               published
  *
  * The result includes the longest TTL of all responses. A nameserver fails only if all its addresses fail, because this machine may
  * lack IPv4 or IPv6.
@@ -108,6 +110,8 @@ export interface ParentCheck {
   readonly ttlSeconds: number;
   /** A sentence. */
   readonly message: string;
+  /** A nameserver was skipped. */
+  readonly hasLame?: true;
 }
 
 export interface ParentCheckOptions {
@@ -156,20 +160,25 @@ export function parentCheckOf(parent: string, expected: readonly DsRecord[], res
   if (responses.length === 0) return { result: 'failed', ttlSeconds: 0, message: `no nameservers of ${parent} found` };
   const ttls = responses.flatMap(({ answers }) => answers.flatMap((answer) => ('failure' in answer ? [] : [answer.ttlSeconds])));
   const ttlSeconds = Math.max(0, ...ttls);
-  let problem: string | undefined;
+  const skipped = { silent: [] as string[], lame: [] as string[] };
+  const names: string[] = [];
   for (const { name, answers } of responses) {
     const variant = answers.flatMap((answer) => ('failure' in answer ? [] : [answer]));
     for (const { from, records } of variant) {
       if (!records.some((record) => expected.some((one) => isSameDs(one, record))))
         return { result: 'waiting', ttlSeconds, message: waiting(name, from, records) };
     }
-    const [first] = answers;
-    if (variant.length === 0) problem ??= `${name}: ${first !== undefined && 'failure' in first ? first.failure : 'no address'}`;
+    const failures = answers.filter((answer) => 'failure' in answer);
+    const first = failures.find(({ isLame }) => isLame) ?? failures[0];
+    if (variant.length > 0) names.push(name);
+    else skipped[first === undefined || first.isLame ? 'lame' : 'silent'].push(`${name}: ${first?.failure ?? 'no address'}`);
   }
+  const problem = skipped.silent[0] ?? (names.length === 0 ? skipped.lame[0] : undefined);
   if (problem !== undefined) return { result: 'failed', ttlSeconds, message: problem };
-  const names = responses.map(({ name }) => name);
   const shortList = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
-  return { result: 'published', ttlSeconds, message: `the parent ${parent} publishes the DS: ${shortList}` };
+  const message = `the parent ${parent} publishes the DS: ${shortList}`;
+  if (skipped.lame.length === 0) return { result: 'published', ttlSeconds, message };
+  return { result: 'published', ttlSeconds, message: `${message}; resolvers skip ${skipped.lame[0]}`, hasLame: true };
 }
 
 function waiting(name: string, from: string, records: readonly DsRecord[]): string {
