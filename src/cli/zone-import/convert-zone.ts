@@ -103,7 +103,7 @@ function validRecords(records: readonly Converted[], zone: string, conversion: Z
   return records;
 }
 
-/** `init` and `join` name the overwatches `nsN.ZONE`, as many zones name their old nameservers. */
+/** `init` and `join` name the overwatches `nsN.ZONE`. These records have such a name, and are of no nameserver of the old zone. */
 function noteNameservers(records: readonly Converted[], zone: string, conversion: ZoneConversion): void {
   const found = records.filter(({ record }) => /^ns[1-9]\d?$/.test(record.name) && ['A', 'AAAA', 'CNAME', 'ALIAS'].includes(record.type));
   const names = [...new Set(found.map(({ record }) => `${record.name}.${zone}`))];

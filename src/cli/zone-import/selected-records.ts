@@ -1,5 +1,5 @@
 /** Decides which records of a file move. No hidden origin of Cloudflare and no routing policy of Route 53 passes without the user's choice. */
-import { type Name, nameOf, suffixesOf } from '../../dns/protocol/names.ts';
+import { type Name, nameOf, nameOfWire, parentOf, suffixesOf } from '../../dns/protocol/names.ts';
 import { escapedName } from '../../dns/zone-file/presentation.ts';
 import { type SourceRecord, ZoneFileError, type ZoneSource } from '../../dns/zone-file/zone-source.ts';
 import { firstOf } from '../../projections/problems/words.ts';
@@ -34,6 +34,10 @@ const reasons = {
   key: leftOut(
     'the keys of the old signer',
     'publish them when "opengslb zones check" prints that step, or repeat the import with --keep-dnskey',
+  ),
+  nameserver: leftOut(
+    'the address of an old nameserver: the overwatches are named ns1, ns2 and so on in the zone, and publish their own addresses',
+    'if other zones or records use this name, give the old server another name for them before the move',
   ),
   skipped: leftOut('the name is in --skip', 'nothing'),
   outside: leftOut('the name is outside of the zone', 'import it with its own zone'),
@@ -75,6 +79,13 @@ function reasonToLeaveOut(record: SourceRecord, conversion: ZoneConversion, skip
   return record.hasPolicy && !choices.mergePolicies ? reasons.policy : undefined;
 }
 
+/** `init` and `join` name the overwatches `nsN.ZONE`, as most zones name their old nameservers. */
+function oldNameserverAddresses({ zone, records }: ZoneSource): readonly SourceRecord[] {
+  const targets = records.filter(({ type, owner }) => type === 'NS' && owner === zone).map(({ rdata }) => nameOfWire(rdata));
+  const hosts = new Set(targets.filter((host) => parentOf(host) === zone && /^ns[1-9]\d?\./.test(escapedName(host))));
+  return records.filter(({ type, owner }) => (type === 'A' || type === 'AAAA') && hosts.has(owner));
+}
+
 /** Throws a `ZoneFileError` for proxied records, unless the user has chosen. */
 export function selectedRecords(conversion: ZoneConversion): readonly SourceRecord[] {
   const { source, choices } = conversion;
@@ -84,6 +95,7 @@ export function selectedRecords(conversion: ZoneConversion): readonly SourceReco
     return reason !== undefined;
   };
   const selected = new Set(source.records.filter((record) => !omit(record, reasonToLeaveOut(record, conversion, skipped))));
+  for (const record of oldNameserverAddresses(source)) if (selected.delete(record)) addFinding(conversion, record, reasons.nameserver);
   const { all, isTagged } = proxiedRecords(source);
   const proxied = all.filter((record) => selected.has(record));
   if (proxied.length > 0 && choices.proxied === undefined) throw proxiedError(proxied, isTagged);

@@ -81,6 +81,11 @@ describe('a zone file', () => {
       ['2 changed: a character is divided'],
     ));
 
+  it('leaves out the addresses of old nameservers that have the names of overwatches', () => {
+    const lines = [soa, '@ NS NS1', '@ NS dns', 'ns1 A 192.0.2.1', 'ns1 TXT a', 'dns A 192.0.2.2'];
+    assertImport(lines, ['ns1 30 TXT "a"', 'dns 30 A 192.0.2.2'], ['4 left-out: the address of an old nameserver']);
+  });
+
   it('marks doubtful values and the names of overwatches, which --skip leaves out', () => {
     const lines = [soa, '@ MX 1 mail.example.com', 'ns1 A 192.0.2.1'];
     const [mail, doubt] = ['@ 30 MX 1 mail.example.com.example.com', '2 check: mail.example.com.example.com repeats the zone'];
