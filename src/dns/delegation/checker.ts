@@ -194,8 +194,11 @@ function factsOf(check: DelegationCheck, wasDelegated: boolean, before: Delegati
   const differences = findings.filter(isDifference);
   const ofMove = move === undefined ? [] : [{ message: move.resolvers }];
   if (isHere === false && !wasDelegated) return facts('not-delegated', move === undefined ? differences : ofMove);
+  // The last step of the way out removes the records that announced the move, and only then the zone.
+  const isBeingRemoved = isHere === false && before?.status === 'moving' && check.situation?.contents().isEmpty === true;
   const isPlanned =
-    move?.isPlanned === true &&
+    move !== undefined &&
+    (move.isPlanned || isBeingRemoved) &&
     differences.every(({ kind, remedy }) => remedy === followNextStep && findingSeverities[kind] !== 'critical');
   if (wasDelegated && differences.length > 0 && !isPlanned) {
     const isBroken = isHere === false || differences.some(({ kind }) => findingSeverities[kind] === 'critical');

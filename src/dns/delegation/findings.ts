@@ -54,6 +54,9 @@ export interface Finding {
 /** The remedy of a finding that a move corrects in its own order. */
 export const followNextStep = 'follow the next step of the move';
 
+/** The TXT records of this name list the addresses to which a zone is about to leave. They are no part of the zone that moves. */
+export const destinationNameOf = (zone: string): string => `_moving-to.${zone}`;
+
 /** The rows of the table in `next-step.ts`. */
 export const stepKinds = [
   'check-again',

@@ -56,6 +56,7 @@ export interface Handover {
   readonly hasArrived: boolean;
   readonly isUnsignedWanted: boolean;
   readonly isEmpty: boolean;
+  readonly contents: ZoneContents;
   /** Of all servers of the parent. */
   readonly ds: readonly DsRecord[];
   /** From when every cache has the present DS records, and the present keys of the old party. */
@@ -133,6 +134,7 @@ export function handoverOf(situation: Situation, sightings: Sightings, { destina
     hasArrived: sides.place === (destination ? 'elsewhere' : 'here'),
     isUnsignedWanted: isUnsigned === true,
     isEmpty: destination === undefined && contents.isEmpty,
+    contents,
     ds: parentDsOf(observation),
     dsSettledAt: ds.settledAt,
     keysSettledAt: Math.max(oldKeys?.settledAt ?? 0, isReturn ? (newKeys?.settledAt ?? 0) : 0),

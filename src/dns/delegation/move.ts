@@ -8,6 +8,7 @@ import { countedRecords, isOfKey } from './compare-ds.ts';
 import { type Finding, type FindingKind, followNextStep } from './findings.ts';
 import { handoverOf, type MoveOptions, parentDsOf, type Situation } from './handover.ts';
 import { nextStep } from './next-step.ts';
+import type { Nameserver } from './own-zones.ts';
 import { borrowedKeys, isOwnKey, type Side } from './sides.ts';
 import { isParentKnown, unusedAt } from './sightings.ts';
 import { type Step, steps } from './steps.ts';
@@ -42,7 +43,7 @@ const ofNameservers: readonly FindingKind[] = [
 export function judgeZone(situation: Situation, options: MoveOptions = {}): Judgement {
   const { zone, observation, sides } = situation;
   const compared = compareDelegation(zone, observation);
-  if (!isMoving(situation, options)) return { findings: compared, move: undefined };
+  if (!isMoving(situation, options, compared)) return { findings: compared, move: undefined };
   const move = moveOf(situation, options);
   const isReplaced = ({ kind, message }: Finding): boolean => {
     if (kind === 'nameserver-address-differs') return sides.reused.some((name) => message.startsWith(`${name} `));
@@ -59,12 +60,23 @@ export function judgeZone(situation: Situation, options: MoveOptions = {}): Judg
  *     other nameservers                     any                                                               in
  *     only those of the zone                one of them signs with another key, as in RFC 8901                no
  *     only those of the zone                it has named others, or the zone has the key of another signer    in
+ *     only those of the zone                it lacks the DS record, and a move away is announced              in
  */
-function isMoving({ zone, sides: { place, own, other } }: Situation, { destination }: MoveOptions): boolean {
+function isMoving(situation: Situation, { destination }: MoveOptions, findings: readonly Finding[]): boolean {
+  const { zone, sides, observation } = situation;
+  const { place, own, other } = sides;
   if (place === 'nowhere') return false;
   if (destination !== undefined || place !== 'here') return true;
   if (own.keys.some((key) => key.signsKeys && !isOwnKey(zone, key))) return false;
-  return other.nameservers.length > 0 || borrowedKeys(zone, own).length > 0;
+  if (other.nameservers.length > 0 || borrowedKeys(zone, own).length > 0) return true;
+  return findings.some(({ kind }) => kind === 'ds-missing') && parentDsOf(observation).length === 0 && isAnnounced(situation);
+}
+
+/** Whether the zone announces a move away, and the parent sends resolvers to no address of a third party. */
+function isAnnounced({ sides: { place, other }, contents }: Situation): boolean {
+  const { destination } = contents();
+  const isListed = ({ addresses }: Nameserver): boolean => addresses.length > 0 && addresses.every((each) => destination.includes(each));
+  return destination.length > 0 && (place === 'here' || other.nameservers.every(isListed));
 }
 
 function moveOf(situation: Situation, options: MoveOptions): Move {
@@ -76,15 +88,16 @@ function moveOf(situation: Situation, options: MoveOptions): Move {
       : steps.checkAgain('a nameserver of the parent could not be asked');
   const sharesKey = borrowedKeys(zone, own).some(({ publicKey }) => other.keys.some((key) => key.signsKeys && key.publicKey === publicKey));
   const before = sightings?.delegation.before;
+  const announced = isAnnounced(situation);
   return {
     direction: options.destination === undefined ? 'in' : 'out',
     resolvers: resolversText(situation),
     step,
     isDue: (step.safeAt ?? at) <= at,
-    isPlanned: place === 'here' || sharesKey || (place === 'both' && before === 'elsewhere'),
+    isPlanned: place === 'here' || sharesKey || announced || (place === 'both' && before === 'elsewhere'),
     mayBeLeaving:
       options.destination === undefined &&
-      (place === 'here' ? borrowedKeys(zone, own).length > 0 : before !== undefined && before !== 'nowhere'),
+      (announced || (place === 'here' ? borrowedKeys(zone, own).length > 0 : before !== undefined && before !== 'nowhere')),
   };
 }
 

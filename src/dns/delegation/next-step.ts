@@ -23,6 +23,7 @@
  *                        the new party has a key of the old one                         remove-old-key         old party unused
  *                        otherwise                                                      stop-old-nameservers   old party unused
  */
+import { algorithmAdvice } from '../../projections/keys/foreign-keys.ts';
 import type { DsRecord } from '../dnssec/keys/ds-query.ts';
 import { type DigestType, dsRecordOf, isKnownDigest } from '../dnssec/keys/key-records.ts';
 import { combinedKeyFlags } from '../dnssec/signing-key.ts';
@@ -30,7 +31,7 @@ import { countedRecords, isOfKey } from './compare-ds.ts';
 import type { Handover, Party } from './handover.ts';
 import type { ServedKey } from './served-keys.ts';
 import { dsVariants } from './sightings.ts';
-import { type Step, steps } from './steps.ts';
+import { type Step, steps, withoutSignatures } from './steps.ts';
 
 export function nextStep(handover: Handover): Step {
   if (dsVariants(handover.observation).length > 1) return steps.checkAgain('the servers of the parent have different DS records');
@@ -41,11 +42,14 @@ function stepBeforeChange(handover: Handover): Step {
   const { from, to, ds, dsSettledAt, keysSettledAt } = handover;
   if (to.problem !== undefined || handover.isEmpty) return steps.prepare(handover);
   if (ds.length === 0) return steps.changeNs(handover, dsSettledAt);
-  if (handover.isUnsignedWanted) return steps.removeDs(handover, 'unsigned');
-  if (!signs(to)) return steps.removeDs(handover, 'new-unsigned');
+  if (handover.isUnsignedWanted) return steps.removeDs(handover, 'The unsigned way is selected');
+  if (!signs(to)) return steps.removeDs(handover, withoutSignatures(to));
   if (from.problem !== undefined) return steps.checkAgain(`${from.problem}, so its keys are unknown. The way with --unsigned needs none`);
-  if (!signs(from)) return steps.removeDs(handover, 'old-unsigned');
-  if (new Set([...from.ownKeys, ...to.ownKeys].map(({ algorithm }) => algorithm)).size > 1) return steps.removeDs(handover, 'algorithms');
+  if (!signs(from)) return steps.removeDs(handover, withoutSignatures(from));
+  const [here, there] = from.isThisNode ? [from, to] : [to, from];
+  const [own = 0, foreign] = [signersOf(here)[0]?.algorithm, there.ownKeys.map(({ algorithm }) => algorithm)];
+  const advice = algorithmAdvice(foreign, own);
+  if (advice !== undefined) return steps.removeDs(handover, `The reason is that ${advice.message}. So ${advice.remedy}`);
   if (!hasDs(handover, from)) return steps.addDs(handover, missingDs(handover, from));
   const publication = missingPublication(handover);
   if (publication !== undefined) return publication;
@@ -57,7 +61,7 @@ function stepAfterChange(handover: Handover): Step {
   const { from, to, ds, now, unusedAt, observation } = handover;
   if (ds.length > 0 && signs(to) && !hasDs(handover, to)) return steps.addDs(handover, missingDs(handover, to));
   if (to.problem !== undefined) return steps.prepare(handover);
-  if (ds.length > 0 && !signs(to)) return steps.removeDs(handover, 'new-unsigned');
+  if (ds.length > 0 && !signs(to)) return steps.removeDs(handover, withoutSignatures(to));
   const publication = ds.length > 0 && now < unusedAt && hasDs(handover, from) ? missingPublication(handover) : undefined;
   if (publication !== undefined) return publication;
   // Another provider may have a DS record for a key that it does not publish yet.

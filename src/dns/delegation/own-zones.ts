@@ -5,6 +5,7 @@ import type { Zone } from '../../events/settings/zones.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import { type ActiveConfiguration, isInZone, namesOf, ttlSecondsOf } from '../../projections/configuration/configuration.ts';
+import { closestZoneName, ownerName } from '../../projections/configuration/record-sets.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
 import { isSigned, keysOf, type ZoneKey } from '../../projections/keys/key-rotation.ts';
 import type { State } from '../../projections/state.ts';
@@ -13,6 +14,7 @@ import { types } from '../protocol/codes.ts';
 import { type Name, nameOfWire, textOf, wireNameOf } from '../protocol/names.ts';
 import { addressesOf, nameserverHostsOf, type ZoneSet } from '../zones/zone.ts';
 import { checkedZoneSet } from '../zones/zones.ts';
+import { destinationNameOf } from './findings.ts';
 
 export interface Nameserver {
   readonly name: string;
@@ -56,21 +58,35 @@ export function ownZoneReader(network: Network, state: State): (name: string) =>
 }
 
 export interface ZoneContents {
-  /** It has neither a domain nor a record besides keys. */
+  /** It has neither a domain nor a record, besides keys and its destination. */
   readonly isEmpty: boolean;
   /** The longest one of these. The copy at another provider is assumed to have the same. */
   readonly ttlSeconds: number;
+  /** Those that have no name in another zone. */
+  readonly domains: readonly string[];
+  readonly isOfFile: boolean;
+  /** The addresses to which its operators have announced a move. */
+  readonly destination: readonly string[];
 }
 
 export function zoneContentsOf(state: State, zone: string): ZoneContents {
-  const { configuration } = state.configuration as ActiveConfiguration;
+  const { configuration, zones, file } = state.configuration as ActiveConfiguration;
   const records = configuration.dns.zones.find(({ name }) => name === zone)?.records ?? [];
+  const announced = records.filter(({ name }) => ownerName(name, zone) === destinationNameOf(zone));
   const domains = configuration.domains.filter((domain) => namesOf(domain).some((name) => isInZone(name, zone)));
   const ttls = [
-    ...records.filter(({ type }) => type !== 'DNSKEY').map(({ ttl }) => ttl ?? configuration.dns.default_ttl),
+    ...records
+      .filter((record) => record.type !== 'DNSKEY' && !announced.includes(record))
+      .map(({ ttl }) => ttl ?? configuration.dns.default_ttl),
     ...domains.map((domain) => ttlSecondsOf(configuration, domain)),
   ];
-  return { isEmpty: ttls.length === 0, ttlSeconds: ttls.reduce((longest, ttl) => Math.max(longest, ttl), 0) };
+  return {
+    isEmpty: ttls.length === 0,
+    ttlSeconds: ttls.reduce((longest, ttl) => Math.max(longest, ttl), 0),
+    domains: domains.filter((domain) => namesOf(domain).every((name) => closestZoneName(zones, name) === zone)).map(({ name }) => name),
+    isOfFile: file.zones.has(zone),
+    destination: announced.flatMap((record) => (record.type === 'TXT' ? [record.text].flat() : [])),
+  };
 }
 
 /** The addresses of a name in static records, or the target of its CNAME. */

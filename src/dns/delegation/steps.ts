@@ -3,7 +3,7 @@ import { isInZone } from '../../projections/configuration/configuration.ts';
 import { firstOf } from '../../projections/problems/words.ts';
 import type { DsRecord } from '../dnssec/keys/ds-query.ts';
 import { dsData, dsTtlSeconds } from '../dnssec/keys/key-records.ts';
-import type { StepKind } from './findings.ts';
+import { destinationNameOf, type StepKind } from './findings.ts';
 import type { Handover, Party } from './handover.ts';
 import { addressesIn } from './own-zones.ts';
 import { addressRecords, nsRecord } from './record-texts.ts';
@@ -26,7 +26,6 @@ const namesOf = ({ nameservers }: Party): string => firstOf(nameservers.map(({ n
 const inParent = ({ observation }: Handover): string =>
   `in the zone ${observation.parent.zone}, at its DNS provider or through your registrar`;
 const keyData = ({ flags, algorithm, publicKey }: ServedKey): string => `${flags} 3 ${algorithm} ${publicKey}`;
-const algorithmsOf = ({ ownKeys }: Party): string => [...new Set(ownKeys.map(({ algorithm }) => algorithm))].join(' and ');
 const dsToRemove = ({ zone }: Handover, records: readonly DsRecord[]): readonly string[] =>
   records.map((record) => `${zone.name}. IN DS ${dsData(record)}`);
 
@@ -36,15 +35,36 @@ function dsToAdd({ zone, observation }: Handover, records: readonly DsRecord[]):
   return records.map((record) => `${zone.name}. ${present || dsTtlSeconds} IN DS ${dsData(record)}`);
 }
 
-/** Why a zone moves without a DS record. Each signer would have to sign with both algorithms (RFC 8901 section 4). */
-const unsignedReasons = {
-  unsigned: () => 'The unsigned way is selected',
-  'new-unsigned': ({ to }: Handover) => `${to.isThisNode ? 'This node' : namesOf(to)} has no valid signatures for the zone`,
-  'old-unsigned': ({ from }: Handover) => `${from.isThisNode ? 'This node' : namesOf(from)} has no valid signatures for the zone`,
-  algorithms: ({ from, to }: Handover) =>
-    `The old keys have the algorithm ${algorithmsOf(from)} and the new ones ${algorithmsOf(to)}, which some resolvers reject together. ` +
-    'To keep the zone signed, have the other provider change its algorithm instead',
-} as const;
+export const withoutSignatures = (party: Party): string =>
+  `${party.isThisNode ? 'This node' : namesOf(party)} has no valid signatures for the zone`;
+
+/**
+ * The unsigned way out looks like a stolen domain, unless a token that may change records announces it. A wildcard of the zone would reject
+ * the new name without force.
+ */
+function announcement({ zone, from, to, contents }: Handover): { readonly notes: readonly string[]; readonly commands: readonly string[] } {
+  const addresses = [...new Set(to.nameservers.flatMap((nameserver) => nameserver.addresses))];
+  if (!from.isThisNode || addresses.every((address) => contents.destination.includes(address))) return { notes: [], commands: [] };
+  const record = `${destinationNameOf(zone.name)} TXT ${addresses.join(' ')}`;
+  return {
+    notes: ['First announce the new nameservers with the TXT record, so that the overwatches raise no alarm'],
+    commands: [`opengslb records set ${record} --force --reason "the zone moves away" --wait`],
+  };
+}
+
+/** Guards reject the removal of names that are in use, which these no longer are. */
+function removal({ zone: { name }, contents: { domains, isOfFile } }: Handover): Pick<Step, 'text' | 'commands'> {
+  const forced = '--force --reason "the zone has moved"';
+  const last = isOfFile ? '. Then remove it from dns.zones in the file of each overwatch, and reload them' : '';
+  return {
+    text: `the move is complete. Remove the ${isOfFile ? 'names of the ' : ''}zone here${last}`,
+    commands: [
+      ...domains.map((domain) => `opengslb domains remove '${domain}' ${forced}`),
+      `echo 'dns: { zones: [{ name: ${name}, records: [] }] }' | opengslb apply - --prune ${forced}`,
+      ...(isOfFile ? [] : [`opengslb zones remove ${name}`]),
+    ],
+  };
+}
 
 /** What the parent must gain and lose to name only the new party. */
 function delegationChange({ zone, to, observation }: Handover): Pick<Step, 'add' | 'remove'> {
@@ -84,7 +104,8 @@ export const steps = {
   prepare({ zone, to, isEmpty, hasArrived }: Handover): Step {
     if (isEmpty && !hasArrived) {
       const text = `the zone has no records here. Save the export of its present provider as ${zone.name}.zone, and import it`;
-      const commands = [`opengslb zones import ${zone.name}.zone > ${zone.name}.yaml`, `opengslb apply ${zone.name}.yaml`];
+      const file = `${zone.name}.yaml`;
+      const commands = [`opengslb zones import ${zone.name}.zone --output ${file}`, `opengslb apply ${file} --add-zones --wait`];
       return { kind: 'prepare', text, commands };
     }
     if (to.isThisNode || hasArrived) return { kind: 'prepare', text: `repair the new nameservers: ${to.problem}` };
@@ -110,23 +131,26 @@ export const steps = {
     add: dsToAdd(handover, records),
   }),
 
-  removeDs: (handover: Handover, reason: keyof typeof unsignedReasons): Step => ({
-    kind: 'remove-ds',
-    text: `remove all DS records ${inParent(handover)}, so that resolvers no longer validate the zone. ${unsignedReasons[reason](handover)}`,
-    remove: dsToRemove(handover, handover.ds),
-  }),
+  /** `why`: sentences, without the last full stop. */
+  removeDs(handover: Handover, why: string): Step {
+    const { notes, commands } = announcement(handover);
+    const text = [`remove all DS records ${inParent(handover)}, so that resolvers no longer validate the zone`, why, ...notes].join('. ');
+    return { kind: 'remove-ds', text, commands, remove: dsToRemove(handover, handover.ds) };
+  },
 
   changeNs(handover: Handover, safeAt: number): Step {
-    const { observation, ds, from, now, isDsUnseen } = handover;
+    const { observation, ds, now, isDsUnseen } = handover;
+    const announced = ds.length === 0 ? announcement(handover) : { notes: [], commands: [] };
     const notes = [
       `compare both copies of the zone. If they agree, change the delegation ${inParent(handover)}`,
       ...(observation.parent.views.some(({ servesZone }) => servesZone)
         ? ['Then delete the zone on the nameservers of the parent, which answer from it in place of the delegation']
         : ['Keep the zone at the old nameservers']),
       ...(isDsUnseen && now < safeAt ? ['The wait assumes that a DS record was removed just before the first check of this node'] : []),
-      ...(from.isThisNode && ds.length === 0 ? ['The overwatches will report the lost delegation until you remove the zone'] : []),
+      ...announced.notes,
     ];
-    return { kind: 'change-ns', text: notes.join('. '), safeAt, commands: comparison(handover), ...delegationChange(handover) };
+    const commands = [...announced.commands, ...comparison(handover)];
+    return { kind: 'change-ns', text: notes.join('. '), safeAt, commands, ...delegationChange(handover) };
   },
 
   removeOldDs: (handover: Handover, records: readonly DsRecord[]): Step => ({
@@ -151,11 +175,9 @@ export const steps = {
     return { kind, text: `remove the key of this node from the zone at ${namesOf(to)}`, safeAt, remove };
   },
 
-  stopOldNameservers: ({ from, unusedAt: safeAt }: Handover): Step => ({
+  stopOldNameservers: (handover: Handover): Step => ({
     kind: 'stop-old-nameservers',
-    text: from.isThisNode
-      ? 'the move is complete. Remove the domains and records of the zone here, and then the zone: in dns.zones, or with "opengslb zones remove"'
-      : `the move is complete. Delete the zone at ${namesOf(from)}`,
-    safeAt,
+    ...(handover.from.isThisNode ? removal(handover) : { text: `the move is complete. Delete the zone at ${namesOf(handover.from)}` }),
+    safeAt: handover.unusedAt,
   }),
 };

@@ -24,12 +24,13 @@ export function publicKeyBytes({ public_key: text }: Pick<ForeignKey, 'public_ke
 const sha1Algorithms: readonly number[] = [5, 7];
 
 /**
- * What a move between these algorithms risks. docs/reference/moving-a-zone.md has the measured results:
+ * What a move between these algorithms risks, for a change of the keys and for the steps of a move. Each signer would have to sign with
+ * both algorithms (RFC 8901 section 4). docs/reference/moving-a-zone.md has the measured results:
  *
- *     algorithms of the other signer   resolvers that fail once the parent has both DS records          advice
- *     all as ours                      none                                                             undefined
- *     one has SHA-1                    as below, and those without SHA-1 while they ask that signer     move without a DS record
- *     any other                        unbound with harden-algo-downgrade; none with default settings   use one algorithm first
+ *     algorithms of the other signer   resolvers that fail once the parent has both DS records
+ *     all as ours                      none, and the result is undefined
+ *     one has SHA-1                    as below, and those without SHA-1 while they ask that signer
+ *     any other                        unbound with harden-algo-downgrade; none with default settings
  */
 export function algorithmAdvice(
   foreign: readonly number[],
@@ -41,9 +42,8 @@ export function algorithmAdvice(
   const failing = hasSha1
     ? 'resolvers that have disabled SHA-1 fail, and so does unbound with harden-algo-downgrade'
     : 'unbound with harden-algo-downgrade fails; unbound, BIND, Knot Resolver and PowerDNS Recursor validate with their defaults';
-  const remedy = `let the other signer change to the algorithm ${own} first, or move the zone without a DS record`;
   return {
     message: `the other signer uses the algorithm ${others.join(' and ')}, and this one ${own}: once the parent has both DS records, ${failing}`,
-    remedy: hasSha1 ? remedy : `go on if you accept that; otherwise ${remedy}`,
+    remedy: `move the zone without a DS record, or keep it signed by letting the other signer change to the algorithm ${own} first`,
   };
 }

@@ -1,6 +1,7 @@
 /** `opengslb zones export`: prints a zone as a file for other nameservers. */
 import type { Command } from 'commander';
 import { listZoneRecords } from '../../../api/operations/zones.ts';
+import { destinationNameOf } from '../../../dns/delegation/findings.ts';
 import { zoneFileText } from '../../../dns/export/zone-file-text.ts';
 import { firstOf } from '../../../projections/problems/words.ts';
 import { type Answer, unlessUnknown } from '../../client/client.ts';
@@ -36,6 +37,7 @@ export async function fetchZoneRecords(io: Io, flags: NodeFlags, zone: string): 
   const served = await requestOne(io, { timeout: '2m', ...flags }, (client) =>
     unlessUnknown(client.call(listZoneRecords, { params: { zone } })),
   );
-  if (served !== undefined) return served;
-  throw new CommandFailure('this node cannot list the records of a zone', exitCodes.failed, 'use an overwatch of 0.4.0 or later');
+  if (served === undefined)
+    throw new CommandFailure('this node cannot list the records of a zone', exitCodes.failed, 'use an overwatch of 0.4.0 or later');
+  return { ...served, record_sets: served.record_sets.filter(({ name }) => name !== `${destinationNameOf(zone)}.`) };
 }

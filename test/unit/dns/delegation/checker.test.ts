@@ -18,10 +18,14 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 const minute = 60_000;
 const delegating = (...nameservers) => ({ views: [view({ nameservers, ds: dsOf() })] });
 const right = delegating(ns1, ns2);
+const www = { name: 'www', type: 'A', address: '192.0.2.1', ttl: 0 };
 const unreachable = { views: [], failures: ['timeout'] };
 
-async function open(file: string, { delegation = { check_interval: '10m' }, hosts = [ns1, ns2], parents = undefined } = {}) {
-  const zones = [{ name: 'example.com', nameservers: hosts.map(({ name, addresses: [address] }) => ({ name, address })) }];
+async function open(
+  file: string,
+  { delegation = { check_interval: '10m' }, hosts = [ns1, ns2], parents = undefined, records = [www] } = {},
+) {
+  const zones = [{ name: 'example.com', records, nameservers: hosts.map(({ name, addresses: [address] }) => ({ name, address })) }];
   const dnssec = { enabled: false, security_acknowledgment: acknowledgment, parents };
   const state = stateOf(at(1, ...configured(configurationOf({ dns: { zones }, overwatch: { delegation, dnssec } }))));
   const clock = virtualClock(0);
@@ -100,6 +104,21 @@ test('takes a lost delegation for a move only if the other nameservers sign with
   assert.equal(await statusAfter(right), undefined);
   assert.equal(await statusAfter(left), 'broken');
   assert.equal(await statusAfter({ ...left, udp: { ...answering, keys: [servedKey(key, false)] } }), 'moving');
+});
+
+test('takes a lost delegation for a move only if the zone announces all of its addresses', async () => {
+  const { statusAfter } = await open('announced', { records: [www, { name: '_moving-to', type: 'TXT', text: '192.0.2.9' }] });
+  const thief = { ...old, addresses: ['192.0.2.66'] };
+  const served = { ...others, '192.0.2.66': others['192.0.2.9'] };
+  for (const [changes, status] of [
+    [right, undefined],
+    [{ ...delegating(old), others }, 'moving'],
+    [{ ...delegating(thief), others: served }, 'broken'],
+    [{ ...delegating(old, { ...thief, name: 'second.example.com' }), others: served }, 'broken'],
+    [{ ...delegating(old), others: { '192.0.2.9': { lame: 'REFUSED' } } }, 'broken'],
+    [delegating(), 'broken'],
+  ])
+    assert.equal(await statusAfter(changes), status, JSON.stringify(changes));
 });
 
 test('gives no advice while the node waits for the data of a peer', async () => {

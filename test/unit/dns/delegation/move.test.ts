@@ -6,6 +6,7 @@ import { judgeZone } from '../../../../src/dns/delegation/move.ts';
 import { sidesOf } from '../../../../src/dns/delegation/sides.ts';
 import { sightingsAfter } from '../../../../src/dns/delegation/sightings.ts';
 import { dsData, dsRecordOf } from '../../../../src/dns/dnssec/keys/key-records.ts';
+import { algorithmAdvice } from '../../../../src/projections/keys/foreign-keys.ts';
 import { active, dsOf, keyOf, ns1, ns2, observed, servedKey, silent, view, zone } from './delegated-zone.ts';
 
 const old = { name: 'old.example.com', addresses: ['192.0.2.9'] };
@@ -37,7 +38,14 @@ function node(ttl = ttls, { isLeaving = false, isUnsigned = false, isEmpty = fal
     });
     const [at, sides] = [second * 1_000, sidesOf(zone, observation, sightings?.former ?? [])];
     sightings = sightingsAfter(sightings, observation, sides, at, () => ttl.records);
-    const situation = { zone, at, observation, sides, sightings, contents: () => ({ isEmpty, ttlSeconds: ttl.records }) };
+    const situation = {
+      zone,
+      at,
+      observation,
+      sides,
+      sightings,
+      contents: () => ({ isEmpty, ttlSeconds: ttl.records, domains: ['app.example.com'], isOfFile: false, destination: [] }),
+    };
     return judgeZone(situation, { isUnsigned, destination: isLeaving ? destinationOf([old], observation) : undefined });
   };
 }
@@ -47,7 +55,7 @@ function follow(world, { add = [], remove = [], commands = [] }) {
   const has = (lines: readonly string[], text: string) => lines.some((line) => line.endsWith(text));
   const changed = (present, all, text) =>
     all.filter((each) => has(add, text(each)) || (present.includes(each) && !has(remove, text(each))));
-  const set = commands.find((command) => command.startsWith('opengslb records '));
+  const set = commands.find((command) => /^opengslb records \S+ \S+ DNSKEY/.test(command));
   return {
     side: Object.keys(nameservers).find((side) => nameservers[side].every(({ name }) => has(add, `NS ${name}.`))) ?? world.side,
     ds: changed(world.ds, [ours, theirs], dsData),
@@ -140,6 +148,17 @@ describe('the next step', () => {
     const added = (type) =>
       node()({ ...shared, ds: [dsRecordOf(ksk, type)] }, 0).move.step.add.map((line) => line.split(' ').slice(4, 7).join(' '));
     assert.deepEqual([added(4), added(1)], [['1 13 4'], ['8 13 2', '1 13 2']]);
+  });
+
+  it('gives the advice about algorithms that a change of the keys gives', () => {
+    const { text } = node()({ ...live, there: [{ ...ksk, algorithm: 7 }] }, 0).move.step;
+    const { message, remedy } = algorithmAdvice([7], 13);
+    assert(text.includes(message) && text.includes(remedy), text);
+  });
+
+  it('announces the way out of a zone that has no DS record', () => {
+    const { kind, commands } = node(ttls, { isLeaving: true })({ ...ownLive, ds: [] }, 0).move.step;
+    assert.match(`${kind} ${commands[0]}`, /^change-ns opengslb records set _moving-to\.example\.com TXT 192\.0\.2\.9 /);
   });
 
   it('changes only the glue if both sides have the same names', () => {
