@@ -23,7 +23,7 @@ export function createSigner(folder: string, zone: string, algorithm: number, ke
     keys: names.map((name) => dataIn(readFileSync(join(folder, `${name}.key`), 'utf8'))),
     ds: dataIn(run('ldns-key2ds', '-n', '-2', `${names[0]}.key`)),
     sign(records) {
-      writeFileSync(join(folder, 'zone'), `$ORIGIN ${zone}.\n${records.join('\n')}\n`);
+      writeFileSync(join(folder, 'zone'), `$ORIGIN ${zone.replace(/\.?$/, '.')}\n${records.join('\n')}\n`);
       return run('ldns-signzone', '-o', zone, '-f', '-', 'zone', ...names).split('\n');
     },
   };
