@@ -30,7 +30,8 @@ export const notes: Readonly<Record<string, string>> = {
   'dns.apex_ttl': 'The last stage of a key rotation waits for it. Below 30 it is also the TTL of negative answers.',
   'records[].preference': 'Lower values are tried first.',
   'records[].weight': 'Share within the same priority.',
-  'records[].flags': 'In CAA, 128: a CA that does not know the tag must not issue. In NAPTR records, letters such as `S`, and empty if omitted.',
+  'records[].flags':
+    'In CAA, 128: a CA that does not know the tag must not issue. In NAPTR records, letters such as `S`, and empty if omitted.',
   'records[].algorithm': 'In SSHFP records, 1 is RSA, 3 ECDSA, 4 Ed25519.',
   'rate_limit.responses_per_second': 'Large resolvers may exceed a lower limit.',
   'domains[].answers': 'With several, clients can try the next by themselves, but the load is less even.',
