@@ -29,7 +29,16 @@ export type NodeName = (typeof nodes)[number];
 export type Listener = (typeof listeners)[number];
 
 /** One for each test file, so that they can run at the same time. */
-export const siteNumbers = { data: 1, interface: 2, declared: 3, upgrade: 4, firstRelease: 5, secondRelease: 6, oldScripts: 7 } as const;
+export const siteNumbers = {
+  data: 1,
+  interface: 2,
+  declared: 3,
+  upgrade: 4,
+  firstRelease: 5,
+  secondRelease: 6,
+  oldScripts: 7,
+  newRecords: 8,
+} as const;
 
 export const portOf = (site: number, node: NodeName, listener: Listener): number =>
   14_000 + site * 100 + nodes.indexOf(node) * 10 + listeners.indexOf(listener);

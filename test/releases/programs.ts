@@ -18,6 +18,8 @@ export interface Program {
 
 export const checkout: Program = { root: fileURLToPath(new URL('../..', import.meta.url)) };
 
+/** It serves neither aliases nor the keys of other signers. */
+export const fourthRelease = '58e8751e';
 /** The commit from which the rolling upgrade starts. */
 export const previousRelease = '03d424bb';
 /** Its peers exchange commands instead of intent. */

@@ -1,0 +1,49 @@
+/** An overwatch of 0.3.0 would deny an alias and omit a foreign key, so its upgraded peer rejects both until it is upgraded too. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { app, siteNumbers } from './configurations.ts';
+import { answers, configurePeers } from './operations.ts';
+import { buildCommit, checkout, fourthRelease } from './programs.ts';
+import { becomes, openSite, type Site } from './site.ts';
+import { only, overwatches } from './upgraded-site.ts';
+
+const key = Buffer.alloc(64, 7).toString('base64');
+const records = [
+  { name: 'front', type: 'ALIAS', target: app },
+  { name: '@', type: 'DNSKEY', flags: 256, algorithm: 13, public_key: key },
+];
+
+let site: Site;
+
+function apply(record: object) {
+  site.write('records.yaml', JSON.stringify({ dns: { zones: [{ name: 'shop.test', records: [record] }] } }));
+  return site.attempt(checkout, `apply records.yaml --force --reason move ${only(site, 'overwatch-1')}`);
+}
+
+before(async () => {
+  const old = await buildCommit(fourthRelease);
+  site = await openSite(siteNumbers.newRecords);
+  await configurePeers(site, old, []);
+  await Promise.all([site.start(checkout, 'overwatch-1'), site.start(old, 'overwatch-2')]);
+  await answers(site, overwatches, app, 1, 2, 3);
+});
+
+after(() => site?.close());
+
+test('rejects an alias and a foreign key while a peer runs 0.3.0, also with --force and while that peer is down', async () => {
+  await becomes(async () => /overwatch-2 runs 0\.3\.0/.test((await apply(records[0])).stderr), true);
+  await site.stop('overwatch-2');
+  for (const record of records) {
+    const { code, stderr } = await apply(record);
+    assert.equal(code, 1, stderr);
+    assert.match(stderr, /requires release 0\.4 on every overwatch: overwatch-2 runs 0\.3\.0/);
+  }
+});
+
+test('both overwatches serve them after the upgrade of that peer', async () => {
+  await site.start(checkout, 'overwatch-2');
+  for (const record of records) await becomes(async () => (await apply(record)).code, 0);
+  await answers(site, overwatches, 'front.shop.test', 1, 2, 3);
+  for (const node of overwatches)
+    await becomes(async () => (await site.query(node, { name: 'shop.test', type: 'DNSKEY' })).includes(key), true);
+});
