@@ -260,7 +260,7 @@ export function describeDeadline({ kind, key }: Deadline): string {
       return `the ${authority} override on ${target} expired`;
     }
     case 'answer-due':
-      return 'a failback or slow start step was due';
+      return 'a takeover, failback or slow start step was due';
     case 'agent-stale':
       return `agent ${key} is stale: it sent no heartbeat in time`;
     case 'weight-step':

@@ -351,7 +351,7 @@ describe('describeDeadline', () => {
     'shift-step': `the shift of ${app} reached a step or its expiry`,
     'freeze-expires': 'the freeze of all services expired',
     'address-drain-expires': `the drain of address ${a} expired`,
-    'answer-due': 'a failback or slow start step was due',
+    'answer-due': 'a takeover, failback or slow start step was due',
   };
   const slow = oneDomain([a], { routing_algorithm: 'weighted', slow_start: '10s' });
   const given: Readonly<Record<DeadlineKind, readonly NewEvent[]>> = {
