@@ -42,6 +42,7 @@ export const clusterRules: readonly Rule[] = [
   { apiGroups: ['networking.k8s.io'], resources: ['ingresses'], ...reading },
   { apiGroups: ['gateway.networking.k8s.io'], resources: ['httproutes', 'gateways', 'listenersets'], ...reading },
   { apiGroups: [''], resources: ['events'], verbs: ['create'] },
+  { apiGroups: [''], resources: ['namespaces'], resourceNames: ['kube-system'], verbs: ['get'] },
 ];
 export const ownRules: readonly Rule[] = [
   { apiGroups: [''], resources: ['secrets'], resourceNames: ['identity'], verbs: ['get', 'update'] },

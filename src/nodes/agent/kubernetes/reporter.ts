@@ -65,6 +65,7 @@ interface TakenIdentity {
 }
 
 const leaveTimeoutMs = 300;
+const unboundRemedy = 'allow the agent to get the namespace kube-system, so that a cluster with a copy of its Secret cannot replace it';
 
 /** Rejects with an error that has a sentence and a remedy; everything is closed then. */
 export async function startReporter(options: ReporterOptions, takeover: Takeover): Promise<Reporter> {
@@ -72,6 +73,7 @@ export async function startReporter(options: ReporterOptions, takeover: Takeover
   try {
     let renewed = () => {};
     const uid = await readClusterUid(options.client);
+    if (uid === undefined) options.logger.warn({ remedy: unboundRemedy }, 'identity is not bound to this cluster');
     const taken = await takeIdentity(options, takeover, () => renewed(), closers);
     const started = await startLinks(options, takeover, taken, uid, closers);
     renewed = started.changed;
