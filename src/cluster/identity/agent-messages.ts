@@ -204,14 +204,13 @@ const layouts = {
 
 /** Fields at the end that a sender may omit; null then. */
 const added = {
-  /** Only for an agent after 0.1, and the last two from 0.4 on: earlier ones reject the message. */
+  /** Only for an agent after 0.1, and the last one from 0.4 on: earlier ones reject the message. */
   accept: {
     readsLabels: optional(boolean),
     readsConnections: optional(boolean),
-    readsSpares: optional(boolean),
-    readsBypassed: optional(boolean),
+    readsBalancers: optional(boolean),
   },
-  /** In a poll to an overwatch that `readsBypassed`: the load balancers that its checks bypass. */
+  /** In a poll to an overwatch that `readsBalancers`: the load balancers that its checks bypass. */
   names: { bypassed: optional(listOf(address, clusterLimits.bypassedMax)) },
   ack: {
     /** The first backend whose claim has no effect, and why. */

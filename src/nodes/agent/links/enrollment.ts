@@ -154,8 +154,7 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
           key,
           readsLabels,
           readsConnections: message.readsConnections === true,
-          readsSpares: message.readsSpares === true,
-          readsBypassed: message.readsBypassed === true,
+          readsBalancers: message.readsBalancers === true,
         },
       });
       // The overwatch may advertise an address that this host cannot reach. One with several links keeps its first address.

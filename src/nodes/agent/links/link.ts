@@ -97,10 +97,8 @@ export interface Session {
   /** Whether it applies labels for Traefik. Otherwise it gets no backend that has some. */
   readonly readsLabels: boolean;
   readonly readsConnections: boolean;
-  /** Otherwise it gets the names of a cluster without their load balancers of weight 0. */
-  readonly readsSpares: boolean;
-  /** Whether it takes the list of the load balancers that its checks bypass. */
-  readonly readsBypassed: boolean;
+  /** Whether it gets the load balancers of a cluster that have the weight 0, and the list of those that its checks bypass. */
+  readonly readsBalancers: boolean;
 }
 
 export interface Link {

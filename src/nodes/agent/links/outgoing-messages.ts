@@ -117,8 +117,8 @@ export function sendNames(
   const link = candidates[repeats % candidates.length];
   if (link?.session === undefined || link.address === undefined) return false;
   const { identity, boot, transport } = options;
-  const bypassed = kind === 'poll' && link.session.readsBypassed ? bypassedFrom(link.address.address) : undefined;
-  const names = link.session.readsSpares ? content.names : content.names.map(({ spares: _unknown, ...name }) => name);
+  const bypassed = kind === 'poll' && link.session.readsBalancers ? bypassedFrom(link.address.address) : undefined;
+  const names = link.session.readsBalancers ? content.names : content.names.map(({ spares: _unknown, ...name }) => name);
   const bytes = encodeAuthenticated(
     { type: 'names', agent: identity().agent, boot, sequence, ...content, names, bypassed },
     link.session.key,

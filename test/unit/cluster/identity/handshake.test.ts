@@ -105,19 +105,10 @@ describe('enrollment', () => {
     assert.deepEqual(accepted.key, result.key);
   });
 
-  it('announces spare load balancers only to an agent that can read the field', () => {
-    const announced = ['0.3.0', '0.4.0'].map((version) => {
-      const result = verifyEnrollment(overwatchSelf, decodeAs(enrollmentOf({ ...agentSelf, version }).bytes, 'enroll'), unknown, now);
-      assert.ok('accept' in result);
-      return decodeAs(result.accept, 'accept').message.readsSpares;
-    });
-    assert.deepEqual(announced, [undefined, true]);
-  });
-
   it('sends an agent of 0.3.0 no field that it would reject', () => {
     const fields = ['0.3.0', '0.4.0'].map((version) => {
       const result = verifyEnrollment(overwatchSelf, decodeAs(enrollmentOf({ ...agentSelf, version }).bytes, 'enroll'), unknown, now);
-      return 'accept' in result && decodeAs(result.accept, 'accept').message.readsBypassed;
+      return 'accept' in result && decodeAs(result.accept, 'accept').message.readsBalancers;
     });
     assert.deepEqual(fields, [undefined, true]);
   });

@@ -10,8 +10,8 @@ test('sends spare load balancers only to an overwatch that reads them', () => {
   const received = [];
   const transport = { send: (_address, bytes) => received.push(decodeAgentMessage(bytes).message.names) };
   const options = { identity: () => ({ agent: 'eu' }), boot: 1, transport, reconnect: { nodes: () => [] } };
-  for (const readsSpares of [false, true]) {
-    const link = { node: 'ns1', address: '192.0.2.53:7946', session: { overwatch: 'ns1', key: new Uint8Array(32), readsSpares } };
+  for (const readsBalancers of [false, true]) {
+    const link = { node: 'ns1', address: '192.0.2.53:7946', session: { overwatch: 'ns1', key: new Uint8Array(32), readsBalancers } };
     sendNames([link], { overwatch: 'ns1', sequence: 1, content, kind: 'poll', repeats: 0 }, () => undefined, options);
   }
   assert.deepEqual(received, [[hostOfCluster()], content.names]);
