@@ -122,17 +122,16 @@ function askAllTheTime(zone: string, isAlwaysSecure: boolean) {
   };
 }
 
-/** The other overwatches see a step with their own next check. */
+/** The other overwatches see a step with their own next check. Their logs show in the end whether they ever had an alarm. */
 async function assertNotice(zone: string): Promise<void> {
-  async function hasNotice({ type }: typeof ns1): Promise<boolean> {
-    const { problems } = JSON.parse(await type('opengslb status --json'));
-    assert.deepEqual(
-      problems.filter(({ severity }) => severity !== 'notice'),
-      [],
-    );
-    return problems.some(({ code, subject }) => subject === zone && /^zone-(moving|not-delegated)$/.test(code));
+  let problems: readonly Record<string, string>[] = [];
+  async function hasOnlyNotices({ type }: typeof ns1): Promise<boolean> {
+    ({ problems } = JSON.parse(await type('opengslb status --json', [0, 1, 3])));
+    const hasNotice = problems.some(({ code, subject }) => subject === zone && /^zone-(moving|not-delegated)$/.test(code));
+    return hasNotice && problems.every(({ severity }) => severity === 'notice');
   }
-  for (const node of overwatches) await until(`the notice of ${zone}`, () => hasNotice(node), { pause: 1_000 });
+  const waiting = { pause: 1_000, withinMs: 20_000, instead: () => problems };
+  for (const node of overwatches) await until(`only notices, with one of ${zone}`, () => hasOnlyNotices(node), waiting);
 }
 
 /** Runs printed commands, and those that they print in turn. Checks are left to the caller. */
@@ -231,12 +230,9 @@ note('three overwatches serve');
 // The check leads from the empty zone of `init`. The other zone is new to the overwatches, so it begins with the import of the guide.
 const results = await Promise.all([
   moveInAndOut('example.com', '', []),
-  moveInAndOut('example.org', ' --unsigned', ['opengslb zones import example.org.zone --output example.org.yaml']).then(async (result) => {
-    await delegateSubzone('gslb.example.net');
-    await resolveInternalZone('corp.example');
-    return result;
-  }),
+  moveInAndOut('example.org', ' --unsigned', ['opengslb zones import example.org.zone --output example.org.yaml']),
 ]);
+await Promise.all([delegateSubzone('gslb.example.net'), resolveInternalZone('corp.example')]);
 for (const { edit, type } of overwatches) {
   edit(({ dns }) => (dns.zones = ['gslb.example.net']));
   await type('opengslb config reload');

@@ -99,7 +99,7 @@ export const root = authority([rootAddress]);
 export const provider = authority(providerAddresses);
 await root.serve('', ['. 3600 IN NS root.', `root. 3600 IN A ${rootAddress}`, `${balancer.name} 60 IN A ${balancer.address}`]);
 
-export interface Answer {
+interface Answer {
   readonly rcode: string;
   readonly isSecure: boolean;
   readonly data: readonly unknown[];

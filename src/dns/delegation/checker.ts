@@ -177,6 +177,7 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
  *     the parent          ever delegated here   findings                    status
  *     does not respond    any                   any                         as before if that was a difference; else as below
  *     responds            no                    any                         not-delegated
+ *     names only others   yes                   any, of an emptied zone     moving, if it was so before
  *     responds            any                   those of a planned move     moving, unless a nameserver is silent
  *     any                 yes                   a difference                broken if it is critical or nothing points here; else differs
  *     any                 yes                   a nameserver is silent      nameserver-silent
@@ -194,11 +195,10 @@ function factsOf(check: DelegationCheck, wasDelegated: boolean, before: Delegati
   const differences = findings.filter(isDifference);
   const ofMove = move === undefined ? [] : [{ message: move.resolvers }];
   if (isHere === false && !wasDelegated) return facts('not-delegated', move === undefined ? differences : ofMove);
-  // The last step of the way out removes the records that announced the move, and only then the zone.
-  const isBeingRemoved = isHere === false && before?.status === 'moving' && check.situation?.contents().isEmpty === true;
+  // The last step of the way out removes the records that announced the move, and then the zone from one overwatch after the other.
+  if (isHere !== true && before?.status === 'moving' && check.situation?.contents().isEmpty) return before;
   const isPlanned =
-    move !== undefined &&
-    (move.isPlanned || isBeingRemoved) &&
+    move?.isPlanned === true &&
     differences.every(({ kind, remedy }) => remedy === followNextStep && findingSeverities[kind] !== 'critical');
   if (wasDelegated && differences.length > 0 && !isPlanned) {
     const isBroken = isHere === false || differences.some(({ kind }) => findingSeverities[kind] === 'critical');

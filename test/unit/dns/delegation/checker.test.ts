@@ -121,6 +121,19 @@ test('takes a lost delegation for a move only if the zone announces all of its a
     assert.equal(await statusAfter(changes), status, JSON.stringify(changes));
 });
 
+test('raises no alarm while a zone that has left is removed from one overwatch after the other', async () => {
+  const announcement = { name: '_moving-to', type: 'TXT', text: '192.0.2.9' };
+  const left = { ...delegating(old), others };
+  for (const [records, status] of [
+    [[announcement], 'moving'],
+    [[announcement, www], 'broken'],
+  ]) {
+    const { statusAfter } = await open(`removed-${status}`, { records });
+    await statusAfter(right);
+    assert.deepEqual([await statusAfter(left), await statusAfter({ ...left, udp: { lame: 'REFUSED' } })], ['moving', status]);
+  }
+});
+
 test('gives no advice while the node waits for the data of a peer', async () => {
   const { checker, world } = await open('unconfirmed');
   world.isConfirmed = false;
