@@ -43,7 +43,15 @@ export const rooms: Readonly<Record<string, Room>> = {
   'classic-level': { rooms: ['src/engine/log/level-log.ts', 'src/engine/log/level-records.ts', 'src/engine/log/damaged-store.ts'] },
   commander: { rooms: ['src/cli/'] },
   croner: { rooms: ['src/projections/monitors/schedule.ts'] },
-  'dns-packet': { rooms: ['src/dns/', 'src/cli/demo/', 'src/cli/simulation/judge/', 'src/inputs/health/checks/dns-check.ts'] },
+  'dns-packet': {
+    rooms: [
+      'src/dns/',
+      'src/cli/demo/',
+      'src/cli/simulation/judge/',
+      'src/cli/simulation/moving/',
+      'src/inputs/health/checks/dns-check.ts',
+    ],
+  },
   fastify: { rooms: ['src/api/', 'src/nodes/features/'] },
   'fastify-type-provider-zod': { rooms: ['src/api/'] },
   'ipaddr.js': { rooms: ['src/'] },

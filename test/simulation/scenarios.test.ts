@@ -41,7 +41,7 @@ describe('scenarios of the package', () => {
 
 test('the examples of simulation.md keep the guarantees', async () => {
   const examples = [...read('docs/simulation.md').matchAll(/^```yaml\n(.*?)^```/gms)].map(([, example = '']) => example);
-  assert.equal(examples.length, 3);
+  assert.equal(examples.length, 4);
   const scenario = schema.parse(parse(examples.slice(0, 2).join('')));
   const { violations } = await simulate({ scenario, configuration: configurationOf('config/minimal.yaml'), seed: 1 });
   assert.deepEqual(violations, []);
@@ -49,6 +49,10 @@ test('the examples of simulation.md keep the guarantees', async () => {
   const trial = { scenario: withCluster, configuration: configurationSchema.parse(withCluster.configuration), seed: 1 };
   const report = await simulate(trial);
   assert.deepEqual([report.violations, report.reached.has('drain-arrives')], [[], true]);
+  const withMove = schema.parse(parse(examples[3]));
+  const configuration = configurationSchema.parse(withMove.configuration);
+  const moved = await simulate({ scenario: withMove, configuration, seed: 1 });
+  assert.deepEqual([moved.violations, moved.reached.has('signed zone moves in')], [[], true]);
 });
 
 const linesOf = ({ timeline }: SimulationReport) => timeline.map((entry) => ('step' in entry ? entry.step : entry.cause));

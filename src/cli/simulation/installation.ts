@@ -6,6 +6,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import { readConfiguration } from '../../inputs/configuration/read.ts';
 import { appliedFileOf, writeAppliedFile } from './applied-file.ts';
 import type { AnswerChange } from './followed-answers.ts';
+import { type MovingZone, startMovingZone } from './moving/moving-zone.ts';
 import {
   agentConfiguration,
   dataFolder,
@@ -28,6 +29,8 @@ export interface Installation {
   readonly clusters: readonly ScenarioCluster[];
   /** Undefined: nothing is published. */
   readonly zone: PublishedZone | undefined;
+  /** Undefined: the zone has no parent. */
+  readonly moving: MovingZone | undefined;
   /** What the overwatches have at the beginning. */
   readonly configuration: Configuration;
 }
@@ -64,7 +67,14 @@ async function configure(world: World, setting: Setting, changed: Changed): Prom
     }),
   );
   await Promise.all(agents.map((agent) => agent.start()));
-  return { overwatches, agents, clusters: [], zone, configuration: overwatchConfiguration('ow-1', setting, fingerprints) };
+  return {
+    overwatches,
+    agents,
+    clusters: [],
+    zone,
+    moving: undefined,
+    configuration: overwatchConfiguration('ow-1', setting, fingerprints),
+  };
 }
 
 /** As `opengslb dnssec identity`. */
@@ -81,6 +91,7 @@ async function initialise(world: World, setting: Setting, changed: Changed): Pro
   const [first, ...others] = overwatchNames(scenario).map((name) => addMachine(world, setting, name)) as [Machine, ...Machine[]];
   const overwatches: ScenarioOverwatch[] = [];
   const agents: ScenarioAgent[] = [];
+  const moving = scenario.delegation && startMovingZone(world, setting, scenario.delegation);
 
   async function install(machine: Machine, args: readonly string[], file = 'config.yaml'): Promise<Configuration> {
     await succeed(machine, [...args, '--address', machine.addresses[0], '--no-start']);
@@ -113,7 +124,7 @@ async function initialise(world: World, setting: Setting, changed: Changed): Pro
     clusters.push(createScenarioCluster(world, setting.parties, cluster, await succeed(first, invitationOf(cluster, wanted))));
   await world.pass(joinedWithinMs);
   const overwatch = { ...written.overwatch, geolocation: wanted.overwatch.geolocation };
-  return { overwatches, agents, clusters, zone: undefined, configuration: { ...written, ...appliedFileOf(wanted), overwatch } };
+  return { overwatches, agents, clusters, zone: undefined, moving, configuration: { ...written, ...appliedFileOf(wanted), overwatch } };
 }
 
 /** The command that invites the cluster for all domains of its region. */

@@ -7,7 +7,7 @@ import { configuredChecks } from '../../commands/settings/health-checks.ts';
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { redactSections } from '../../inputs/configuration/secrets.ts';
 import { databaseSettings } from '../../projections/clients/geo-mappings.ts';
-import { leaseStoreParty, type Parties, receiverParty, zoneParty } from './parties.ts';
+import { leaseStoreParty, type Parties, parentServers, receiverParty, zoneParty } from './parties.ts';
 import { overwatchNames, type Scenario } from './scenario.ts';
 
 export const ports = { dns: 53, etcd: 2379, gossip: 7946, api: 8080, peers: 8443, webhook: 9000 } as const;
@@ -78,8 +78,24 @@ function keySyncOf({ key_sync: { poll_interval, timeout } }: Dnssec): Dnssec['ke
 /** `written`: by `init` or `join`. It gets the times of the scenario's configuration, which `apply` cannot set. */
 export function initialisedConfiguration(written: Configuration, setting: Setting): Configuration {
   const { stale, notifications, dnssec } = setting.configuration.overwatch;
+  const { apex_ttl, alias_networks } = setting.configuration.dns;
   const own = { stale, notifications, dnssec: { ...written.overwatch.dnssec, dnskey_ttl: dnssec.dnskey_ttl, key_sync: keySyncOf(dnssec) } };
-  return { ...written, webhooks: webhooksOf(setting), overwatch: { ...written.overwatch, ...own } };
+  const dns = { ...written.dns, apex_ttl, ...(alias_networks && { alias_networks }) };
+  return { ...written, dns, webhooks: webhooksOf(setting), overwatch: withParent({ ...written.overwatch, ...own }, setting) };
+}
+
+/** The simulated resolver has no NS records, so the parent is configured. The intervals are short enough for a move within minutes. */
+function withParent(overwatch: Configuration['overwatch'], { scenario, configuration, parties }: Setting): Configuration['overwatch'] {
+  if (scenario.delegation === undefined) return overwatch;
+  const zone = configuration.dns.zones[0]?.name.replace(/^[^.]+\./, '');
+  const { dnssec } = configurationSchema.parse({
+    overwatch: { dnssec: { parents: [{ zone, servers: parentServers.map(parties.addressOf) }] } },
+  }).overwatch;
+  return {
+    ...overwatch,
+    delegation: { ...overwatch.delegation, check_interval: '30s' },
+    dnssec: { ...overwatch.dnssec, parents: dnssec.parents, parent_interval: '5s' },
+  };
 }
 
 export interface Setting {

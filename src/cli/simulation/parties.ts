@@ -6,6 +6,9 @@ import type { Endpoint } from './world/servers.ts';
 export const clientsParty = 'clients';
 export const zoneParty = 'zone';
 export const leaseStoreParty = 'lease-store';
+/** The nameservers around a zone that moves. */
+export const parentServers = ['parent-1', 'parent-2'] as const;
+export const providerServers = ['provider-1', 'provider-2'] as const;
 /** Receives the webhooks. No step can name it. */
 export const receiverParty = 'receiver';
 
@@ -41,6 +44,8 @@ export function createParties(scenario: Scenario, servers: readonly Endpoint[]):
     leaseStoreParty,
     receiverParty,
     ...scenario.clusters.flatMap(({ name }) => [name, copyOfCluster(name)]),
+    ...parentServers,
+    ...providerServers,
   ];
   const free = freeAddresses(new Set(groups.get('servers')));
   const addresses = new Map(machines.map((name) => [name, free.next().value]));

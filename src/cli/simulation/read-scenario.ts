@@ -12,7 +12,7 @@ import { locationAt, type MapTree } from '../../inputs/configuration/tree.ts';
 import { machine } from '../../platform/host/machine.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import { commandWords, knownCommands, readCommandLine } from './judge/commands.ts';
-import { clientsParty, leaseStoreParty, partyGroups, zoneParty } from './parties.ts';
+import { clientsParty, leaseStoreParty, parentServers, partyGroups, providerServers, zoneParty } from './parties.ts';
 import { actionOf, anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
 import { clustersWithAllNames, containersOfStep, serversOfStep, simulatedEndpointsOf } from './scenario-servers.ts';
 
@@ -81,13 +81,14 @@ function ownConfiguration(settings: object, tree: MapTree, report: (problem: Pro
 
 /** What containers, clusters, `init` and `join` need. */
 function* installationProblems(
-  { installation, agents, clusters, publish }: Scenario,
+  { installation, agents, clusters, publish, delegation }: Scenario,
   { dns }: Configuration,
 ): Generator<readonly [Path, string]> {
   for (const [index, { backends, containers }] of agents.entries())
     if ((containers || installation === 'init') && new Set(backends.map(({ address }) => address)).size > 1)
       yield [['agents', index], `an agent ${containers ? 'with containers' : 'of join'} has one address`];
   if (installation !== 'init' && clusters.length > 0) yield [['clusters'], 'needs "installation: init"'];
+  if (installation !== 'init' && delegation !== undefined) yield [['delegation'], 'needs "installation: init"'];
   if (installation !== 'init') return;
   if (dns.zones.length !== 1) yield [['installation'], 'init needs a configuration with one zone in dns.zones'];
   if (publish !== undefined) yield [['publish'], 'needs "installation: file"'];
@@ -105,7 +106,9 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
   const agents = scenario.agents.map(({ name }) => name);
   const clusters = scenario.clusters.map(({ name }) => name);
   const nodes = [...overwatches, ...agents, ...clusters];
-  const parties = [...nodes, ...partyGroups(scenario, endpoints).keys(), clientsParty, zoneParty, leaseStoreParty];
+  const nameservers: readonly string[] = scenario.delegation === undefined ? [] : [...parentServers, ...providerServers];
+  const outsideNames = scenario.outside_names.map(({ name }) => name);
+  const parties = [...nodes, ...nameservers, ...partyGroups(scenario, endpoints).keys(), clientsParty, zoneParty, leaseStoreParty];
   const unknown = (path: Path, name: string, kind: string, known: readonly string[]): Problem => {
     const intended = closestMatch(name, known);
     const remedy = intended === undefined ? `known are ${known.slice(0, 10).join(', ')}` : `did you mean ${intended}?`;
@@ -148,6 +151,11 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     const ingress = step.pods_down ?? step.ingress_changed ?? step.ingress_deleted;
     const hosts = (step.ingress_changed ? scenario.clusters : withAllNames).find(({ name }) => name === ingress?.cluster)?.names;
     if (ingress && hosts?.includes(ingress.name) === false) yield unknown(path, ingress.name, `name in ${ingress.cluster}`, hosts);
+    const { resolves, lagging } = step;
+    if (resolves && !outsideNames.includes(resolves.name)) yield unknown(path, resolves.name, 'name in outside_names', outsideNames);
+    if ((lagging ?? step.move ?? step.step_back ?? step.lower_ttls) !== undefined && scenario.delegation === undefined)
+      yield { ...locationAt(tree, path), path: pathText(path), message: 'needs "delegation"' };
+    else if (lagging !== undefined && !nameservers.includes(lagging)) yield unknown(path, lagging, 'nameserver', nameservers);
     const { mistyped_check: region = 'all' } = step;
     if (region !== 'all' && !regions.includes(region)) yield unknown(path, region, 'region', [...regions, 'all']);
     for (const node of overwatchesOf(step)) if (!overwatches.includes(node)) yield unknown(path, node, 'overwatch', overwatches);
@@ -178,7 +186,7 @@ function clustersOf(step: Step): readonly string[] {
 
 function overwatchesOf(step: Step): readonly string[] {
   const node = step.disk_full ?? step.log_lost ?? step.late_updates ?? step.follow_advice ?? (step.clock_step ?? step.apply)?.node;
-  return [node, (step.run ?? step.slip)?.on, step.slip?.revert_on].flatMap((name) => name ?? []);
+  return [node, (step.run ?? step.slip ?? step.move)?.on, step.slip?.revert_on].flatMap((name) => name ?? []);
 }
 
 /** The server that a step names, if it names one. */

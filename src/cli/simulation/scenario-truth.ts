@@ -5,6 +5,7 @@ import type { Installation } from './installation.ts';
 import type { Truth } from './judge/truth.ts';
 import { ports } from './node-configurations.ts';
 import type { ScenarioNode } from './node-process.ts';
+import type { OutsideNames } from './outside-names.ts';
 import { type Parties, receiverParty } from './parties.ts';
 import { commandResult } from './people.ts';
 import type { Scenario } from './scenario.ts';
@@ -16,6 +17,7 @@ export interface Scene extends Installation {
   readonly world: World;
   readonly scenario: Scenario;
   readonly arePeers: boolean;
+  readonly outsideNames: OutsideNames;
 }
 
 export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
@@ -36,6 +38,8 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
     arePeers,
     isDisturbed,
     published: zone,
+    historyOf: scene.outsideNames.historyOf,
+    move: scene.moving,
     runningSince: (node) => nodeOf(node).runningSince(),
     wasPaused: (node) => nodeOf(node).wasPaused(),
     areConnected(node, overwatch) {

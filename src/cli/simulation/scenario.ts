@@ -111,6 +111,15 @@ const faults = {
   wrong_token: z.strictObject({ cluster: node, of: node }).optional(),
   /** An empty cluster runs an agent with the Secret of this one. */
   secret_copied: node.optional(),
+  /** What resolvers return for one of `outside_names`. */
+  resolves: z
+    .strictObject({
+      name: domainName,
+      to: z.union([z.enum(['nxdomain', 'failure']), z.array(address).min(1)], 'expected nxdomain, failure, or a list of addresses'),
+    })
+    .optional(),
+  /** This nameserver of the parent or of the provider keeps its copy of the zone. */
+  lagging: node.optional(),
 } as const;
 
 const requests = {
@@ -151,6 +160,12 @@ const requests = {
     .optional(),
   /** An operator runs `opengslb status` on the overwatch, and then the first command in it that changes something. */
   follow_advice: node.optional(),
+  /** An operator repeats `opengslb zones check` on this overwatch, or on another one that runs, and does each step when it is due. */
+  move: z.strictObject({ on: node, to: z.enum(['overwatches', 'provider']), unsigned: z.boolean().optional() }).optional(),
+  /** That operator takes back the last step, and then continues. */
+  step_back: z.literal(true).optional(),
+  /** The NS, DS and DNSKEY records there get a TTL of 2 s. */
+  lower_ttls: z.enum(['parent', 'provider']).optional(),
 } as const;
 
 const actions = { ...faults, ...requests } as const;
@@ -191,6 +206,19 @@ const cluster = z.strictObject({
   names: z.array(serviceName).min(1),
 });
 
+const ttlSeconds = z.int().min(1).max(172_800).default(30);
+
+const delegation = z.strictObject({
+  /** 0: the zone is unsigned there. 1: one key signs everything. 2: one key signs the keys, and another one the other records. */
+  provider_keys: z.int().min(0).max(2).default(2),
+  /** Whether the parent replaces its DS records by the CDS records of the overwatches. */
+  follows_cds: z.boolean().default(false),
+  parent_ns_ttl: ttlSeconds,
+  ds_ttl: ttlSeconds,
+  provider_ns_ttl: ttlSeconds,
+  provider_dnskey_ttl: ttlSeconds,
+});
+
 export const scenario = z.strictObject({
   /** One sentence for the list of scenarios. */
   description: z.string().max(descriptionLengthMax).default(''),
@@ -211,6 +239,13 @@ export const scenario = z.strictObject({
   clusters: z.array(cluster).max(simulationLimits.clustersMax).default([]),
   /** Servers that work, and that a step can add. */
   spare_servers: z.array(backend).max(simulationLimits.agentsMax).default([]),
+  /** Names that the resolvers of the overwatches know, for aliases and for servers with a DNS name. */
+  outside_names: z
+    .array(z.strictObject({ name: domainName, addresses: z.array(address).min(1) }))
+    .max(simulationLimits.agentsMax)
+    .default([]),
+  /** The zone has a parent, and begins at another provider. It needs `installation: init`. */
+  delegation: delegation.optional(),
   /** Zone of another provider, where the overwatches publish their answers. */
   publish: z
     .strictObject({

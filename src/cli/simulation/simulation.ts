@@ -17,8 +17,10 @@ import type { AnswerChange } from './followed-answers.ts';
 import { startInstallation } from './installation.ts';
 import { createJudge } from './judge/judge.ts';
 import { createFindings, type Findings, type Reached, type Violation } from './judge/laws.ts';
+import { createMover } from './moving/mover.ts';
 import { hasPeers } from './node-configurations.ts';
 import { createNodeFaults } from './node-faults.ts';
+import { createOutsideNames } from './outside-names.ts';
 import { createParties } from './parties.ts';
 import { createPeople } from './people.ts';
 import type { Scenario, Step } from './scenario.ts';
@@ -82,17 +84,21 @@ export async function simulate({ scenario, configuration, onSecond = () => {}, .
     if (phase === 'start') earlyWebhooks.push(body);
     if (phase === 'scenario') judge.receiveWebhook(body);
   });
+  const outsideNames = createOutsideNames(world, scenario);
   const installation = await startInstallation(world, { scenario, configuration, parties }, changed);
   const from = scenario.installation === 'init' ? world.now() : beginning;
   const to = from + scenario.duration;
   const { overwatches } = installation;
-  const scene = { ...installation, world, parties, endpoints, scenario, findings, note, now: world.now, arePeers: hasPeers(scenario) };
+  const arePeers = hasPeers(scenario);
+  const scene = { ...installation, world, parties, endpoints, scenario, outsideNames, findings, note, now: world.now, arePeers };
   const judge = createJudge(
     truthOf(scene, () => steps.isDisturbed()),
     findings,
   );
   const faults = createNodeFaults({ ...scene, judge });
-  const steps = createSteps({ ...scene, faults, people: createPeople({ ...scene, judge }), random: seededRandom(seed, 'steps') });
+  const people = createPeople({ ...scene, judge });
+  const mover = installation.moving && createMover({ ...scene, people }, installation.moving);
+  const steps = createSteps({ ...scene, faults, people, mover, random: seededRandom(seed, 'steps') });
   const clients = createClients({ ...scene, services, random: seededRandom(seed, 'clients') });
 
   let nextSecond = from + startMs * Math.max(1, Math.ceil((world.now() - from) / startMs));
@@ -119,6 +125,7 @@ export async function simulate({ scenario, configuration, onSecond = () => {}, .
   await moveTo(to);
   phase = 'end';
   faults.finish();
+  mover?.finish();
   const logs = await finishOverwatches(world, overwatches, findings);
   return { from, to, timeline, clients: clients.experiences, violations: findings.violations(), reached: findings.reached, logs };
 }

@@ -85,6 +85,12 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       return `${step.wrong_token?.cluster}: ${text(`its agent gets a token of ${step.wrong_token?.of}`, 'its agent gets its own token')}`;
     case 'secret_copied':
       return `${step.secret_copied}: ${text('an empty cluster runs an agent with its Secret', 'that agent stops')}`;
+    case 'resolves': {
+      const { name: target, to } = step.resolves as NonNullable<Step['resolves']>;
+      return `${target}: ${text(`lookups return ${[to].flat().join(', ')}`, 'that change ends')}`;
+    }
+    case 'lagging':
+      return `${step.lagging}: ${text('gets no more changes of its zone', 'has all changes again')}`;
     case 'mistyped_check':
       return `checks of ${step.mistyped_check}: ${text(`path mistyped as ${mistypedPath}`, 'path corrected')}`;
     case 'override': {
@@ -104,6 +110,14 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
     }
     case 'follow_advice':
       return `${step.follow_advice}: ${text('an operator runs status', 'the operator leaves')}`;
+    case 'move': {
+      const { on, to, unsigned } = step.move as NonNullable<Step['move']>;
+      return `${on}: ${text(`an operator moves the zone to the ${to}${unsigned ? ', without a DS record' : ''}`, 'the operator leaves')}`;
+    }
+    case 'step_back':
+      return text('the operator wants to take a step back', 'the operator continues');
+    case 'lower_ttls':
+      return `${step.lower_ttls}: ${text('the TTLs are lowered', 'the TTLs stay low')}`;
     default:
       return assertNever(name);
   }

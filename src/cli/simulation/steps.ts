@@ -4,8 +4,10 @@ import { assertNever } from '../../base/assert-never.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Installation } from './installation.ts';
+import type { Mover } from './moving/mover.ts';
 import type { NodeFaults } from './node-faults.ts';
 import type { End } from './node-process.ts';
+import type { OutsideNames } from './outside-names.ts';
 import type { Parties } from './parties.ts';
 import type { People } from './people.ts';
 import { actionOf, allServers, anyServer, isFault, otherServers, type Scenario, type Step } from './scenario.ts';
@@ -22,6 +24,9 @@ export interface StepsOptions extends Installation {
   readonly endpoints: readonly ServiceEndpoint[];
   readonly faults: NodeFaults;
   readonly people: People;
+  /** Undefined: no zone moves. */
+  readonly mover: Mover | undefined;
+  readonly outsideNames: OutsideNames;
   readonly random: RandomSource;
 }
 
@@ -35,7 +40,7 @@ export interface Steps {
 }
 
 export function createSteps(options: StepsOptions): Steps {
-  const { world, scenario, parties, overwatches, agents, clusters, endpoints, zone, faults, people, random } = options;
+  const { world, scenario, parties, overwatches, agents, clusters, endpoints, zone, moving, mover, faults, people, random } = options;
   const { servers, network } = world;
   const running = new Map<Step, End>();
   const any = servers.all[Math.floor(servers.all.length * random())];
@@ -109,6 +114,10 @@ export function createSteps(options: StepsOptions): Steps {
         return people.useWrongToken(given.wrong_token);
       case 'secret_copied':
         return clusterOf(given.secret_copied).copySecret();
+      case 'resolves':
+        return options.outsideNames.change(given.resolves);
+      case 'lagging':
+        return moving?.parent.lag(given.lagging) ?? moving?.provider.lag(given.lagging);
       case 'drain':
         return people.drainOnHost(given.drain);
       case 'mistyped_check':
@@ -126,6 +135,12 @@ export function createSteps(options: StepsOptions): Steps {
         return people.slip(given.slip);
       case 'follow_advice':
         return people.followAdvice(given.follow_advice);
+      case 'move':
+        return mover?.move(given.move);
+      case 'step_back':
+        return mover?.stepBack();
+      case 'lower_ttls':
+        return void moving?.lowerTtls(given.lower_ttls);
       default:
         return assertNever(name);
     }

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { guarantees, rareStates } from '../../../src/cli/simulation/judge/laws.ts';
 import { selectsClusters } from '../../../src/cli/simulation/search/random-clusters.ts';
+import { selectsMove } from '../../../src/cli/simulation/search/random-moves.ts';
 
 /** Fewer seeds need not reach every state. */
 const longRunSeeds = 500;
@@ -32,7 +33,7 @@ async function startWorker(): Promise<ChildProcess> {
   return worker;
 }
 
-export async function searchLaws({ firstSeed, seeds, seconds, onlyClusters, onStep }) {
+export async function searchLaws({ firstSeed, seeds, seconds, onlyClusters, onlyMoves, onStep }) {
   const until = Date.now() + 1_000 * seconds;
   const counts = Object.fromEntries([...rareStates, ...Object.keys(guarantees)].map((state) => [state, 0]));
   const failed: number[] = [];
@@ -40,6 +41,8 @@ export async function searchLaws({ firstSeed, seeds, seconds, onlyClusters, onSt
   let played = 0;
   let nextSeed = firstSeed;
 
+  const isFiltered = onlyClusters || onlyMoves;
+  const isWanted = (seed: number): boolean => !isFiltered || (onlyClusters && selectsClusters(seed)) || (onlyMoves && selectsMove(seed));
   const missed = (): string[] => [...Object.entries(counts), ...rows].flatMap(([name, reached]) => (reached ? [] : name));
 
   async function countRowsOf(worker: ChildProcess): Promise<void> {
@@ -51,7 +54,7 @@ export async function searchLaws({ firstSeed, seeds, seconds, onlyClusters, onSt
   async function work(): Promise<void> {
     let worker = await startWorker();
     for (let own = 1; played < seeds && Date.now() < until; own += 1) {
-      while (onlyClusters && !selectsClusters(nextSeed)) nextSeed += 1;
+      while (!isWanted(nextSeed)) nextSeed += 1;
       const seed = nextSeed++;
       played += 1;
       if (played % 100 === 0) onStep(`${played} seeds, of which ${failed.length} failed; not reached yet: ${JSON.stringify(missed())}`);
@@ -74,6 +77,6 @@ export async function searchLaws({ firstSeed, seeds, seconds, onlyClusters, onSt
   onStep(`seeds that reached each state, of ${played}: ${JSON.stringify(counts)}`);
   onStep([`${[...rows.values()].filter(Boolean).length} of ${rows.size} rows of truth tables were reached`, ...missed()].join('\n  not: '));
   assert.deepEqual(failed, [], 'seeds that break a law');
-  if (played >= longRunSeeds && !onlyClusters) assert.deepEqual(missed(), [], 'states and rows that no seed has reached');
+  if (played >= longRunSeeds && !isFiltered) assert.deepEqual(missed(), [], 'states and rows that no seed has reached');
   return { seeds: played };
 }

@@ -181,7 +181,7 @@ function verifyWith(key: Uint8Array, algorithm: number, data: Buffer, signature:
 const labelsOf = (name: string): number => name.split('.').length - (name.startsWith('*.') ? 1 : 0);
 
 /** RFC 4034 section 3.1.8.1; with fewer labels, the owner was a wildcard (RFC 4035 section 5.3.2). */
-function signedBytes(signature: Rrsig, records: readonly Answer[]): Buffer {
+export function signedBytes(signature: Rrsig, records: readonly Answer[]): Buffer {
   const whole = rdataOf({ type: 'RRSIG', data: { ...signature, signersName: signature.signersName.toLowerCase() } });
   const head = whole.subarray(0, whole.length - signature.signature.length);
   const sorted = records.map((record) => rdataOf(record)).sort(Buffer.compare);

@@ -16,6 +16,7 @@ import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
 import type { Findings } from './laws.ts';
 import { createLedger, type Ledger } from './ledger.ts';
 import { createLights, type Lights } from './light-rules.ts';
+import { watchMove } from './move-rules.ts';
 import { askedName, observeName, type SeenName } from './names.ts';
 import { checkPrimary, checkRecoveredPrimary, checkUntriedPrimary, newPrimaryMemory } from './primary-rules.ts';
 import { checkPublished, isZoneWritten } from './published-rules.ts';
@@ -24,6 +25,7 @@ import { type Ask, createAsker } from './responses.ts';
 import { checkShift, newShiftMemory } from './shift-rules.ts';
 import { createSignatureCheck } from './signature-rules.ts';
 import { type AppliedFile, editsOfConfiguration } from './subjects.ts';
+import { hasDnsName, watchTargets } from './target-rules.ts';
 import { createLasting, type Truth, watchLinks } from './truth.ts';
 import { checkKeys, checkRecords } from './zone-rules.ts';
 
@@ -54,15 +56,32 @@ interface Watched {
   runningSince: number | undefined;
 }
 
+/** `serving` and `names` leave out the overwatches that may still lack their data. */
+interface Observation {
+  readonly running: ReadonlyMap<string, Ask>;
+  readonly serving: ReadonlyMap<string, Ask>;
+  readonly names: readonly SeenName[];
+  readonly recoveringNames: readonly SeenName[];
+}
+
 const newMemory = () => ({ fallback: newFallbackMemory(), primary: newPrimaryMemory(), shift: newShiftMemory() });
-const newWatched = (): Watched => ({ asker: createAsker(), names: new Map(), memories: new Map(), runningSince: undefined });
+
+function newWatched(overwatch: string, findings: Findings): Watched {
+  const asker = createAsker((name, { rcode, isExplained }) => {
+    if (rcode !== 'SERVFAIL' && rcode !== 'REFUSED') return;
+    findings.resultsOf(overwatch, name).check('failure-is-explained', !isExplained && `its ${rcode} has no extended error`);
+  });
+  return { asker, names: new Map(), memories: new Map(), runningSince: undefined };
+}
 
 /** An overwatch without a log fetches the data of a peer, waits for agents, and checks. */
 const recoveredWithinMs = 60_000;
 
-/** DNS answers a name behind proxies with those. */
-function servicesOf({ configuration, clusters }: Truth, ledger: Ledger): readonly string[] {
+/** DNS answers a name behind proxies with those. A name whose server has a DNS name has rules of its own. */
+function servicesOf(truth: Truth, ledger: Ledger): readonly string[] {
+  const { configuration, clusters } = truth;
   const all = new Set([...ledger.subjects('domain').map(({ service }) => service), ...clusters.flatMap(({ names }) => names)]);
+  for (const server of ledger.subjects('server')) if (hasDnsName(truth, server)) all.delete(server.service);
   return [...all].filter((service) => configuration.domains.find(({ name }) => name === service)?.behind === undefined);
 }
 
@@ -73,23 +92,26 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const ledger = createLedger(truth, links, editsOfConfiguration(configuration));
   const clusters = watchClusters(truth, ledger, links, lasting);
   const requests = followRequests(truth, ledger);
-  const lights = createLights(truth, links, ledger, findings);
   const advice = createAdvice(truth, findings);
   const checkSignatures = createSignatureCheck(truth, links, lasting);
-  const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched()]));
+  const targets = watchTargets(truth, ledger, findings, checkSignatures);
+  const move = truth.move && watchMove(truth, truth.move, lasting, findings);
+  const lights = createLights(truth, links, ledger, findings, move === undefined ? [targets] : [targets, move]);
+  const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched(overwatch, findings)]));
   const recovering = new Set<string>();
   const zones = new Set(configuration.dns.zones.map(({ name }) => name));
   const served = new Set<string>();
   const services = (): readonly string[] => servicesOf(truth, ledger);
   let commands = 0;
+  /** A start with a clock that is ahead looks like a long downtime, so it ends waits. */
+  let isTimeLost = false;
 
-  /** `recoveringNames`: of the overwatches that may still lack their data. */
-  function observe(): { serving: ReadonlyMap<string, Ask>; names: readonly SeenName[]; recoveringNames: readonly SeenName[] } {
+  function observe(): Observation {
     for (const overwatch of overwatches)
       for (const node of [...overwatches, ...truth.agents.map(({ name }) => name)]) links(node, overwatch);
     clusters.update();
     ledger.deliver();
-    const serving = new Map<string, Ask>();
+    const [running, serving] = [new Map<string, Ask>(), new Map<string, Ask>()];
     const [names, recoveringNames]: [SeenName[], SeenName[]] = [[], []];
     for (const [overwatch, own] of watched) {
       const [probe, runningSince] = [truth.dnsOf(overwatch), truth.runningSince(overwatch)];
@@ -98,6 +120,8 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       const mayLackData = isRecovering(overwatch, ask);
       const hasStarted = runningSince !== own.runningSince;
       own.runningSince = runningSince;
+      isTimeLost ||= hasStarted && !truth.hasRightClock(overwatch);
+      running.set(overwatch, ask);
       if (!mayLackData) serving.set(overwatch, ask);
       for (const service of services()) {
         const before = own.names.get(service);
@@ -108,7 +132,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
         (mayLackData ? recoveringNames : names).push(name);
       }
     }
-    return { serving, names, recoveringNames };
+    return { running, serving, names, recoveringNames };
   }
 
   /** Until then it may say nothing, but must deny nothing. */
@@ -161,7 +185,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   return {
     ledger,
     check() {
-      const { serving, names, recoveringNames } = observe();
+      const { running, serving, names, recoveringNames } = observe();
       const isWritten = isZoneWritten(truth, names, lasting);
       for (const all of groupBy(names, ({ service }) => [service]).values()) {
         for (const name of all) {
@@ -174,6 +198,8 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       const context = { truth, ledger, links, lasting, findings, serving };
       checkRecords(context);
       checkKeys(context, zones);
+      targets.check(serving, names, isTimeLost);
+      move?.check(running, names, isTimeLost);
       lights.check(names, commands);
       advice.check(names);
     },
@@ -198,7 +224,8 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
     receiveWebhook: lights.receive,
     loseEvents(overwatch, since) {
       ledger.lose(overwatch, since);
-      watched.set(overwatch, newWatched());
+      watched.set(overwatch, newWatched(overwatch, findings));
+      targets.forget(overwatch);
       if (since === 0) recovering.add(overwatch);
       else findings.resultsOf(overwatch, null).reach('restart with a full disk');
     },

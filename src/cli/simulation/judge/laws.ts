@@ -20,6 +20,7 @@ export const guarantees = {
   'working-server-returns': 1,
   'servers-return': 1,
   'node-starts': 1,
+  'target-is-followed': 1,
   'failed-server-leaves': 2,
   'reported-failure-leaves': 2,
   'new-server-waits': 2,
@@ -27,11 +28,13 @@ export const guarantees = {
   'published-records-follow': 2,
   'blindness-keeps-answers': 3,
   'restart-keeps-answers': 3,
+  'last-addresses-stay': 3,
   'primary-stays': 4,
   'primaries-agree': 4,
   'existing-name-is-not-denied': 5,
   'signing-key-is-published': 5,
   'answer-validates': 5,
+  'moving-zone-validates': 5,
   'person-decides': 6,
   'drain-arrives': 6,
   'last-file-holds': 6,
@@ -40,8 +43,10 @@ export const guarantees = {
   'replay-agrees': 6,
   'outage-is-reported': 7,
   'no-false-alarm': 7,
+  'failure-is-explained': 7,
   'safe-to-stop-is-true': 8,
   'advice-does-no-harm': 8,
+  'moving-zone-is-served': 8,
 } as const;
 
 export type GuaranteeId = keyof typeof guarantees;
@@ -71,6 +76,12 @@ export const rareStates = [
   'new name below a wildcard that serves',
   'name of a silent cluster is missing',
   'Ingress of a primary returns',
+  'signed zone moves in',
+  'zone moves in without a DS record',
+  'zone has moved out',
+  'alias of a load-balanced name',
+  'restart while a target has no address',
+  'server follows its DNS name',
 ] as const;
 
 export type Reached = (typeof rareStates)[number] | GuaranteeId;

@@ -26,7 +26,7 @@ const message = z.object({
   causes: z.array(z.object({ key: z.string(), status: z.string(), severity: z.string(), text: z.string() })),
 });
 
-interface Expectation {
+export interface Expectation {
   /** Names the situation. */
   readonly key: string;
   readonly afterMs: number;
@@ -35,6 +35,15 @@ interface Expectation {
   readonly service: string | null;
   /** Returns what is wrong. */
   breach(problems: readonly ShownProblem[]): string | undefined | false;
+}
+
+/** What the rules of another subject add to these. Each function describes the present second. */
+export interface LightSource {
+  expectations(): readonly Expectation[];
+  /** The codes of critical problems that can be true while no client fails. */
+  trueCodes(): readonly string[];
+  /** Whether an overwatch has reason to believe that clients fail. */
+  isHarmed(): boolean;
 }
 
 export interface Lights {
@@ -55,7 +64,7 @@ const calmAfterMs = 150_000;
 const afterCommandMs = 20_000;
 const peerNoticedMs = 60_000;
 
-export function createLights(truth: Truth, links: Links, ledger: Ledger, findings: Findings): Lights {
+export function createLights(truth: Truth, links: Links, ledger: Ledger, findings: Findings, sources: readonly LightSource[]): Lights {
   /** The situations that last, with their beginnings. Infinity: the judge has asked. */
   let situations = new Map<string, { since: number }>();
   let interruptions = 0;
@@ -69,9 +78,11 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   const trueCodes = (): readonly string[] => [
     ...(last.disturbed > -Infinity || isApartByArrival ? [primariesDiffer] : []),
     ...(hasMistypedCheck(ledger) ? [newCheckFails] : []),
+    ...sources.flatMap((source) => source.trueCodes()),
   ];
 
   function* expectations(names: readonly SeenName[], commands: number): Generator<Expectation> {
+    for (const source of sources) yield* source.expectations();
     for (const name of names) {
       for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, criticalAlerts);
       yield* differingPrimaries(name, names, links);
@@ -99,8 +110,9 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
     check(names, commands) {
       const now = truth.now();
       const areAllRunning = new Set(names.map(({ overwatch }) => overwatch)).size === truth.overwatches.length;
-      if (truth.isDisturbed() || !areAllRunning || !names.every(isSound)) last.disturbed = now;
-      if (!areAllRunning || !names.every((name) => isHarmless(name, names, links))) last.harmed = now;
+      const isHarmed = !areAllRunning || sources.some((source) => source.isHarmed());
+      if (truth.isDisturbed() || isHarmed || !names.every(isSound)) last.disturbed = now;
+      if (isHarmed || !names.every((name) => isHarmless(name, names, links))) last.harmed = now;
       isApartByArrival ||= names.some((name) => mayDifferByArrival(name) && names.some((other) => areApart(name, other)));
       const current = [...expectations(names, commands)];
       situations = new Map(current.map(({ key }) => [key, situations.get(key) ?? { since: now }]));

@@ -1,5 +1,5 @@
 /** The DNS responses of an overwatch. They follow from its answer table and the selection alone (I7), so the judge asks again only after an update. */
-import { DNSSEC_OK, encode, type Packet, type RecordType } from 'dns-packet';
+import { type Answer, DNSSEC_OK, encode, type Packet, type RecordType } from 'dns-packet';
 import { getOrCreate } from '../../../base/maps.ts';
 import { type DnsResponse, decodeQueryResult } from '../../../dns/resolution/query-server.ts';
 import type { DnsProbe } from '../world/simulated-dns-workers.ts';
@@ -15,21 +15,28 @@ export interface Responses {
   readonly hasCname: boolean;
   /** The tags of the keys that have signed them. */
   readonly signers: readonly string[];
+  /** Whether each response has an extended error (RFC 8914). */
+  readonly isExplained: boolean;
   /** The distinct packets, as Latin-1. */
   readonly packets: readonly string[];
 }
 
 export type Ask = (name: string, type: RecordType, client: string, selections: number) => Responses;
 
-export function createAsker(): (probe: DnsProbe) => Ask {
+const extendedErrorOption = 15;
+
+/** `onResponses`: called once for each question and version of the answer table. */
+export function createAsker(onResponses: (name: string, responses: Responses) => void): (probe: DnsProbe) => Ask {
   let known: { readonly probe: DnsProbe; readonly version: number; readonly responses: Map<string, Responses> } | undefined;
   return (probe) => {
     if (known?.probe !== probe || known.version !== probe.version()) known = { probe, version: probe.version(), responses: new Map() };
     const { responses } = known;
     return (name, type, client, selections) =>
-      getOrCreate(responses, `${name} ${type} ${client} ${selections}`, () =>
-        summarize(type, probe.ask(queryFor(name, type), client, selections)),
-      );
+      getOrCreate(responses, `${name} ${type} ${client} ${selections}`, () => {
+        const received = summarize(type, probe.ask(queryFor(name, type), client, selections));
+        onResponses(name, received);
+        return received;
+      });
   };
 }
 
@@ -50,9 +57,13 @@ function summarize(type: RecordType, packets: readonly Buffer[]): Responses {
     ttlSeconds: own.flatMap((record) => ('ttl' in record ? [record.ttl] : []))[0],
     hasCname: records.some((record) => record.type === 'CNAME'),
     signers: [...new Set(records.flatMap((record) => (record.type === 'RRSIG' ? [String(record.data.keyTag)] : [])))],
+    isExplained: responses.every(({ additionals }) => additionals.some(hasExtendedError)),
     packets: distinct,
   };
 }
+
+const hasExtendedError = (record: Answer): boolean =>
+  record.type === 'OPT' && record.options.some(({ code }) => Number(code) === extendedErrorOption);
 
 function decoded(packet: string): readonly DnsResponse[] {
   const result = decodeQueryResult(Buffer.from(packet, 'latin1'));
@@ -65,7 +76,7 @@ export function keysIn({ packets }: Responses): readonly PublicKey[] {
 }
 
 /** RFC 4034, appendix B. */
-function tagOfKey({ flags, algorithm, key }: { readonly flags: number; readonly algorithm: number; readonly key: Buffer }): string {
+export function tagOfKey({ flags, algorithm, key }: { readonly flags: number; readonly algorithm: number; readonly key: Buffer }): string {
   const sum = key.reduce((total, byte, index) => total + (index % 2 === 0 ? byte << 8 : byte), flags + (3 << 8) + algorithm);
   return String((sum + (sum >> 16)) & 0xffff);
 }

@@ -2,11 +2,13 @@
 import { getOrCreate } from '../../../base/maps.ts';
 import { type Anchors, validated } from './dnssec-validator.ts';
 import type { Results } from './laws.ts';
-import type { SeenName } from './names.ts';
+import type { SeenName, View } from './names.ts';
 import { type Ask, keysIn } from './responses.ts';
 import type { Lasting, Links, Truth } from './truth.ts';
 
-export type SignatureCheck = (name: SeenName, ask: Ask, results: Results) => void;
+type SignedName = Pick<SeenName, 'overwatch' | 'service'> & { readonly views: readonly Pick<View, 'responses'>[] };
+
+export type SignatureCheck = (name: SignedName, ask: Ask, results: Results) => void;
 
 /** Peers compare their clocks every 3 s, and new signatures take a moment. */
 const comparedWithinMs = 10_000;

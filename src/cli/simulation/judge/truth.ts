@@ -43,6 +43,48 @@ export interface Truth {
   status(overwatch: string): Promise<CommandResult>;
   /** The zone of another provider. Undefined: nothing is published. */
   readonly published: Published | undefined;
+  /** What resolvers have returned for a name outside the zones, in chronological order. Nothing: the scenario does not have the name. */
+  historyOf(name: string): readonly Resolution[];
+  /** Undefined: no zone has begun at another provider. */
+  readonly move: TrueMove | undefined;
+}
+
+/** Without addresses, the name is missing, unless the lookup fails. */
+export interface Resolution {
+  readonly since: number;
+  readonly addresses: readonly string[];
+  readonly isFailure: boolean;
+}
+
+/** Where an NS record of the parent leads. */
+export type MoveSide = 'provider' | 'overwatches' | 'nowhere';
+
+/** The zone at one nameserver. Keys are given by their tags, and TTLs in seconds. */
+export interface ServedCopy {
+  readonly nsTtl: number;
+  readonly keyTtl: number;
+  readonly keys: readonly string[];
+  readonly keySigners: readonly string[];
+  readonly answerSigners: readonly string[];
+}
+
+/** The delegation at one nameserver of the parent. */
+export interface TrueReferral {
+  readonly sides: readonly MoveSide[];
+  readonly nsTtl: number;
+  readonly ds: readonly string[];
+  readonly dsTtl: number;
+}
+
+export interface TrueMove {
+  readonly zone: string;
+  referrals(): readonly TrueReferral[];
+  /** Undefined for a nameserver that does not have the zone. */
+  providerCopies(): readonly (ServedCopy | undefined)[];
+  /** Whether a check has told the operator to remove the zone from the overwatches. */
+  readonly isRemovedHere: boolean;
+  /** The number of steps that the operator has done. */
+  readonly stepCount: number;
 }
 
 export interface TrueCluster {

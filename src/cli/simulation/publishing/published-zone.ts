@@ -75,7 +75,7 @@ export function startPublishedZone(world: World, parties: Parties, isConditional
 }
 
 /** Each connection has one request, after its length. */
-function readMessage(socket: Socket, onMessage: (socket: Socket, bytes: Buffer) => void): void {
+export function readMessage(socket: Socket, onMessage: (socket: Socket, bytes: Buffer) => void): void {
   let received = Buffer.alloc(0);
   socket.on('error', () => socket.destroy());
   socket.on('data', (chunk: Buffer) => {

@@ -2,14 +2,10 @@
  * The installation that a seed selects. Each feature is off in most of them, so that the others meet often, and most are small, so that
  * many fit into an hour. All names share a few hosts.
  */
-import type { Scenario } from '../scenario.ts';
 import type { Choices } from './choices.ts';
 import { randomClusters } from './random-clusters.ts';
+import { type RandomInstallation, randomZone } from './scene.ts';
 import type { Theme } from './themes.ts';
-
-export type RandomInstallation = Pick<Scenario, 'installation' | 'overwatches' | 'agents' | 'clusters' | 'spare_servers' | 'publish'> & {
-  readonly configuration: Record<string, unknown>;
-};
 
 interface Host {
   readonly region: string;
@@ -19,7 +15,6 @@ interface Host {
   readonly agent: string | undefined;
 }
 
-const zone = 'gslb.example.com';
 const port = 80;
 const webhooks = [{ name: 'operators', url: 'https://hooks.example.com/', problems: true }];
 /** The clients of the first region. */
@@ -27,13 +22,15 @@ const clientNetwork = '10.200.0.0/16';
 
 export function randomInstallation(choices: Choices, theme: Theme, hasClusters: boolean): RandomInstallation {
   const { oneOf, chance, perhaps } = choices;
-  const isInit = hasClusters || chance(0.4);
+  const isInit = hasClusters || theme.needsInit === true || chance(0.4);
   const regionNames = ['eu', 'us', 'ap'].slice(0, oneOf([1, 2, 2, 2, 3]));
   const hostShare = hasClusters ? oneOf([0, theme.hasWildcard ? 0.7 : 0, 0.5]) : 1;
   const hosts = randomHosts(choices, regionNames, oneOf(theme.agentShares)).filter(() => !hasClusters || chance(hostShare));
   const isMapped = regionNames.length > 1 && chance(0.3);
   const count = oneOf([theme.hasDatabase ? 2 : 1, 2, 2, 2, 2, 3]);
-  const names = [theme.hasWildcard ? '*.apps' : oneOf(['app', '*.apps']), 'db', 'api'].slice(0, count).map((label) => `${label}.${zone}`);
+  const names = [theme.hasWildcard ? '*.apps' : oneOf(['app', '*.apps']), 'db', 'api']
+    .slice(0, count)
+    .map((label) => `${label}.${randomZone}`);
   const domains = names.map((name) => ({
     ...randomDomain(choices, name, regionNames, isMapped),
     ...(theme.hasDatabase && name.startsWith('db') && { failback: 'manual' }),
@@ -72,7 +69,7 @@ export function randomInstallation(choices: Choices, theme: Theme, hasClusters: 
       regions,
       domains,
       ...perhaps(0.3, { webhooks }),
-      ...(isInit ? { dns: { zones: [zone] }, overwatch } : ownSettings(choices, overwatch)),
+      ...(isInit ? { dns: { zones: [randomZone] }, overwatch } : ownSettings(choices, overwatch)),
     },
     agents: hosts.flatMap(({ agent: name, region, address }) =>
       name === undefined ? [] : { name, region, backends: names.map((service) => ({ service, address, port })) },
@@ -126,9 +123,9 @@ function randomDomain({ oneOf, perhaps }: Choices, name: string, regions: readon
 
 /** A file of its own has each of the settings that `init` writes, or not. */
 function ownSettings({ perhaps, chance }: Choices, overwatch: object): object {
-  const nameservers = [{ name: `ns.${zone}`, address: '198.18.0.1' }];
+  const nameservers = [{ name: `ns.${randomZone}`, address: '198.18.0.1' }];
   return {
-    dns: { zones: [{ name: zone, nameservers }], return_last_healthy: chance(0.8), ...perhaps(0.5, { return_drained: false }) },
+    dns: { zones: [{ name: randomZone, nameservers }], return_last_healthy: chance(0.8), ...perhaps(0.5, { return_drained: false }) },
     overwatch: { ...overwatch, ...perhaps(0.3, { validation: { retry_interval: '2s', recheck_region_after: 3, success_threshold: 1 } }) },
     guards: {
       prove_checks: chance(0.5),

@@ -10,12 +10,14 @@ import { simulatedEndpointsOf } from '../scenario-servers.ts';
 import { seededRandom } from '../world/seeded-random.ts';
 import { type Choices, choicesFrom } from './choices.ts';
 import { clusterKinds, selectsClusters } from './random-clusters.ts';
-import { type ContainerKind, containerKinds, withRandomContainers } from './random-containers.ts';
+import { containerKinds, withRandomContainers } from './random-containers.ts';
 import { faultKinds } from './random-faults.ts';
 import { randomInstallation } from './random-installation.ts';
+import { moveKinds, randomMoves, selectsMove, withoutFalseCommands, withRandomDelegation } from './random-moves.ts';
 import { requestKinds } from './random-requests.ts';
+import { selectsTargets, targetKinds, withOutsideNames } from './random-targets.ts';
 import { type RandomScene, type StepKind, second } from './scene.ts';
-import { clusterThemes, type Theme, themes } from './themes.ts';
+import { clusterThemes, moveThemes, type Theme, themes } from './themes.ts';
 
 /** A scenario without random parts, and its configuration. */
 export interface Trial {
@@ -36,21 +38,29 @@ const lengthsMs = [5, 20, 45, 90, 120, 180, 300].map((seconds) => seconds * seco
 export function randomScenario(written: Scenario, given: Configuration | undefined, seed: number): Trial {
   const choices = choicesFrom(seededRandom(seed, 'search'));
   const hasClusters = given === undefined ? selectsClusters(seed) : written.clusters.length > 0;
-  const theme = choices.oneOf(Object.values(hasClusters ? clusterThemes : themes));
-  const selected = given === undefined ? randomInstallation(choices, theme, hasClusters) : undefined;
+  const [hasMove, hasTargets] = [given === undefined && selectsMove(seed), given === undefined && selectsTargets(seed)];
+  const withoutClusters = hasMove ? moveThemes : themes;
+  const theme = choices.oneOf(Object.values(hasClusters ? clusterThemes : withoutClusters));
+  const choicesFor = (use: string): Choices => choicesFrom(seededRandom(seed, use));
+  const [ofContainers, ofMoves, ofTargets] = [choicesFor('containers'), choicesFor('moves'), choicesFor('targets')];
+  let selected = given === undefined ? randomInstallation(choices, theme, hasClusters) : undefined;
+  if (selected && hasMove) selected = withRandomDelegation(ofMoves, selected);
+  if (selected && hasTargets) selected = withOutsideNames(ofTargets, selected);
   const configuration = given ?? configurationSchema.parse(selected?.configuration);
   const installation = written.installation === 'random' ? 'file' : written.installation;
-  const ofContainers = choicesFrom(seededRandom(seed, 'containers'));
   const agents = selected === undefined ? written.agents : withRandomContainers(ofContainers, selected.agents);
   const scenario: Scenario = { ...written, installation, ...selected, agents, random_steps: 0 };
   if (written.random_steps === 0) return { scenario, configuration, seed };
-  const count = agents.some(({ containers }) => containers) ? Math.ceil(written.random_steps / 3) : 0;
-  const kinds = Object.keys(containerKinds) as ContainerKind[];
+  const third = Math.ceil(written.random_steps / 3);
+  const [hasContainers, stepsOf] = [agents.some(({ containers }) => containers), randomSteps.bind(null, scenario, configuration)];
+  const only = (kinds: object): Theme => ({ ...theme, kinds: Object.keys(kinds) as Theme['kinds'] });
   const drawn = [
-    ...randomSteps(scenario, configuration, written.random_steps - count, { ...choices, theme }),
-    ...(count === 0 ? [] : randomSteps(scenario, configuration, count, { ...ofContainers, theme: { ...theme, kinds } })),
-  ];
-  const steps = [...scenario.steps, ...drawn.sort((one, other) => one.at - other.at)];
+    ...stepsOf(written.random_steps - (hasContainers ? third : 0), { ...choices, theme }),
+    ...(hasContainers ? stepsOf(third, { ...ofContainers, theme: only(containerKinds) }) : []),
+    ...(hasTargets ? stepsOf(third, { ...ofTargets, theme: only(targetKinds) }) : []),
+    ...(hasMove ? randomMoves(ofMoves, scenario) : []),
+  ].sort((one, other) => one.at - other.at);
+  const steps = [...scenario.steps, ...(scenario.delegation === undefined ? drawn : withoutFalseCommands(drawn))];
   return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
 }
 
@@ -85,7 +95,14 @@ function randomSteps(
       servers: endpoints.filter(({ service }) => service === domain.name),
     };
   };
-  const all: Readonly<Record<string, StepKind>> = { ...faultKinds, ...requestKinds, ...containerKinds, ...clusterKinds };
+  const all: Readonly<Record<string, StepKind>> = {
+    ...faultKinds,
+    ...requestKinds,
+    ...containerKinds,
+    ...clusterKinds,
+    ...moveKinds,
+    ...targetKinds,
+  };
   const isPossible = (kind: StepKind | undefined): kind is StepKind => kind !== undefined && kind(sceneOf(second)).length > 0;
   const some = (table: Readonly<Record<string, StepKind>>, number: number): readonly StepKind[] =>
     Array.from({ length: number }, () => oneOf(Object.values(table).filter(isPossible))).filter(Boolean);

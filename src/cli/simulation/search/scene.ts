@@ -5,6 +5,14 @@ import type { Scenario, Step } from '../scenario.ts';
 import type { ServiceEndpoint } from '../world/servers.ts';
 import type { Choices } from './choices.ts';
 
+export type RandomInstallation = Pick<Scenario, 'installation' | 'overwatches' | 'agents' | 'clusters' | 'spare_servers' | 'publish'> &
+  Partial<Pick<Scenario, 'outside_names' | 'delegation'>> & {
+    readonly configuration: Record<string, unknown>;
+  };
+
+/** The zone of each installation that a seed selects. */
+export const randomZone = 'gslb.example.com';
+
 export interface RandomScene extends Choices {
   readonly scenario: Scenario;
   readonly configuration: Configuration;

@@ -5,10 +5,12 @@
 import type { ClusterKind } from './random-clusters.ts';
 import type { ContainerKind } from './random-containers.ts';
 import type { FaultKind } from './random-faults.ts';
+import type { MoveKind } from './random-moves.ts';
 import type { RequestKind } from './random-requests.ts';
+import type { TargetKind } from './random-targets.ts';
 
 export interface Theme {
-  readonly kinds: readonly (FaultKind | RequestKind | ContainerKind | ClusterKind)[];
+  readonly kinds: readonly (FaultKind | RequestKind | ContainerKind | ClusterKind | MoveKind | TargetKind)[];
   /** Choices for the installation: the number of overwatches, and the share of the hosts that have an agent. */
   readonly overwatches: readonly number[];
   readonly agentShares: readonly number[];
@@ -16,6 +18,8 @@ export interface Theme {
   readonly hasDatabase?: true;
   /** Whether its first domain is a wildcard, which most steps concern. */
   readonly hasWildcard?: true;
+  /** Whether its nodes are always set up with `init` and `join`. */
+  readonly needsInit?: true;
 }
 
 export const themes: Readonly<Record<string, Theme>> = {
@@ -68,6 +72,16 @@ export const themes: Readonly<Record<string, Theme>> = {
     agentShares: [0, 0.5, 1],
   },
   none: { kinds: [], overwatches: [1, 2, 2, 3], agentShares: [0, 0, 0.5, 1] },
+};
+
+const ofMoves = { overwatches: [1, 2, 2, 3], agentShares: [0, 0, 0, 0.5], needsInit: true } as const;
+
+/** For installations whose zone moves. */
+export const moveThemes: Readonly<Record<string, Theme>> = {
+  calm: { ...ofMoves, kinds: ['a step is taken back', 'a step is taken back', 'TTLs are lowered'] },
+  nameservers: { ...ofMoves, kinds: ['a nameserver lags', 'a nameserver is silent', 'a step is taken back', 'TTLs are lowered'] },
+  nodes: { ...ofMoves, kinds: ['a node restarts', 'a log is lost', 'a disk is full', 'overwatches are separated', 'a step is taken back'] },
+  keys: { ...ofMoves, kinds: ['keys', 'keys', 'a node restarts', 'a nameserver lags'] },
 };
 
 /** For installations with clusters. */

@@ -15,12 +15,12 @@ import { configuration } from '../../../../src/events/settings/configuration.ts'
 /** Each entry is a whole command, or a group with all its commands if it ends with a star. */
 const commandsLeftOut = {
   'changes nothing on a node': `status, explain, traffic, readiness, changes, state, diff, events *, publishers *, notify, shift list,
-    freeze list, peers list, tokens list, agent status, config validate, config migrate, config export, zones list, zones check, agents list,
+    freeze list, peers list, tokens list, agent status, config validate, config migrate, config export, zones list, agents list,
     agents show, overrides list, servers list, domains list, domains show, domains decay, regions list, regions show, records list, acme list,
     geo list, geo test, geo latencies, dnssec ds, dnssec dnskey, dnssec keys, dnssec status, dnssec identity, gossip-key generate, gossip-key list, backup,
     zones import, zones export, zones compare, bundle, replay, log *, simulate, context *, completion, version`,
   'sets up the installation, or is a step of its own':
-    'init, join, invite agent, invite cluster, overwatch, agent, agent kubernetes, agent move-state, apply, drain on, drain off',
+    'init, join, invite agent, invite cluster, overwatch, agent, agent kubernetes, agent move-state, apply, drain on, drain off, zones check',
   'is another name of drain or undrain': 'regions drain, regions undrain, agents cordon, agents uncordon',
   'needs an outside that the world lacks': 'monitor *, monitors *, deploy, service *, demo *',
   'needs a file, which the nodes of a scenario do not have': 'config reload',
@@ -33,21 +33,21 @@ const commandsLeftOut = {
 /** Each entry is a setting with all that is below it. */
 const settingsLeftOut = {
   'is of another program': 'mode, agent, monitor',
-  'decides no answer': `compatibility, logging, metrics, log, dns.workers, dns.query_log, dns.dnstap, dns.cookies, dns.rate_limit, dns.apex_ttl,
+  'decides no answer': `compatibility, logging, metrics, log, dns.workers, dns.query_log, dns.dnstap, dns.cookies, dns.rate_limit,
     dns.nsid, overwatch.validation.send_secrets_to, overwatch.validation.tls_resumption, regions[].servers[].host`,
   'is written by the simulation for its machines': `api, etcd, publishers, webhooks, dns.listen_address, overwatch.identity, overwatch.peers,
     overwatch.peer_address, overwatch.nameserver_address, overwatch.agent_tokens, overwatch.gossip, overwatch.data_dir, overwatch.lease,
-    overwatch.server_networks, overwatch.dnssec.bootstrap, overwatch.dnssec.key_sync, regions[].servers[].port`,
-  'needs an outside that the world lacks': `postgres, tailscale, dns.acme_keys, dns.alias_networks,
-    overwatch.leader, overwatch.delegation, overwatch.resolvers,
-    overwatch.validation.vantage_points, overwatch.latency_learning, overwatch.dnssec.parents, overwatch.dnssec.parent_interval,
-    regions[].servers[].dns_name, regions[].servers[].answer, domains[].discover, domains[].behind`,
+    overwatch.server_networks, overwatch.dnssec.bootstrap, overwatch.dnssec.key_sync, regions[].servers[].port, overwatch.delegation,
+    overwatch.dnssec.parents, overwatch.dnssec.parent_interval`,
+  'needs an outside that the world lacks': `postgres, tailscale, dns.acme_keys, overwatch.leader, overwatch.resolvers,
+    overwatch.validation.vantage_points, overwatch.latency_learning, regions[].servers[].answer, domains[].discover, domains[].behind`,
   'needs a location database': `overwatch.geolocation.database_path, overwatch.geolocation.ipv6_database_path, regions[].countries,
     overwatch.geolocation.asn_database_path, overwatch.geolocation.use_coordinates, regions[].continents, regions[].subdivisions,
     regions[].asns, regions[].coordinates`,
   'has the effect of a setting or command that the search uses': `dns.default_ttl, dns.address_families, dns.zones[].records,
     overwatch.validation.check_interval, overwatch.validation.check_timeout, overwatch.validation.failure_threshold,
-    regions[].servers[].health_check, overwatch.dnssec.rotate_every, overwatch.geolocation.custom_mappings[].comment`,
+    regions[].servers[].health_check, regions[].servers[].dns_name,
+    overwatch.dnssec.rotate_every, overwatch.geolocation.custom_mappings[].comment`,
   'switches off what the laws rest on': `overwatch.validation.enabled, overwatch.validation.wait_for_first_check, overwatch.dnssec.enabled,
     overwatch.dnssec.security_acknowledgment, overwatch.geolocation.ecs_enabled`,
   'matters only for larger installations or longer runs': `overwatch.validation.max_concurrent, overwatch.agents, overwatch.dnssec.algorithm,
@@ -104,6 +104,18 @@ test('about one seed in ten has containers, after `init` and with files', () => 
   const found = trials.filter(({ scenario }) => scenario.agents.some(({ containers }) => containers));
   assert(found.length > trials.length / 15 && found.length < trials.length / 6, `${found.length} of ${trials.length}`);
   assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
+});
+
+test('about one seed in six has a zone that moves, and as many have aliases and servers with a DNS name', () => {
+  for (const has of [({ delegation }) => delegation !== undefined, ({ outside_names: names }) => names.length > 0]) {
+    const { length } = trials.filter(({ scenario }) => has(scenario));
+    assert(length > trials.length / 8 && length < trials.length / 4, `${length} of ${trials.length}`);
+  }
+  for (const command of [/^records set \S+ ALIAS \S+\.net /, /^records set \S+ ALIAS \S+\.com /, /^servers add \S+ \S+\.net:80 /])
+    assert(
+      steps.some(({ run }) => command.test(run?.command ?? '')),
+      String(command),
+    );
 });
 
 test('every random configuration is valid', () => {

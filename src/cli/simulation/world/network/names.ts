@@ -8,7 +8,7 @@ import type { Lifetime } from '../lifetime.ts';
 import { socketError } from './ports.ts';
 
 export interface Names {
-  set(name: string, addresses: readonly string[]): void;
+  set(name: string, addresses: readonly string[] | undefined): void;
   /** An address stands for itself. */
   addressesOf(host: string): readonly string[];
   lookupsFor(lifetime: Lifetime): Pick<Network, 'lookup' | 'createResolver'>;
@@ -19,7 +19,7 @@ const ttl = 60;
 const keyOf = (name: string) => name.toLowerCase().replace(/\.$/, '');
 
 export function createNames(): Names {
-  const table = new Map<string, readonly string[]>([['localhost', ['127.0.0.1', '::1']]]);
+  const table = new Map<string, readonly string[] | undefined>([['localhost', ['127.0.0.1', '::1']]]);
   const addressesOf = (host: string) => (isIP(host) === 0 ? (table.get(keyOf(host)) ?? []) : [host]);
 
   /** `family`: 0 for records that are not addresses. */

@@ -36,8 +36,8 @@ export interface SimulatedNetwork {
   passes(from: string, to: string, traffic?: Traffic): boolean;
   /** In one direction. */
   latencyMs(from: string, to: string): number;
-  /** Without addresses, the name does not exist. */
-  setName(name: string, addresses: readonly string[]): void;
+  /** Without addresses, the name does not exist. Undefined: its lookups fail. */
+  setName(name: string, addresses: readonly string[] | undefined): void;
   /** The share of the datagrams between machines that are lost, from 0 (the default) to 1. */
   setLossRate(rate: number): void;
 }

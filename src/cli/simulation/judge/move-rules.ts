@@ -1,0 +1,149 @@
+/**
+ * Laws 5, 7 and 8 for a zone that moves. The judge keeps everything that was served until its TTL ends, and takes the worst resolver: it
+ * may hold any combination of that, and it fetches the NS records of the zone itself just before those of the parent expire.
+ *
+ *     a resolver may hold                           it requires
+ *     a referral to one side                        that the side still has the zone
+ *     DS records, and the keys of a side            a DS record of a key that signs these keys
+ *     DS records, keys, and the answer of a side    that one of the keys has signed the answer
+ */
+import type { Findings, Results } from './laws.ts';
+import type { Expectation, LightSource } from './light-rules.ts';
+import { type SeenName, secondsText } from './names.ts';
+import type { Ask } from './responses.ts';
+import type { Lasting, MoveSide, ServedCopy, TrueMove, Truth } from './truth.ts';
+
+export interface MoveWatch extends LightSource {
+  /** `running`: all overwatches that respond, also those that recover. `isTimeLost`: a wait may have ended early by a wrong clock. */
+  check(running: ReadonlyMap<string, Ask>, names: readonly SeenName[], isTimeLost: boolean): void;
+}
+
+interface Cache<T> {
+  add(value: T, ttlSeconds: number): void;
+  held(): readonly T[];
+}
+
+interface Caches {
+  readonly ds: Cache<readonly string[]>;
+  readonly keys: Cache<{ readonly side: MoveSide; readonly keys: readonly string[]; readonly signers: readonly string[] }>;
+  readonly answers: Cache<{ readonly side: MoveSide; readonly signers: readonly string[] }>;
+}
+
+const client = '198.19.0.1';
+const sideTexts = { provider: 'the provider', overwatches: 'the overwatches', nowhere: 'a nameserver without glue' } as const;
+const delegationDiffers = 'delegation-differs';
+/** Each overwatch has then checked the delegation since the last fault. */
+const recheckedWithinMs = 75_000;
+
+function createCache<T>(now: () => number): Cache<T> {
+  const entries = new Map<string, { readonly value: T; readonly until: number }>();
+  return {
+    add(value, ttlSeconds) {
+      const key = JSON.stringify(value);
+      entries.set(key, { value, until: Math.max(entries.get(key)?.until ?? 0, now() + 1_000 * ttlSeconds) });
+    },
+    held: () => [...entries.values()].flatMap(({ value, until }) => (until > now() ? [value] : [])),
+  };
+}
+
+/** None: the overwatch responds with an error, so resolvers ask another one. */
+function copyAt(ask: Ask, zone: string): readonly ServedCopy[] {
+  const [ns, keys] = [ask(zone, 'NS', client, 1), ask(zone, 'DNSKEY', client, 1)];
+  if (ns.rcode !== 'NOERROR' || keys.rcode !== 'NOERROR') return [];
+  return [
+    { nsTtl: ns.ttlSeconds ?? 0, keyTtl: keys.ttlSeconds ?? 0, keys: keys.data, keySigners: keys.signers, answerSigners: ns.signers },
+  ];
+}
+
+function longestTtlOn(overwatch: string, names: readonly SeenName[]): number {
+  const views = names.flatMap((name) => (name.overwatch === overwatch ? name.views : []));
+  return Math.max(0, ...views.map(({ responses }) => responses.A.ttlSeconds ?? 0));
+}
+
+function bogusCombination({ ds, keys, answers }: Caches): string | undefined {
+  const tagsText = (tags: readonly string[]): string => tags.join(', ') || 'none';
+  for (const tags of ds.held().filter(({ length }) => length > 0)) {
+    for (const set of keys.held()) {
+      const keysText = `the keys of ${sideTexts[set.side]} (${tagsText(set.keys)})`;
+      if (!set.signers.some((tag) => tags.includes(tag))) return `the DS records (${tagsText(tags)}), of which none signs ${keysText}`;
+      const answer = answers.held().find(({ signers }) => !signers.some((tag) => set.keys.includes(tag)));
+      if (answer) return `${keysText}, and an answer of ${sideTexts[answer.side]} that is signed by ${tagsText(answer.signers)}`;
+    }
+  }
+  return undefined;
+}
+
+export function watchMove(truth: Truth, move: TrueMove, lasting: Lasting, findings: Findings): MoveWatch {
+  const { now, overwatches } = truth;
+  const results: Results = findings.resultsOf(overwatches[0] as string, move.zone);
+  const [referred, confirmed] = [createCache<MoveSide>(now), createCache<MoveSide>(now)];
+  const caches: Caches = { ds: createCache(now), keys: createCache(now), answers: createCache(now) };
+  let [wasHere, hadDsHere, mayLookLost] = [false, false, false];
+  let calmMs = -1;
+
+  function cacheAnswers(side: MoveSide, copy: ServedCopy, answerTtl: number): void {
+    if (referred.held().includes(side)) confirmed.add(side, copy.nsTtl);
+    if (![...referred.held(), ...confirmed.held()].includes(side)) return;
+    // A denial of the keys is cached too.
+    caches.keys.add({ side, keys: copy.keys, signers: copy.keySigners }, Math.max(1, copy.keyTtl));
+    caches.answers.add({ side, signers: copy.answerSigners }, Math.max(1, answerTtl));
+  }
+
+  /** By the manual, a lost DS record or delegation is an alarm, unless the overwatch publishes the key of the provider, or an announcement. */
+  function noteStage(ask: Ask): void {
+    const keys = ask(move.zone, 'DNSKEY', client, 1).data;
+    const sharesKey = move.providerCopies().some((copy) => copy?.keySigners.some((tag) => keys.includes(tag)));
+    const isAnnounced = ask(`_moving-to.${move.zone}`, 'TXT', client, 1).data.length > 0;
+    for (const { sides, ds } of move.referrals()) {
+      const isHere = sides.includes('overwatches');
+      wasHere ||= isHere;
+      hadDsHere ||= isHere && ds.length > 0;
+      mayLookLost ||= keys.length > 0 && !isAnnounced && ((hadDsHere && ds.length === 0) || (wasHere && !isHere && !sharesKey));
+      if (isHere && sharesKey) results.reach('signed zone moves in');
+      if (isHere && !hadDsHere) results.reach('zone moves in without a DS record');
+      if (wasHere && !isHere && move.isRemovedHere) results.reach('zone has moved out');
+    }
+  }
+
+  const calmOn = (overwatch: string): Expectation => ({
+    key: `move ${overwatch} ${move.stepCount}`,
+    afterMs: 2_000,
+    guarantee: 'no-false-alarm',
+    overwatch,
+    service: move.zone,
+    breach(problems) {
+      const alarm = problems.find(({ code, subject }) => code === delegationDiffers && subject === move.zone && !mayLookLost);
+      return alarm && `the zone moves by the printed steps, but after ${secondsText(calmMs)} without a fault status shows: ${alarm.text}`;
+    },
+  });
+
+  return {
+    trueCodes: () => (mayLookLost ? [delegationDiffers] : []),
+    expectations: () => (calmMs > recheckedWithinMs ? overwatches.map(calmOn) : []),
+    isHarmed: () => false,
+    check(running, names, isTimeLost) {
+      calmMs = lasting(
+        'no fault of a move',
+        !truth.isDisturbed() && new Set(names.map((name) => name.overwatch)).size === overwatches.length,
+      );
+      for (const { sides, nsTtl, ds, dsTtl } of move.referrals()) {
+        for (const side of sides) referred.add(side, nsTtl);
+        caches.ds.add(ds, dsTtl);
+      }
+      const own = [...running].flatMap(([name, ask]) =>
+        copyAt(ask, move.zone).map((copy) => ({ ...copy, ttl: longestTtlOn(name, names) })),
+      );
+      for (const copy of own) cacheAnswers('overwatches', copy, copy.ttl);
+      // The manual assumes that the provider has the TTLs of the records here.
+      const providerTtl = own.length === 0 ? 0 : Math.min(...own.map(({ ttl }) => ttl));
+      for (const copy of move.providerCopies()) if (copy !== undefined) cacheAnswers('provider', copy, providerTtl);
+      for (const ask of running.values()) noteStage(ask);
+      if (isTimeLost) return;
+      const hasZone = { provider: move.providerCopies().some(Boolean), overwatches: !move.isRemovedHere, nowhere: false };
+      const lame = [...referred.held(), ...confirmed.held()].find((side) => !hasZone[side]);
+      results.check('moving-zone-is-served', lame && `resolvers may ask ${sideTexts[lame]}, where the zone is not served`);
+      const bogus = bogusCombination(caches);
+      results.check('moving-zone-validates', bogus && `a validating resolver may hold ${bogus}`);
+    },
+  };
+}

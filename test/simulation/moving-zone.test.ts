@@ -1,0 +1,66 @@
+/** Scenarios with a zone that moves, and with the targets of aliases and servers. They keep the laws, and reach what the search must reach. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runCommandLine } from '../../src/cli/command-line.ts';
+import { scenario as schema } from '../../src/cli/simulation/scenario.ts';
+import { simulate } from '../../src/cli/simulation/simulation.ts';
+import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
+
+const [zone, service] = ['example.com', 'app.example.com'];
+const configuration = configurationSchema.parse({
+  dns: { zones: [zone], apex_ttl: 3 },
+  overwatch: { dnssec: { dnskey_ttl: '3s' } },
+  regions: [{ name: 'eu', servers: [{ service, address: '10.0.1.1' }] }],
+  domains: [{ name: service, regions: ['eu'], ttl: 5 }],
+});
+
+/** Returns the steps of the operator. */
+async function play(written: object, states: readonly string[]): Promise<readonly string[]> {
+  const scenario = schema.parse({ installation: 'init', overwatches: 1, ...written });
+  const { violations, reached, timeline } = await simulate({ scenario, configuration, seed: 1, commandLine: runCommandLine });
+  assert.deepEqual([violations, states.filter((state) => !reached.has(state))], [[], []]);
+  return timeline.flatMap(({ step = '' }) => /the operator (?:does the step )?((?:takes back )?\w+-[\w-]+)$/.exec(step)?.[1] ?? []);
+}
+
+test('a signed zone moves in and out, with a step that is taken back', async () => {
+  const delegation = { parent_ns_ttl: 3, ds_ttl: 3, provider_ns_ttl: 3, provider_dnskey_ttl: 3 };
+  const steps = [
+    { at: '1s', move: { on: 'ow-1', to: 'overwatches' } },
+    { at: '11s', step_back: true },
+    { at: '80s', move: { on: 'ow-1', to: 'provider' } },
+  ];
+  const states = ['signed zone moves in', 'zone has moved out', 'moving-zone-validates', 'moving-zone-is-served', 'no-false-alarm'];
+  const [before, after] = [
+    ['publish-key-there', 'publish-key-here', 'add-ds'],
+    ['change-ns', 'remove-old-ds', 'remove-old-key'],
+  ];
+  const expected = [...before, 'takes back add-ds', 'add-ds', ...after, ...before, ...after];
+  assert.deepEqual(await play({ duration: '160s', delegation, steps }, states), expected);
+});
+
+test('aliases and a server with a DNS name follow their targets, and keep their addresses', async () => {
+  const [balancer, host, named] = ['lb.example.net', 'host.example.net', 'named.example.com'];
+  const commands = [
+    `records set ${zone} ALIAS ${balancer}`,
+    `records set shop.${zone} ALIAS ${service}`,
+    `records set typo.${zone} ALIAS missing.${zone} --force --reason test`,
+    `domains add ${named} regions=eu`,
+    `servers add ${named} ${host}:80 --region eu`,
+  ];
+  const scenario = {
+    duration: '170s',
+    outside_names: [
+      { name: balancer, addresses: ['203.0.113.1'] },
+      { name: host, addresses: ['10.0.9.2'] },
+    ],
+    spare_servers: ['10.0.9.2', '10.0.9.3'].map((address) => ({ service: named, address, port: 80 })),
+    steps: [
+      ...commands.map((command, index) => ({ at: `${index + 1}s`, run: { on: 'ow-1', command } })),
+      { at: '20s', resolves: { name: balancer, to: 'nxdomain' } },
+      { at: '20s', resolves: { name: host, to: ['10.0.9.3'] } },
+      { at: '40s', for: '2s', power_cut: 'ow-1' },
+    ],
+  };
+  const states = ['alias of a load-balanced name', 'restart while a target has no address', 'server follows its DNS name'];
+  await play(scenario, [...states, 'outage-is-reported', 'failure-is-explained']);
+});
