@@ -62,6 +62,8 @@ export interface ZoneContents {
   readonly isEmpty: boolean;
   /** The longest one of these. The copy at another provider is assumed to have the same. */
   readonly ttlSeconds: number;
+  /** Until when resolvers may cache the answers of domains that were removed, or had a longer TTL. */
+  readonly cachedUntil: number;
   /** Those that have no name in another zone. */
   readonly domains: readonly string[];
   readonly isOfFile: boolean;
@@ -80,9 +82,11 @@ export function zoneContentsOf(state: State, zone: string): ZoneContents {
       .map(({ ttl }) => ttl ?? configuration.dns.default_ttl),
     ...domains.map((domain) => ttlSecondsOf(configuration, domain)),
   ];
+  const earlier = (state.keptUntil.answers ?? []).filter(({ service }) => isInZone(service, zone));
   return {
     isEmpty: ttls.length === 0,
     ttlSeconds: ttls.reduce((longest, ttl) => Math.max(longest, ttl), 0),
+    cachedUntil: earlier.reduce((latest, { until }) => Math.max(latest, until), 0),
     domains: domains.filter((domain) => namesOf(domain).every((name) => closestZoneName(zones, name) === zone)).map(({ name }) => name),
     isOfFile: file.zones.has(zone),
     destination: announced.flatMap((record) => (record.type === 'TXT' ? [record.text].flat() : [])),

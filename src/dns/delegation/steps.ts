@@ -29,6 +29,9 @@ const keyData = ({ flags, algorithm, publicKey }: ServedKey): string => `${flags
 const dsToRemove = ({ zone }: Handover, records: readonly DsRecord[]): readonly string[] =>
   records.map((record) => `${zone.name}. IN DS ${dsData(record)}`);
 
+/** An answer of the old party must validate for as long as it is cached, also with a TTL that has been lowered since. */
+const uncachedAt = ({ unusedAt, contents }: Handover): number => Math.max(unusedAt, contents.cachedUntil);
+
 /** The records of a set have one TTL. */
 function dsToAdd({ zone, observation }: Handover, records: readonly DsRecord[]): readonly string[] {
   const present = Math.max(0, ...observation.parent.views.map(({ ds }) => ('records' in ds ? ds.ttlSeconds : 0)));
@@ -156,19 +159,20 @@ export const steps = {
   removeOldDs: (handover: Handover, records: readonly DsRecord[]): Step => ({
     kind: 'remove-old-ds',
     text: `remove the old DS records ${inParent(handover)}. Until then, the old nameservers must serve the zone`,
-    safeAt: handover.unusedAt,
+    safeAt: uncachedAt(handover),
     remove: dsToRemove(handover, records),
   }),
 
   addFirstDs: (handover: Handover, records: readonly DsRecord[]): Step => ({
     kind: 'add-ds',
     text: `add the DS record ${inParent(handover)}. Until then, the old nameservers must serve the zone`,
-    safeAt: handover.unusedAt,
+    safeAt: uncachedAt(handover),
     add: dsToAdd(handover, records),
   }),
 
-  removeOldKey({ zone, to, unusedAt: safeAt }: Handover): Step {
-    const kind = 'remove-old-key';
+  removeOldKey(handover: Handover): Step {
+    const { zone, to } = handover;
+    const [kind, safeAt] = ['remove-old-key', uncachedAt(handover)] as const;
     if (to.isThisNode)
       return { kind, text: 'remove the keys of the other provider', safeAt, commands: [`opengslb records remove ${zone.name} DNSKEY`] };
     const remove = to.borrowed.map((key) => `${zone.name}. IN DNSKEY ${keyData(key)}`);

@@ -44,7 +44,14 @@ function node(ttl = ttls, { isLeaving = false, isUnsigned = false, isEmpty = fal
       observation,
       sides,
       sightings,
-      contents: () => ({ isEmpty, ttlSeconds: ttl.records, domains: ['app.example.com'], isOfFile: false, destination: [] }),
+      contents: () => ({
+        isEmpty,
+        ttlSeconds: ttl.records,
+        cachedUntil: 0,
+        domains: ['app.example.com'],
+        isOfFile: false,
+        destination: [],
+      }),
     };
     return judgeZone(situation, { isUnsigned, destination: isLeaving ? destinationOf([old], observation) : undefined });
   };
