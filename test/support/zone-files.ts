@@ -94,6 +94,9 @@ export function randomZoneFile(seed: number, names: number): string {
       lines.push(record(pick('', owner), pick(type, 'A', 'TXT', 'MX')));
   }
   lines.push(
+    record('@', 'TXT'),
+    record('', 'MX'),
+    record('Example.com.', 'CAA'),
     'child 60 NS ns.child',
     `child 60 DS 1 ${pick('13', 'ECDSAP256SHA256')} ${pick('2', 'SHA-256')} ( ${digest.slice(0, 8)}\n ${digest.slice(8)} )`,
     'ns.child 60 A 192.0.2.53',
