@@ -14,6 +14,7 @@ import { configuration } from '../../events/settings/configuration.ts';
 import type { StaticRecord } from '../../events/settings/zones.ts';
 import { noteNegativeTtl, withImportedTtls } from './imported-ttls.ts';
 import { withoutProviderAliases } from './provider-aliases.ts';
+import { noteRelativeTargets } from './relative-targets.ts';
 import { distinctRecords, selectedRecords } from './selected-records.ts';
 import { staticRecordOf } from './static-record.ts';
 import { addFinding, changed, type ImportChoices, leftOut, setKeyOf, type ZoneConversion } from './zone-conversion.ts';
@@ -42,6 +43,7 @@ export function convertZone(source: ZoneSource, choices: ImportChoices, zones: R
   const converted = withoutProviderAliases(selected, conversion).flatMap((record) => convertRecord(record, name, conversion) ?? []);
   const valid = validRecords(withoutLargeSets(converted, name, conversion), name, conversion);
   noteNegativeTtl(conversion);
+  noteRelativeTargets(valid, conversion);
   noteNameservers(valid, name, conversion);
   const nameservers = source.records.filter(({ type, owner }) => type === 'NS' && owner === source.zone);
   return {

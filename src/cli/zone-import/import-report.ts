@@ -38,12 +38,13 @@ function fileLines({ file, name, records, setCount, findings }: ImportedFile): r
 /** `output`: the file that was written, if any. */
 export function nextSteps(zones: readonly ImportedFile[], output = 'FILE'): readonly string[] {
   const setCount = zones.reduce((sum, zone) => sum + zone.setCount, 0);
-  if (setCount > runtimeChangesMax) {
-    const limit = `"opengslb apply" takes at most ${runtimeChangesMax} record sets, and these are ${setCount}`;
-    return [`${limit}. Add the records to dns.zones in the configuration file of each overwatch`];
-  }
+  const limit = `"opengslb apply" takes at most ${runtimeChangesMax} record sets, and these are ${setCount}`;
+  const load =
+    setCount > runtimeChangesMax
+      ? `${limit}. Copy the zones into dns.zones of each overwatch's main configuration file, which may have 16 MiB, and reload it`
+      : `opengslb apply ${shellWord(output)} --add-zones --wait`;
   const comparisons = zones.map(({ name, nameservers }) => `opengslb zones compare ${name} --with ${nameservers[0] ?? 'OLD_NAMESERVER'}`);
-  return [`opengslb apply ${shellWord(output)} --add-zones --wait`, ...comparisons, 'opengslb zones check'];
+  return [load, ...comparisons, 'opengslb zones check'];
 }
 
 export function importReport(zones: readonly ImportedFile[], output: string | undefined): string {

@@ -3,6 +3,7 @@
  * then asks the CDN itself, and gets the addresses for its own place.
  *
  *     record                               its name                                                   result
+ *     alias of a wildcard                  any                                                        a copy of its records or its alias
  *     aliases with A or AAAA, one target   has no other record, is no apex, no MX, NS or SRV target   CNAME
  *     alias of A or AAAA                   has other addresses, or an alias with another target       IPv4 is kept, IPv6 is left out
  *     alias of A or AAAA                   any other                                                  ALIAS
@@ -10,7 +11,7 @@
  *     CNAME                                is the apex, or has other records at Cloudflare            ALIAS
  */
 import { getOrCreate } from '../../base/maps.ts';
-import { type Name, nameOfWire } from '../../dns/protocol/names.ts';
+import { isWildcard, type Name, nameOfWire } from '../../dns/protocol/names.ts';
 import { type SourceRecord, tooManyRecords, zoneFileLimits } from '../../dns/zone-file/zone-source.ts';
 import { addFinding, changed, leftOut, type Reason, type ZoneConversion } from './zone-conversion.ts';
 
@@ -32,6 +33,7 @@ const reasons = {
   ),
   unflattened: changed('Cloudflare flattens this CNAME, and clients now see its target', 'to hide the target, change the type to ALIAS'),
   copied: changed('an alias of a type without addresses becomes a copy of the records of its target', 'change both names from now on'),
+  wildcard: changed('an alias of a wildcard becomes a copy of its records', 'change both names from now on'),
   unknown: leftOut('the target of this alias has no records of the type in this import', 'add the records by hand'),
   conflict: leftOut('an ALIAS answers both families, and the IPv4 addresses of this name have another source', 'use one source for both'),
 } as const;
@@ -71,6 +73,16 @@ function copiesOf(alias: SourceRecord, { conversion, sets }: Aliasing): readonly
   return records.map((record) => ({ ...record, line: alias.line, owner: alias.owner }));
 }
 
+const leadsToWildcard = ({ aliasType, rdata }: SourceRecord): boolean => aliasType !== undefined && isWildcard(nameOfWire(rdata));
+
+/** The configuration has no wildcard as a target. */
+function withoutWildcardTarget(record: SourceRecord, { conversion, sets }: Aliasing): readonly SourceRecord[] {
+  if (!leadsToWildcard(record)) return [record];
+  const found = (sets.get(`${nameOfWire(record.rdata)}${record.aliasType}`) ?? []).filter((each) => !leadsToWildcard(each));
+  addFinding(conversion, record, found.length === 0 ? reasons.unknown : reasons.wildcard);
+  return found.map((each) => ({ ...each, line: record.line, owner: record.owner }));
+}
+
 /** The addresses of a name that has an alias for one family or both. */
 function addressesOf(records: readonly SourceRecord[], aliasing: Aliasing): readonly SourceRecord[] {
   const leader = records.find((record) => answeredType(record) === 'A') ?? (records[0] as SourceRecord);
@@ -92,7 +104,8 @@ function flattened(record: SourceRecord, count: number, { conversion }: Aliasing
 }
 
 /** Implements the table above for the records of one name. */
-function* recordsOfName(name: Name, records: readonly SourceRecord[], aliasing: Aliasing): Generator<SourceRecord> {
+function* recordsOfName(name: Name, written: readonly SourceRecord[], aliasing: Aliasing): Generator<SourceRecord> {
+  const records = written.flatMap((record) => withoutWildcardTarget(record, aliasing));
   const first = records.find((record) => record.aliasType !== undefined && isOfAddresses(record));
   const isAlone = first !== undefined && records.every(({ aliasType, rdata }) => aliasType !== undefined && rdata.equals(first.rdata));
   if (isAlone && name !== aliasing.conversion.source.zone && !aliasing.hostNames.has(name)) {

@@ -1,5 +1,5 @@
 /**
- * Reads a zone file (RFC 1035 section 5.1, RFC 2308 section 4) as BIND does, and what `dig axfr`, Cloudflare and cli53 add to the format.
+ * Reads a zone file (RFC 1035 section 5.1, RFC 2308 section 4) as BIND does, and what `dig axfr` and the exports of providers add to it.
  * An invalid record becomes a finding. A fault that may change or hide other records throws a `ZoneFileError`.
  */
 import { type Name, rootName } from '../protocol/names.ts';
@@ -7,7 +7,8 @@ import { type Entry, entriesOfText, type Word } from './entries.ts';
 import { generatedEntries } from './generated-entries.ts';
 import { parseRdata, splitText } from './parse-rdata.ts';
 import { escapedName, type Notation, parseName, parseTtl, shownWord } from './presentation.ts';
-import { canonicalType, typesOfOldServer } from './record-types.ts';
+import { isOfRoute53, providerTypes, readingDoubts, withWildcard } from './provider-dialects.ts';
+import { canonicalType, fieldKindsOf, typesOfOldServer } from './record-types.ts';
 import {
   compileRemedy,
   type Finding,
@@ -137,13 +138,21 @@ interface Header {
   readonly data: readonly Word[];
 }
 
+function typeOfWord(upper: string): string | undefined {
+  if (upper === 'ALIAS' || upper === 'ANAME') return 'ALIAS';
+  return providerTypes.has(upper) ? upper : canonicalType(upper);
+}
+
 function parseHeader(words: readonly Word[]): Header {
   let [ttl, recordClass]: [number | undefined, string | undefined] = [undefined, undefined];
   for (const [index, { text }] of words.entries()) {
-    const type = /^(?:ALIAS|ANAME)$/i.test(text) ? 'ALIAS' : canonicalType(text);
+    // Windows Server notes the time of a dynamic update here.
+    if (/^\[AGE:\d+\]$/.test(text)) continue;
+    const upper = text.toUpperCase();
+    const type = typeOfWord(upper);
     if (type !== undefined) return { ttl, recordClass: recordClass ?? 'IN', type, data: words.slice(index + 1) };
     if (ttl === undefined && parseTtl(text) !== undefined) ttl = parseTtl(text);
-    else if (recordClass === undefined && /^(?:IN|CH|CHAOS|HS|HESIOD|ANY|AWS|CLASS\d+)$/i.test(text)) recordClass = text.toUpperCase();
+    else if (recordClass === undefined && /^(?:IN|CH|CHAOS|HS|HESIOD|ANY|AWS|CLASS\d+)$/i.test(text)) recordClass = upper;
     else {
       const remedy = 'correct the line, or write a rare type as TYPEn \\# LENGTH HEXADECIMAL';
       throw new RecordError(`${shownWord(text)} is no TTL, class or known type`, remedy);
@@ -178,8 +187,9 @@ function readEntry(entry: Entry, reading: Reading): void {
 
 function parseOwner(text: string, type: string, reading: Reading, line: number): Name {
   const notation = notationOf(reading, line);
-  // Route 53 writes a wildcard in octal, and exports copy that. As a decimal escape it would be the digit 4.
-  if (/\.awsdns-\d+\./i.test(reading.primary)) return parseName(text.replace(/^\\052(?=\.|$)/, '*'), notation);
+  if (isOfRoute53(reading.primary)) return parseName(withWildcard(text), notation);
+  // GoDaddy writes `_sip._tcp.@` for a service of the apex.
+  if (type === 'SRV' && /^_[\w.-]+\.@$/.test(text)) return parseName(text.slice(0, -2), notation);
   if (type !== 'SOA' || text === '@') return parseName(text, notation);
   // Cloudflare omits the final dot here.
   const whole = parseName(text, { ...notation, origin: () => rootName });
@@ -196,10 +206,13 @@ function enterZone(owner: Name, { data }: Header, reading: Reading, line: number
   reading.primary = data[0]?.text ?? '';
 }
 
-function readRecord({ line, comment }: Entry, owner: Name, header: Header, reading: Reading): void {
+function readRecord(entry: Entry, owner: Name, header: Header, reading: Reading): void {
+  const { line, comment } = entry;
   const { recordClass, type, data } = header;
   const finding = (fields: Omit<Finding, 'line' | 'record'>) =>
     reading.findings.push({ line, record: `${escapedName(owner)} ${type}`, ...fields });
+  const remedy = providerTypes.get(type);
+  if (remedy !== undefined) throw new RecordError('the line is a feature of the old provider, and no record that DNS serves', remedy);
   if (type === 'SOA') enterZone(owner, header, reading, line);
   const ttlSeconds = ttlOf(header, reading);
   if (typesOfOldServer.has(type)) {
@@ -209,18 +222,23 @@ function readRecord({ line, comment }: Entry, owner: Name, header: Header, readi
   const isOfAws = recordClass === 'AWS' && type === 'ALIAS';
   if (!isOfAws && recordClass !== 'IN' && recordClass !== 'CLASS1')
     throw new RecordError(`only the class IN is served, not ${recordClass}`, 'keep the record on another server');
-  const common = { line, owner, type, comment, hasPolicy: /;\s*AWS\s+routing=/.test(comment) };
+  const hasPolicy = /;\s*AWS\s+routing=/.test(comment);
   const notation = notationOf(reading, line);
   if (isOfAws) {
     // The data is `TYPE TARGET ZONE_ID EVALUATES_HEALTH`. An alias has no TTL, and cli53 writes a day in its place.
     const aliasType = canonicalType(data[0]?.text ?? '');
     if (aliasType === undefined) throw new RecordError('the alias has no type');
-    reading.records.push({ ...common, ttlSeconds: undefined, aliasType, rdata: parseRdata('CNAME', data.slice(1, 2), notation).rdata });
+    const target = data.slice(1, 2).map((word) => ({ ...word, text: withWildcard(word.text) }));
+    const { rdata } = parseRdata('CNAME', target, notation);
+    reading.records.push({ line, owner, type, comment, hasPolicy, ttlSeconds: undefined, aliasType, rdata });
     return;
   }
   const { rdata, isSplit } = parseRdata(type === 'ALIAS' ? 'CNAME' : type, data, notation);
   if (isSplit) finding(splitText);
-  reading.records.push({ ...common, ttlSeconds, rdata });
+  for (const doubt of readingDoubts(entry, type, data, reading.primary)) finding(doubt);
+  const target = data[fieldKindsOf(type === 'ALIAS' ? 'CNAME' : type).indexOf('name')]?.text;
+  const relativeTarget = target?.endsWith('.') ? undefined : target;
+  reading.records.push({ line, owner, type, comment, hasPolicy, ttlSeconds, rdata, relativeTarget });
 }
 
 const ofOldServer = {

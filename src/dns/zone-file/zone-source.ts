@@ -20,6 +20,8 @@ export interface SourceRecord {
   readonly rdata: Buffer;
   /** The one type that an alias of Route 53 answers. */
   readonly aliasType?: string;
+  /** The first name in its data as the file has it, if that lacks the final dot. */
+  readonly relativeTarget?: string | undefined;
   /** Whether it belongs to a routing policy of Route 53. */
   readonly hasPolicy: boolean;
   /** The comment on its lines, in which Cloudflare has its tags. */

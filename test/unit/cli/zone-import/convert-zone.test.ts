@@ -38,7 +38,8 @@ describe('a zone file', () => {
     ['a A 192.0.2', '"192.0.2" is no IPv4 address'],
     ['a A 192.0.2.1 192.0.2.2', '"192.0.2.2" follows the end'],
     ['a MX mail', '"mail" is no number'],
-    ['a URL https://example.net', '"URL" is no TTL, class or known type'],
+    ['a WEB https://example.net', '"WEB" is no TTL, class or known type'],
+    ['a URL https://example.net', 'the line is a feature of the old provider'],
     ['a APL 1:192.0.2.0/24', 'APL records are read in the generic form only'],
     ['a CH TXT x', 'only the class IN'],
     ['a TXT "\\25x"', '"\\25" is no valid escape'],
@@ -59,6 +60,45 @@ describe('a zone file', () => {
 
   it('gives no indented record the name of a line that was not understood', () =>
     assertImport([soa, 'Exported zone', '  A 192.0.2.1'], [], ['2 left-out', '3 left-out: the line is indented']));
+
+  it('of Windows Server is read with the ages of its records, and without WINS', () =>
+    assertImport(
+      [soa, '@ 0 WINS L2 C900 ( 192.0.2.9 )', ' [AGE:3634093] 600 A 192.0.2.1', 'pc [AGE:3636591] 1200 A 192.0.2.2'],
+      ['@ 600 A 192.0.2.1', 'pc 1200 A 192.0.2.2'],
+      ['2 left-out: the line is a feature'],
+    ));
+
+  it('of Azure keeps the records beside an alias', () =>
+    assertImport([soa, 'a 60 AZURE ALIAS A /subscriptions/1', ' 60 IN TXT x'], ['a 60 TXT "x"'], ['2 left-out: the line is a feature']));
+
+  it('of GoDaddy has the services of the apex', () =>
+    assertImport([soa, '_sip._tcp.@ SRV 1 2 3 sip.example.net.'], ['_sip._tcp 30 SRV 1 2 3 sip.example.net'], []));
+
+  for (const [lines, isMarked] of [
+    [['@ MX 1 mx.example.net'], true],
+    [['a NS ns.example.net', '* A 192.0.2.1'], true],
+    [['a HTTPS 1 cdn.example.net alpn=h2'], true],
+    [['@ ALIAS lb.example.net'], true],
+    [['a CNAME gone'], false],
+    [['a CNAME gone.eu.example.com.'], false],
+    [['a CNAME web.eu', 'web.eu A 192.0.2.1'], false],
+    [['a CNAME web.eu', '*.eu A 192.0.2.1'], false],
+    [['a CNAME web.eu', 'eu NS ns.example.net.'], false],
+    [['$ORIGIN .', 'a.example.com CNAME web.example.net'], false],
+  ] as const) {
+    it(`${isMarked ? 'reports a' : 'reports no'} lost final dot in ${lines.join(', ')}`, () =>
+      assert.deepEqual(
+        imported([soa, ...lines]).findings.map((finding) => finding.split(',')[0]),
+        isMarked ? ['2 check: the target has no final dot'] : [],
+      ));
+  }
+
+  it('reports a text without quotes that a semicolon cuts off', () =>
+    assertImport(
+      [soa, '_dmarc TXT v=DMARC1; p=reject', 'a TXT "x" ; id=7', 'b TXT x ; our token'],
+      ['_dmarc 30 TXT "v=DMARC1"', 'a 30 TXT "x"', 'b 30 TXT "x"'],
+      ['2 check: the text has no quotes'],
+    ));
 
   it('keeps a delegation with its DS record and glue, and nothing else below it', () =>
     assertImport(
@@ -239,6 +279,29 @@ describe('Route 53', () => {
       ],
     ));
 
+  it('has aliases of wildcards, which become copies', () =>
+    assertImport(
+      listing(
+        ...[set('\\052.a.', 'A', values('192.0.2.1')), set('a.', 'A', alias('\\052.a.example.com.'))],
+        set('b.', 'A', alias('\\052.b.example.com.')),
+      ),
+      ['*.a 300 A 192.0.2.1', 'a 300 A 192.0.2.1'],
+      ['3 changed: an alias of a wildcard', '4 left-out: the target of this alias'],
+    ));
+
+  it('has an octal wildcard in the target of cli53 too, and other escapes there are marked', () =>
+    assertImport(
+      [
+        'example.com. 30 IN SOA ns-1.awsdns-01.org. awsdns-hostmaster.amazon.com. 1 2 3 4 5',
+        '\\052 IN A 192.0.2.1',
+        '@ 86400 AWS ALIAS A \\052.example.com. $self false',
+        'a 30 IN TXT "a\\052b"',
+        'b 30 IN TXT "a\\\\052b"',
+      ],
+      ['* 30 A 192.0.2.1', '@ 30 A 192.0.2.1', 'a 30 TXT "a4b"', 'b 30 TXT "a\\\\052b"'],
+      ['3 changed: an alias of a wildcard', '4 check: an escape is read as decimal'],
+    ));
+
   it('has routing policies that are merged only on request', () => {
     const lines = listing(...['192.0.2.1', '192.0.2.2'].map((address) => set('a.', 'A', { SetIdentifier: address, ...values(address) })));
     assertImport(lines, [], ['2 left-out: the record belongs to a routing policy', '3 left-out']);
@@ -288,5 +351,8 @@ describe('the report', () => {
     ]));
 
   it('does not advise apply for more record sets than it takes', () =>
-    assert.match(importReport([{ ...zone, setCount: 10_001 }], undefined), /next:\n {2}"opengslb apply" takes at most 10000 record sets/));
+    assert.match(
+      importReport([{ ...zone, setCount: 10_001 }], undefined),
+      /next:\n {2}"opengslb apply" takes at most 10000 record sets.*\n {2}opengslb zones compare /,
+    ));
 });
