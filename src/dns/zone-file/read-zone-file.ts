@@ -181,9 +181,13 @@ function readEntry(entry: Entry, reading: Reading): void {
   } catch (error) {
     if (!(error instanceof RecordError)) throw error;
     const subject = reading.owner === undefined ? shownWord(words[0]?.text ?? '') : escapedName(reading.owner);
-    reading.findings.push({ line, action: 'left-out', record: `${subject} ${type}`.trim(), message: error.message, remedy: error.remedy });
+    const { message, remedy } = words.some(({ text, isQuoted }) => !isQuoted && text.includes('\xc2\xa0')) ? noBreakSpace : error;
+    reading.findings.push({ line, action: 'left-out', record: `${subject} ${type}`.trim(), message, remedy });
   }
 }
+
+/** Text that was copied from a web page has it, and it looks like the space that separates fields. */
+const noBreakSpace = { message: 'the line has a no-break space (U+00A0)', remedy: 'replace it with a space, and import the file again' };
 
 function parseOwner(text: string, type: string, reading: Reading, line: number): Name {
   const notation = notationOf(reading, line);

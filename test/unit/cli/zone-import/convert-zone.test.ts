@@ -37,6 +37,7 @@ describe('a zone file', () => {
   for (const [line, finding] of [
     ['a A 192.0.2', '"192.0.2" is no IPv4 address'],
     ['a A 192.0.2.1 192.0.2.2', '"192.0.2.2" follows the end'],
+    ['a A\u00a0192.0.2.1', 'the line has a no-break space'],
     ['a MX mail', '"mail" is no number'],
     ['a WEB https://example.net', '"WEB" is no TTL, class or known type'],
     ['a URL https://example.net', 'the line is a feature of the old provider'],
