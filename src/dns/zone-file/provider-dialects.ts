@@ -20,7 +20,7 @@ export const providerTypes: ReadonlyMap<string, string> = new Map([
 export const isOfRoute53 = (primary: string): boolean => /\.awsdns-\d+\./i.test(primary);
 
 /** Route 53 writes a wildcard in octal, and exports copy that. As a decimal escape it would be the digit 4. */
-export const withWildcard = (name: string): string => name.replace(/^\\052(?=\.|$)/, '*');
+export const withoutOctalWildcard = (name: string): string => name.replace(/^\\052(?=\.|$)/, '*');
 
 type Doubt = Pick<Finding, 'action' | 'message' | 'remedy'>;
 
@@ -41,5 +41,6 @@ const hasNumber = (text: string): boolean => /\\\d{3}/.test(text.replaceAll('\\\
 export function* readingDoubts({ words, comment }: Entry, type: string, data: readonly Word[], primary: string): Generator<Doubt> {
   // DKIM and DMARC separate their tags by semicolons.
   if (type === 'TXT' && data.at(-1)?.isQuoted === false && /^;\s*[a-z]{1,5}=/i.test(comment)) yield cutText;
-  if (isOfRoute53(primary) && words.some(({ text }, index) => hasNumber(index === 0 ? withWildcard(text) : text))) yield octalEscape;
+  if (isOfRoute53(primary) && words.some(({ text }, index) => hasNumber(index === 0 ? withoutOctalWildcard(text) : text)))
+    yield octalEscape;
 }

@@ -7,7 +7,7 @@ import { type Entry, entriesOfText, type Word } from './entries.ts';
 import { generatedEntries } from './generated-entries.ts';
 import { parseRdata, splitText } from './parse-rdata.ts';
 import { escapedName, type Notation, parseName, parseTtl, shownWord } from './presentation.ts';
-import { isOfRoute53, providerTypes, readingDoubts, withWildcard } from './provider-dialects.ts';
+import { isOfRoute53, providerTypes, readingDoubts, withoutOctalWildcard } from './provider-dialects.ts';
 import { canonicalType, fieldKindsOf, typesOfOldServer } from './record-types.ts';
 import {
   compileRemedy,
@@ -191,7 +191,7 @@ const noBreakSpace = { message: 'the line has a no-break space (U+00A0)', remedy
 
 function parseOwner(text: string, type: string, reading: Reading, line: number): Name {
   const notation = notationOf(reading, line);
-  if (isOfRoute53(reading.primary)) return parseName(withWildcard(text), notation);
+  if (isOfRoute53(reading.primary)) return parseName(withoutOctalWildcard(text), notation);
   // GoDaddy writes `_sip._tcp.@` for a service of the apex.
   if (type === 'SRV' && /^_[\w.-]+\.@$/.test(text)) return parseName(text.slice(0, -2), notation);
   if (type !== 'SOA' || text === '@') return parseName(text, notation);
@@ -232,7 +232,7 @@ function readRecord(entry: Entry, owner: Name, header: Header, reading: Reading)
     // The data is `TYPE TARGET ZONE_ID EVALUATES_HEALTH`. An alias has no TTL, and cli53 writes a day in its place.
     const aliasType = canonicalType(data[0]?.text ?? '');
     if (aliasType === undefined) throw new RecordError('the alias has no type');
-    const target = data.slice(1, 2).map((word) => ({ ...word, text: withWildcard(word.text) }));
+    const target = data.slice(1, 2).map((word) => ({ ...word, text: withoutOctalWildcard(word.text) }));
     const { rdata } = parseRdata('CNAME', target, notation);
     reading.records.push({ line, owner, type, comment, hasPolicy, ttlSeconds: undefined, aliasType, rdata });
     return;
