@@ -19,6 +19,8 @@ const leftOut = Object.values({
     'takeover.js takesOverAtOnce: if (outside',
   ],
   'needs a server with a DNS name': ['primary.js determinePrimary: if (awaitsName', 'primary.js followsUnresolvedName: return'],
+  'needs a name of a cluster whose standbys have only IPv6': ['only-primary.js answeredWhileAwaiting: if (!candidates.some'],
+  'needs a name of a cluster that outlives its configured wildcard': ['wildcard-answer.js servingWildcardOf: return undefined'],
   'needs two ports at one address': ['candidate-tiers.js isWorse'],
   'needs an overwatch without checks': ['fallback.js hasWorkedAfter: return status'],
 }).flat();

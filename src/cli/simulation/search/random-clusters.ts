@@ -87,6 +87,26 @@ export const clusterKinds = {
     ]);
     return [{ run: { on, command: `failover ${template.name} --to ${region} --reason work` } }, { ...later, at: 5 * second }];
   }),
+  'a wildcard loses its primary for a while': inCluster(({ template, suspect: on }, { name: cluster, region }) => {
+    if (!template.name.startsWith('*') || template.failback !== 'manual') return [];
+    const set = `domains set ${template.name} routing_algorithm`;
+    return [
+      { run: { on, command: `failover ${template.name} --to ${region} --reason work` } },
+      { at: 5 * second, for: 40 * second, run: { on, command: `${set}=round-robin failback=`, at_end: `${set}=failover failback=manual` } },
+      { at: 10 * second, for: 90 * second, ingress_added: { cluster, name: template.name.replace('*', 'new') } },
+    ];
+  }),
+  'a person acts while the primary is deleted': inCluster((scene, _cluster, [primary, standby]) => {
+    const { domain, scenario, suspect: on, oneOf } = scene;
+    const address = scenario.clusters.find(({ name }) => name === standby?.cluster)?.load_balancers[0];
+    if (domain.failback !== 'manual' || primary === undefined || standby === undefined) return [];
+    const action = oneOf([
+      { run: { on, command: `failover ${domain.name} --to ${address} --reason work` } },
+      { run: { on, command: `drain ${address} --reason work --force`, at_end: `undrain ${address}` } },
+      { ingress_changed: { ...standby, weight: 0 } },
+    ]);
+    return [{ ingress_deleted: primary }, { ...action, at: oneOf([3, 20]) * second }];
+  }),
   'an Ingress changes': inCluster((scene, cluster) => {
     const values = scene.oneOf([...[noAddress, deadAddress, cluster.load_balancers[1]].map((address) => ({ address })), { weight: 0 }]);
     const step = { ingress_changed: { ...placeOf(scene, cluster), ...values } };
@@ -99,7 +119,7 @@ export const clusterKinds = {
   'a name is added': inCluster((scene, { name: cluster }) => {
     const name = newName(scene);
     if (name === undefined) return [];
-    const added = { ingress_added: { cluster, name, ...scene.oneOf([{}, {}, { weight: 0 }, { address: deadAddress }]) } };
+    const added = { ingress_added: { cluster, name, ...scene.oneOf([{}, { weight: 0 }, { address: deadAddress }]) } };
     return scene.chance(0.3) ? [{ pods_down: { cluster, name } }, added] : [added];
   }),
   'an API server is down': inCluster((_scene, { name }) => [{ api_server_down: name }]),

@@ -99,7 +99,13 @@ export const clusterThemes: Readonly<Record<string, Theme>> = {
     hasWildcard: true,
   },
   primaries: {
-    kinds: ['failover', 'a wildcard is switched', 'Ingresses are deleted and made again', 'Ingresses are deleted and made again'],
+    kinds: [
+      'a person acts while the primary is deleted',
+      'failover',
+      'a wildcard is switched',
+      'a wildcard loses its primary for a while',
+      'Ingresses are deleted and made again',
+    ],
     overwatches: [1, 2],
     agentShares: [0],
     hasDatabase: true,
