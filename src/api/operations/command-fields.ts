@@ -51,6 +51,7 @@ export const zoneWarningFields = {
           'lost-family',
           'two-primaries',
           'agent-server',
+          'removed-key',
         ]),
         name: z.string(),
         message: z.string(),

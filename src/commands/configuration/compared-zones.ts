@@ -129,6 +129,7 @@ export interface Finding {
     | 'hidden-wildcard'
     | 'dangling-cname'
     | 'removed-name'
+    | 'removed-key'
     | 'wrong-value';
   readonly name: string;
   readonly message: string;

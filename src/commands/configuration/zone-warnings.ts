@@ -72,6 +72,7 @@ export function zoneWarnings(
   const findings = [
     ...wrongRecords(change),
     ...wrongKeys(change, state),
+    ...(kind === 'setRecords' ? [] : removedKeys(change, kind === 'applyFile')),
     ...emptiedZones(change, kind === 'applyFile' || kind === 'applyConfiguration'),
     ...mailFindings(change),
     ...strayAddresses(change, nameserverAddresses({ ...state, configuration: next })),
@@ -162,6 +163,17 @@ function* wrongKeys({ before, after, owners }: ZoneChange, state: Before): Itera
     if (keys.length === 0 || isSame(keys, foreignKeysOf(before.active, zone))) continue;
     for (const problem of doubtfulKeys(keys, zone, after.active.configuration, activeKeyOf(keysOf(state, zone))?.algorithm))
       yield wrongValue(`record ${zone} DNSKEY`, problem, false);
+  }
+}
+
+/** The file of a pipeline lacks the keys that a step of a move has added, and an `undo` may be meant for another change. */
+function* removedKeys({ before, after, owners }: ZoneChange, isGuarded: boolean): Iterable<Finding> {
+  for (const zone of owners) {
+    const kept = new Set(foreignKeysOf(after.active, zone).map((key) => key.public_key));
+    if (!after.active.zones.has(zone) || foreignKeysOf(before.active, zone).every((key) => kept.has(key.public_key))) continue;
+    const message = `${zone} loses a key of another signer, so lookups fail while resolvers use that signer or its cached answers`;
+    const remedy = `keep the DNSKEY records until "opengslb zones check ${zone}" prints their removal`;
+    yield { kind: 'removed-key', name: zone, message, remedy, isGuarded };
   }
 }
 

@@ -114,6 +114,15 @@ for (const [what, command] of [
   it(`has no warning for ${what}`, () => assert.deepEqual(warningsOf(command), []));
 }
 
+it('rejects a prune of the key of another signer, but not its removal by name', () => {
+  const key = { type: 'DNSKEY', flags: 256, algorithm: 13, public_key: Buffer.alloc(64).toString('base64') };
+  const moving = stateOf(at(0, ...configured(fileWith([...records, key] as never, { protect_zones: true }))));
+  const [pruned, removed] = [pruning(records), set('@', 'DNSKEY')].map((command) => Object(decide(order(command as never), moving)));
+  assert.match(`${pruned.rejected}: ${pruned.error}`, /^would-break-zone: example.com loses a key of another signer/);
+  assert.deepEqual(zoneWarnings({ kind: 'setRecords' }, removed.facts, moving), []);
+  assert.equal(zoneWarnings({ kind: 'undoChange' }, removed.facts, moving)[0]?.kind, 'removed-key');
+});
+
 it('has no count where queries are not counted', () => {
   const removal = changing('domain', app, { action: 'remove' });
   const queries = [warningsOf(removal), warningsOf(removal, null), warningsOf(set('db.office', 'A'))];
