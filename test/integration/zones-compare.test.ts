@@ -71,6 +71,7 @@ const planted = [
   ['', 'b.deep MX 0 .', 'b.deep MX missing'],
   ['other NS www', 'other NS mail', 'other NS changed'],
   ['ns.child A 127.0.1.7', 'ns.child A 127.0.1.99', 'child NS changed'],
+  ['nested NS old.example.net.', '', 'nested NS extra'],
   ['child DS 7', 'child DS 8', 'child DS changed'],
   ['', 'app AAAA ::1', 'app AAAA missing'],
   ['', 'lb TXT "beside an alias"', 'lb TXT changed'],
@@ -95,8 +96,8 @@ test('finds each planted difference and no other, and shows a TTL separately', {
   const { code, stdout, stderr } = await own.run('zones', 'compare', zone, '--with', equal!.address, '--with', old, '--names', names);
   assert.equal(code, 4);
   assert(stdout.startsWith(`example.com: ${planted.length} differences\n`), stdout);
-  assert(stdout.includes(`    old  A 127.0.1.99  at ${old}\n    new  A 127.0.1.1\n`), stdout);
-  assert.match(stdout, /TTL only\n {2}mail\.example\.com A: old 600 or 60 s, new 600 s/);
+  assert(stdout.includes(`    provider   A 127.0.1.99  at ${old}\n    overwatch  A 127.0.1.1\n`), stdout);
+  assert.match(stdout, /TTL only\n {2}mail\.example\.com A: provider 600 or 60 s, overwatch 600 s/);
   assert.match(stderr, /skipped 1 line .*: 8$/m);
 });
 
@@ -115,8 +116,8 @@ test('never reports agreement with a server that it could not compare', { skip }
     [['--with', closed], 6, 'no-response'],
     [['--with', `${equal!.address},${closed}`], 6, 'no-response'],
     [['--with', lame], 6, 'not-served'],
-    [['--with', equal!.address, '--new', closed], 6, 'no-response'],
-    [['--with', equal!.address, '--new', lame], 4, 'unlisted-names'],
+    [['--with', equal!.address, '--overwatch', closed], 6, 'no-response'],
+    [['--with', equal!.address, '--overwatch', lame], 4, 'unlisted-names'],
   ] as const) {
     const found = await compare(...words);
     assert.deepEqual([found.code, reasons(found.not_compared).includes(reason)], [code, true], words.join(' '));

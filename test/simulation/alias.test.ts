@@ -81,6 +81,9 @@ test('reads a target in its own zones from them, and follows the health of a loa
   overwatches.fail(servers[0]);
   await untilDig('ns2', `one.shops.${zone}`, servers[1]);
   assert.match((await attempt('ns1', `records remove mail.${zone} A`)).stderr, /smtp\.example\.com is an alias of .* gets SERVFAIL/);
+  // As after a move of the target's zone, which another provider then serves.
+  await run('ns1', `records remove mail.${zone} A --force --reason moved`);
+  await untilDig('ns2', `smtp.${zone}`, '203.0.113.99');
   await run('ns1', `records remove *.shops.${zone} ALIAS`);
   await run('ns1', `domains remove app.${zone} --force --reason test`);
 });

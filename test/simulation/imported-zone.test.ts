@@ -53,3 +53,10 @@ test('a file with one record that cannot be served adds no zone', async () => {
   await run('ns2', 'apply /tmp/info.yaml --add-zones --wait');
   await until('the record', async () => (await dig('ns1', 'www.example.info')) === '192.0.2.2');
 });
+
+test('an undo removes an added zone together with its records', async () => {
+  // The world has no parent of this zone, so only that guard objects.
+  assert.match((await attempt('ns2', 'undo')).stderr, /opengslb: the configuration removes the zone example\.info: if its parent/);
+  await run('ns2', 'undo --wait --force --reason test');
+  assert.equal(await dig('ns1', 'www.example.info'), 'REFUSED');
+});

@@ -2,7 +2,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
-import { aliasRecordsOf } from '../../projections/configuration/alias-records.ts';
+import { type AliasSource, aliasRecordsOf } from '../../projections/configuration/alias-records.ts';
 import { differInRecordsOnly, namesOf } from '../../projections/configuration/configuration.ts';
 import { answeringWildcard, hiddenNames } from '../settings/hidden-names.ts';
 import { ancestorsOf } from '../settings/zones.ts';
@@ -72,12 +72,19 @@ export function* danglingCnames(change: ZoneChange): Iterable<Finding> {
   }
 }
 
+function danglingReason(source: AliasSource | undefined): string | undefined {
+  if (source?.kind === 'none') return `: ${source.reason}`;
+  if (source?.kind !== 'lookup' || !source.isMissingHere) return undefined;
+  return `, unless another provider serves the target: ${source.name} has no address in its zone here`;
+}
+
 /** Only a target in the zones of this node is known before the change. */
 export function* danglingAliases({ before, after }: ZoneChange): Iterable<Finding> {
   for (const { owner: name, target, source } of aliasRecordsOf(after.active).values()) {
     const old = aliasRecordsOf(before.active).get(name)?.source;
-    if (source.kind !== 'none' || isSame(source, old)) continue;
-    const message = `${name} is an alias of ${target}, and gets SERVFAIL after this change: ${source.reason}`;
+    const reason = danglingReason(source);
+    if (reason === undefined || isSame(source, old)) continue;
+    const message = `${name} is an alias of ${target}, and gets SERVFAIL after this change${reason}`;
     const remedy = `correct the ALIAS record, or give ${target} an address`;
     yield {
       kind: 'dangling-cname',
@@ -85,7 +92,7 @@ export function* danglingAliases({ before, after }: ZoneChange): Iterable<Findin
       message,
       remedy,
       queried: [name],
-      isGuarded: old?.kind !== 'none' && hasOwnAddress(before, name),
+      isGuarded: danglingReason(old) === undefined && hasOwnAddress(before, name),
     };
   }
 }

@@ -5,11 +5,10 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
-import { affects, type NewEvent } from '../../events/event.ts';
+import type { NewEvent } from '../../events/event.ts';
 import type { QueryMix } from '../../projections/clients/query-mix.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { closestZoneName } from '../../projections/configuration/record-sets.ts';
-import { type ConfigurationChange, configurationAfter } from '../../projections/configuration/runtime-changes.ts';
 import type { AnyCheck } from '../../projections/health/check-parts.ts';
 import { serverName } from '../../projections/intent/intent-subjects.ts';
 import { nameserverLabels } from '../../projections/intent/nameserver-names.ts';
@@ -30,6 +29,7 @@ import {
   type ZoneChange,
   zoneChange,
 } from './compared-zones.ts';
+import { changesZones, configurationWith } from './configuration-with.ts';
 import { mailFindings } from './mail-findings.ts';
 import {
   danglingAliases,
@@ -102,15 +102,6 @@ export function zoneGuard(command: Command, events: readonly NewEvent[], state: 
   const more = guarded.length > rejectedMax ? [`${guarded.length - rejectedMax} more`] : [];
   const error = [...guarded.slice(0, rejectedMax).map(({ message }) => message), ...more].join('; ');
   return { rejected: 'would-break-zone', error, remedy: `use force with a reason if that is intended; otherwise ${first.remedy}` };
-}
-
-const changesZones = (event: NewEvent): boolean => affects(event, 'configuration');
-
-function configurationWith(events: readonly NewEvent[], state: Before): ActiveConfiguration | undefined {
-  const { position, at } = state;
-  let sources: Parameters<typeof configurationAfter>[0] = state;
-  for (const event of events.filter(changesZones)) sources = configurationAfter(sources, { ...event, position, at } as ConfigurationChange);
-  return sources.configuration;
 }
 
 function nameserverAddresses(state: Before): ReadonlyMap<string, readonly string[]> {

@@ -2,6 +2,7 @@
  * Zones that are added and removed at run time. A zone of the file is removed in the file, whose records and domains depend on it. The rules
  * judge entries, so they also hold for an undo.
  */
+import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { type ActiveConfiguration, isInZone, namesOf } from '../../projections/configuration/configuration.ts';
 import { closestZoneName, ownerName, ownerOfSet } from '../../projections/configuration/record-sets.ts';
@@ -10,6 +11,7 @@ import { settingsIn } from '../../projections/intent/intent-subjects.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
 import type { Rejection } from '../command.ts';
 import { type Configured, isWanted, wholeSubject } from '../intent/intent-values.ts';
+import { configurationWith } from './configuration-with.ts';
 import type { SetZone } from './zone-commands.ts';
 
 type Problem = Pick<Rejection, 'error' | 'remedy'>;
@@ -54,11 +56,14 @@ export function zoneInUse(subject: Subject, next: ActiveConfiguration): Problem 
 }
 
 /** Names that change their zone are signed with another key than resolvers have cached. */
-export function movedNames(entries: readonly IntentEntry[], { configuration: active }: Configured): Rejection | undefined {
+export function movedNames(entries: readonly IntentEntry[], events: readonly NewEvent[], state: Configured): Rejection | undefined {
+  const { configuration: active } = state;
+  const next = entries.some(({ section }) => section === 'zone') ? (configurationWith(events, state) ?? active) : active;
   for (const { name: apex, value } of entries.filter(({ section }) => section === 'zone')) {
     if (active.zones.has(apex) === (value !== null)) continue;
     const before = closestZoneName(active.zones, apex);
-    const names = namesBelow(apex, active).filter((name) => closestZoneName(active.zones, name) === before);
+    const staying = new Set(namesBelow(apex, next));
+    const names = namesBelow(apex, active).filter((name) => staying.has(name) && closestZoneName(active.zones, name) === before);
     if (names.length === 0) continue;
     const remedy = 'remove them first, or use force with a reason: validating resolvers may reject them until their caches expire';
     return rejected(`zone ${apex}: these names would leave the zone ${before} for another one: ${listed(names)}`, remedy);

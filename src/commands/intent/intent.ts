@@ -149,7 +149,7 @@ export function* commitEntries(entries: readonly IntentEntry[], force: boolean, 
     const error = /^(?:domain|region|record|zone) [^:]+: /.test(reason) ? reason : `${key}: ${reason}`;
     return { rejected: 'configuration-inconsistent', error, remedy: remedies.get(key) ?? 'correct that first' };
   }
-  const lost = beyondLimits(events, state) ?? (force ? undefined : (movedNames(entries, state) ?? lostNames(events, state)));
+  const lost = beyondLimits(events, state) ?? (force ? undefined : (movedNames(entries, events, state) ?? lostNames(events, state)));
   if (lost !== undefined) return lost;
   // The servers of a removed domain do not return with a later domain of the same name.
   const orphans = events

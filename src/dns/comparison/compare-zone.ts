@@ -1,5 +1,5 @@
 /**
- * Compares what the old and the new nameservers of a zone answer. Each address is asked separately, first whether it serves the zone at all.
+ * Compares the answers of another provider with those of the overwatches. Each address is asked separately, first whether it serves the zone.
  * `planned-names.ts` decides what is asked, and `judge-name.ts` what a difference means.
  */
 import type { Host } from '../../platform/host/host.ts';
@@ -29,8 +29,8 @@ export interface ComparedServer extends ServerAddress {
 
 interface ComparisonRequest {
   readonly zone: ComparedZone;
-  readonly old: readonly ComparedServer[];
-  readonly new: readonly ComparedServer[];
+  readonly provider: readonly ComparedServer[];
+  readonly overwatch: readonly ComparedServer[];
   readonly listed: readonly ListedName[];
   /** What the caller already knows to be missing from the comparison. */
   readonly notCompared: readonly NotCompared[];
@@ -40,8 +40,8 @@ interface ComparisonRequest {
 export interface ZoneComparison extends NameFindings {
   readonly result: CheckResult;
   /** Those that were compared. */
-  readonly old_servers: readonly string[];
-  readonly new_servers: readonly string[];
+  readonly provider_servers: readonly string[];
+  readonly overwatch_servers: readonly string[];
   readonly names: number;
   /** Pairs of a name and a type. */
   readonly questions: number;
@@ -66,14 +66,16 @@ export async function compareZone(host: Host, request: ComparisonRequest): Promi
     return { host: server.host, server: endpointText(server.address, server.port), client, soa: await client.ask(apex, types.SOA) };
   }
   try {
-    const [old, current] = await Promise.all([Promise.all(request.old.map(open)), Promise.all(request.new.map(open))]);
+    const [provider, overwatch] = await Promise.all([Promise.all(request.provider.map(open)), Promise.all(request.overwatch.map(open))]);
     const findings: NameFindings = { differences: [], ttl_differences: [], expected: [], not_compared: [...request.notCompared] };
-    const serving = servingOf(apex, old, current, findings);
-    const counts = serving.old.length > 0 && serving.new.length > 0 ? await compareNames(host, request, serving, findings) : undefined;
+    const serving = servingOf(apex, provider, overwatch, findings);
+    const counts =
+      serving.provider.length > 0 && serving.overwatch.length > 0 ? await compareNames(host, request, serving, findings) : undefined;
     for (const list of Object.values(findings) as { readonly name: string | null }[][]) list.sort(byName);
-    const [oldServers, newServers] = [serving.old.map(({ server }) => server), serving.new.map(({ server }) => server)];
+    const textsOf = (side: readonly Asked[]): readonly string[] => side.map(({ server }) => server);
+    const servers = { provider_servers: textsOf(serving.provider), overwatch_servers: textsOf(serving.overwatch) };
     const result = resultOf(findings, counts !== undefined);
-    return { result, old_servers: oldServers, new_servers: newServers, names: 0, questions: 0, ...counts, ...findings };
+    return { result, ...servers, names: 0, questions: 0, ...counts, ...findings };
   } finally {
     for (const client of clients) client.close();
   }
@@ -90,39 +92,39 @@ function resultOf({ differences, not_compared: notCompared }: NameFindings, hasC
 }
 
 interface Sides {
-  readonly old: readonly Asked[];
-  readonly new: readonly Asked[];
+  readonly provider: readonly Asked[];
+  readonly overwatch: readonly Asked[];
 }
 
 /**
- * | asked for the SOA, a server                                        | is                                                 |
- * |--------------------------------------------------------------------|----------------------------------------------------|
- * | has no route from here, and another address of its host responds   | left out                                           |
- * | does not respond                                                   | left out, and the result is unknown                |
- * | is old, and gives an error or a referral                           | the same                                           |
- * | is old, and denies it: the names are still part of the parent zone | compared                                           |
- * | is new, and has no SOA                                             | left out, with one difference in place of thousands |
+ * | asked for the SOA, a server                                                    | is                                                  |
+ * |--------------------------------------------------------------------------------|-----------------------------------------------------|
+ * | has no route from here, and another address of its host responds               | left out                                            |
+ * | does not respond                                                               | left out, and the result is unknown                 |
+ * | is of the provider, and gives an error or a referral                           | the same                                            |
+ * | is of the provider, and denies it: the names are still part of the parent zone | compared                                            |
+ * | is an overwatch, and has no SOA                                                | left out, with one difference in place of thousands |
  */
-function servingOf(apex: Name, old: readonly Asked[], current: readonly Asked[], findings: NameFindings): Sides {
+function servingOf(apex: Name, provider: readonly Asked[], overwatch: readonly Asked[], findings: NameFindings): Sides {
   const note = (reason: NotCompared['reason'], message: string) => findings.not_compared.push({ name: null, reason, message });
   const responding = (side: readonly Asked[], which: string): readonly Asked[] => {
     for (const { host, server, soa } of side.filter((each) => each.soa.kind === 'failure')) {
       const hasOther = soa.response === noRoute && side.some((other) => other.host === host && other.soa.kind !== 'failure');
-      note(hasOther ? 'no-route' : 'no-response', `cannot ask the ${which} nameserver ${server}: ${soa.response}`);
+      note(hasOther ? 'no-route' : 'no-response', `cannot ask the ${which} at ${server}: ${soa.response}`);
     }
     return side.filter(({ soa }) => soa.kind !== 'failure');
   };
-  const [before, after] = [responding(old, 'old'), responding(current, 'new')];
+  const [before, after] = [responding(provider, 'provider'), responding(overwatch, 'overwatch')];
   const lame = before.filter(({ soa }) => soa.kind === 'error' || soa.kind === 'referral');
-  for (const { server, soa } of lame) note('not-served', `the old nameserver ${server} does not serve the zone: ${soa.response}`);
-  const serving = { old: before.filter((each) => !lame.includes(each)), new: after.filter(({ soa }) => soa.kind === 'records') };
+  for (const { server, soa } of lame) note('not-served', `the nameserver ${server} does not serve the zone: ${soa.response}`);
+  const serving = { provider: before.filter((each) => !lame.includes(each)), overwatch: after.filter(({ soa }) => soa.kind === 'records') };
   const shown = (side: readonly Asked[]) =>
     groupedOutcomes(
       side.map(({ server, soa }) => ({ server, outcomes: [soa] })),
       0,
     );
-  if (serving.new.length < after.length)
-    findings.differences.push({ name: shownName(apex), type: 'SOA', kind: 'response', old: shown(before), new: shown(after) });
+  if (serving.overwatch.length < after.length)
+    findings.differences.push({ name: shownName(apex), type: 'SOA', kind: 'response', provider: shown(before), overwatch: shown(after) });
   return serving;
 }
 
@@ -133,15 +135,15 @@ async function compareNames(
   findings: NameFindings,
 ): Promise<Pick<ZoneComparison, 'names' | 'questions'>> {
   const plan = planNames(zone, listed, `x${randomness.bytes(6).toString('hex')}`);
-  const servers = [...sides.old, ...sides.new];
+  const servers = [...sides.provider, ...sides.overwatch];
   const counts = { names: 0, questions: 0 };
   const queue = plan.names.values();
   async function work(): Promise<void> {
     for (const planned of queue) {
       const asked = await askName(planned, servers);
-      const old = asked.slice(0, sides.old.length);
-      judgeName(planned, old, asked.slice(old.length), findings);
-      if (planned.isApex) findings.not_compared.push(...unaskedNameservers(planned, old, sides.old));
+      const provider = asked.slice(0, sides.provider.length);
+      judgeName(planned, provider, asked.slice(provider.length), findings);
+      if (planned.isApex) findings.not_compared.push(...unaskedNameservers(planned, provider, sides.provider));
       counts.names += 1;
       counts.questions += asked[0]?.outcomes.length ?? 0;
       onProgress(counts.names, plan.names.length);
@@ -165,11 +167,11 @@ async function askName({ asked, types: all, role }: PlannedName, servers: readon
 }
 
 /** The command asks only servers that the operator has named, so it can only point to the others. */
-function unaskedNameservers(apex: PlannedName, [first]: readonly ServerOutcomes[], old: readonly Asked[]): readonly NotCompared[] {
+function unaskedNameservers(apex: PlannedName, [first]: readonly ServerOutcomes[], provider: readonly Asked[]): readonly NotCompared[] {
   const { kind, records = [] } = first?.outcomes[apex.types.indexOf(types.NS)] ?? {};
-  const count = new Set(old.map(({ host }) => host)).size;
+  const count = new Set(provider.map(({ host }) => host)).size;
   if (kind !== 'records' || records.length <= count) return [];
   const hosts = records.map((line) => line.slice('NS '.length, -1)).join(', ');
-  const message = `only ${count} of the ${records.length} old nameservers; repeat --with for each of ${hosts}`;
+  const message = `only ${count} of the ${records.length} nameservers of the provider; repeat --with for each of ${hosts}`;
   return [{ name: null, reason: 'other-nameservers', message }];
 }

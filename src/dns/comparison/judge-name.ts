@@ -1,4 +1,4 @@
-/** Sets the outcomes of the old nameservers for one name against those of the new ones, without I/O. */
+/** Sets the outcomes of the other provider for one name against those of the overwatches, without I/O. */
 import { getOrCreate } from '../../base/maps.ts';
 import { absoluteNameText, mnemonicOfType } from '../export/record-text.ts';
 import { types } from '../protocol/codes.ts';
@@ -27,8 +27,8 @@ export interface NameDifference {
   readonly name: string;
   readonly type: string;
   readonly kind: DifferenceKind;
-  readonly old: readonly ShownOutcome[];
-  readonly new: readonly ShownOutcome[];
+  readonly provider: readonly ShownOutcome[];
+  readonly overwatch: readonly ShownOutcome[];
 }
 
 /** By the reason why something was not compared: whether the result is unknown then, or no comparison could do more. */
@@ -64,9 +64,9 @@ export interface NameFindings {
 const messages = {
   'both-fail': 'both sides respond with an error',
   'addresses-only': 'load-balanced or an alias: both sides have addresses, and no more was checked',
-  flattened: 'a CNAME, for which the old side has addresses as an alias of Route 53 does; no more was checked',
+  flattened: 'a CNAME, for which the provider has addresses as an alias of Route 53 does; no more was checked',
   'nested-zone': 'another zone of these overwatches: compare it separately',
-  'hidden-referral': 'an old nameserver serves the child too, so the NS records of the child were compared in place of the referral',
+  'hidden-referral': 'the provider serves the child too, so the NS records of the child were compared in place of the referral',
 } as const;
 
 type PairResult = DifferenceKind | keyof typeof messages | 'equal';
@@ -74,23 +74,23 @@ type PairResult = DifferenceKind | keyof typeof messages | 'equal';
 /** Adds what it finds to `findings`. */
 export function judgeName(
   planned: PlannedName,
-  old: readonly ServerOutcomes[],
-  current: readonly ServerOutcomes[],
+  provider: readonly ServerOutcomes[],
+  overwatch: readonly ServerOutcomes[],
   findings: NameFindings,
 ): void {
   const found: NameDifference[] = [];
   const notes = new Map<string, NotCompared['reason']>();
   if (planned.role === 'nested-zone') notes.set(messages['nested-zone'], 'nested-zone');
-  for (const { server, outcomes } of [...old, ...current])
+  for (const { server, outcomes } of [...provider, ...overwatch])
     for (const { kind, response } of outcomes) if (kind === 'failure') notes.set(`${server}: ${response}`, 'no-response');
-  for (let at = 0; at < (old[0]?.outcomes.length ?? 0); at += 1) {
+  for (let at = 0; at < (provider[0]?.outcomes.length ?? 0); at += 1) {
     const results: PairResult[] = [];
-    for (const before of old) for (const after of current) results.push(judgePair(planned, at, before.outcomes, after.outcomes));
+    for (const before of provider) for (const after of overwatch) results.push(judgePair(planned, at, before.outcomes, after.outcomes));
     if (results.every((result) => result === 'equal')) continue;
     for (const reason of ['both-fail', 'addresses-only', 'flattened', 'hidden-referral'] as const)
       if (results.includes(reason)) notes.set(messages[reason], reason);
     const kind = [...differenceKinds, ...expectedKinds, 'ttl' as const].find((each) => results.includes(each));
-    if (kind !== undefined) found.push(differenceAt(planned, at, kind, old, current));
+    if (kind !== undefined) found.push(differenceAt(planned, at, kind, provider, overwatch));
   }
   const listOf = (kinds: readonly DifferenceKind[]) => withoutRepetitions(found.filter(({ kind }) => kinds.includes(kind)));
   if (found.length > 0) {
@@ -110,37 +110,38 @@ const isSameList = (one: readonly string[], other: readonly string[]): boolean =
   one.length === other.length && one.every((line, at) => line === other[at]);
 
 /**
- * | old and new                                                    | result                      |
- * |----------------------------------------------------------------|-----------------------------|
- * | one has not responded                                          | nothing; the caller notes it |
- * | both have an error, or one                                     | both-fail, or response      |
- * | a changing name, for which both lead to addresses              | addresses-only              |
- * | addresses, and a CNAME that may lead to them                   | flattened                   |
- * | the same records                                               | equal, or ttl               |
- * | the SOA or NS of the apex, a nested zone, a new nameserver     | expected                    |
- * | an empty name that the old side denies, as some providers do   | expected                    |
- * | the NS of the child itself, and a referral to the same hosts   | hidden-referral             |
- * | records on the old side only, on the new side only, or on both | missing, extra, or changed  |
- * | NXDOMAIN and NODATA                                            | response                    |
+ * | provider and overwatch                                       | result                       |
+ * |--------------------------------------------------------------|------------------------------|
+ * | one has not responded                                        | nothing; the caller notes it |
+ * | both have an error, or one                                   | both-fail, or response       |
+ * | a changing name, for which both lead to addresses            | addresses-only               |
+ * | addresses, and a CNAME that may lead to them                 | flattened                    |
+ * | the same records                                             | equal, or ttl                |
+ * | the SOA or NS of the apex, a delegated child, an overwatch   | expected                     |
+ * | an empty name that the provider denies, as some do           | expected                     |
+ * | the NS of the child itself, and a referral to the same hosts | hidden-referral              |
+ * | records at the provider only, at the overwatch only, or both | missing, extra, or changed   |
+ * | NXDOMAIN and NODATA                                          | response                     |
  */
-function judgePair(planned: PlannedName, at: number, old: readonly NameOutcome[], current: readonly NameOutcome[]): PairResult {
-  const [before, after] = [old[at], current[at]] as [NameOutcome, NameOutcome];
+function judgePair(planned: PlannedName, at: number, provider: readonly NameOutcome[], overwatch: readonly NameOutcome[]): PairResult {
+  const [before, after] = [provider[at], overwatch[at]] as [NameOutcome, NameOutcome];
   const { role, isApex } = planned;
   const type = planned.types[at];
   if (before.kind === 'failure' || after.kind === 'failure') return 'equal';
   if (before.kind === 'error' || after.kind === 'error') return before.kind === after.kind ? 'both-fail' : 'response';
-  const ofChanging = role === 'changing' ? judgeChanging(planned, at, old, current) : undefined;
+  const ofChanging = role === 'changing' ? judgeChanging(planned, at, provider, overwatch) : undefined;
   if (ofChanging !== undefined) return ofChanging;
   if (
     after.kind === 'cname' &&
     (before.kind === 'nodata' || (before.kind === 'records' && isAddressType(type))) &&
-    isFlattened(planned, old)
+    isFlattened(planned, provider)
   )
     return 'flattened';
   if (before.response === after.response && isSameList(before.records, after.records))
     return before.ttlSeconds === after.ttlSeconds ? 'equal' : 'ttl';
   if (isApex && (type === types.SOA || type === types.NS) && after.kind === 'records') return 'apex';
-  if (role === 'nested-zone' || (role === 'nameserver' && after.kind !== 'nxdomain')) return role;
+  // Without its delegation, a child zone that stays here is lost when its parent moves away.
+  if ((role === 'nested-zone' && isPositive(before)) || (role === 'nameserver' && after.kind !== 'nxdomain')) return role;
   if ((role === 'empty' || isApex) && before.kind === 'nxdomain' && after.kind === 'nodata') return 'empty-name';
   if (type === types.NS && before.kind === 'records' && after.kind === 'referral' && isSameList(before.records, nameserversIn(after)))
     return 'hidden-referral';
@@ -148,9 +149,9 @@ function judgePair(planned: PlannedName, at: number, old: readonly NameOutcome[]
   return isDenial(after) ? 'response' : 'extra';
 }
 
-/** Whether the old side has addresses, and exactly those that the new CNAME leads to in each of their families. */
-function isFlattened({ types: asked, flattened }: PlannedName, old: readonly NameOutcome[]): boolean {
-  const families = old.filter(({ kind }, at) => kind === 'records' && isAddressType(asked[at]));
+/** Whether the provider has addresses, and exactly those that the CNAME here leads to in each of their families. */
+function isFlattened({ types: asked, flattened }: PlannedName, provider: readonly NameOutcome[]): boolean {
+  const families = provider.filter(({ kind }, at) => kind === 'records' && isAddressType(asked[at]));
   if (flattened === undefined || families.length === 0) return false;
   return (
     flattened === 'any' ||
@@ -167,14 +168,14 @@ const nameserversIn = ({ records }: NameOutcome): readonly string[] => records.f
 function judgeChanging(
   { types: asked }: PlannedName,
   at: number,
-  old: readonly NameOutcome[],
-  current: readonly NameOutcome[],
+  provider: readonly NameOutcome[],
+  overwatch: readonly NameOutcome[],
 ): PairResult | undefined {
-  const kinds = [old[at]?.kind, current[at]?.kind];
+  const kinds = [provider[at]?.kind, overwatch[at]?.kind];
   if (!kinds.includes('cname')) return isAddressType(asked[at]) && kinds.every((kind) => kind === 'records') ? 'addresses-only' : undefined;
   const hasAddresses = (outcomes: readonly NameOutcome[]): boolean =>
     outcomes.some(({ kind }, index) => isAddressType(asked[index]) && (kind === 'records' || kind === 'cname'));
-  if (!hasAddresses(old) || !hasAddresses(current)) return undefined;
+  if (!hasAddresses(provider) || !hasAddresses(overwatch)) return undefined;
   if (isAddressType(asked[at])) return 'addresses-only';
   return kinds.includes('records') ? undefined : 'equal';
 }
@@ -183,13 +184,13 @@ function differenceAt(
   { name, types: asked }: PlannedName,
   at: number,
   kind: DifferenceKind,
-  old: readonly ServerOutcomes[],
-  current: readonly ServerOutcomes[],
+  provider: readonly ServerOutcomes[],
+  overwatch: readonly ServerOutcomes[],
 ): NameDifference {
-  const kinds = [...old, ...current].map(({ outcomes }) => outcomes[at]?.kind);
+  const kinds = [...provider, ...overwatch].map(({ outcomes }) => outcomes[at]?.kind);
   const ofName = typesOfOutcomes.find(([outcome]) => kinds.includes(outcome))?.[1];
   const type = (kinds.includes('records') ? undefined : ofName) ?? mnemonicOfType(asked[at] as number);
-  return { name: shownName(name), type, kind, old: groupedOutcomes(old, at), new: groupedOutcomes(current, at) };
+  return { name: shownName(name), type, kind, provider: groupedOutcomes(provider, at), overwatch: groupedOutcomes(overwatch, at) };
 }
 
 /** The type of a difference in whether the name exists. */

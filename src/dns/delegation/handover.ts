@@ -114,8 +114,17 @@ function destinationParty({ zone, sides }: Situation, destination: Destination):
     shared.length === 0 ? destination.problem : `its NS records name ${firstOf(shared.map(({ name }) => name))}, which is an overwatch`;
   // After the change, resolvers get what the nameservers in the delegation serve.
   if (sides.place !== 'elsewhere') return otherParty(zone, { ...destination, problem });
-  const { lame } = sides.other;
-  return otherParty(zone, { ...sides.other, problem: lame.length > 0 ? `${firstOf(lame)} does not serve the zone` : silence(sides.other) });
+  return otherParty(zone, { ...sides.other, problem: problemAfterChange(sides.other, { ...destination, problem }) });
+}
+
+/** The zone must not be removed here after it has reached other nameservers than the operator has named. */
+function problemAfterChange(delegated: Side, destination: Destination): string | undefined {
+  const named = new Set(destination.nameservers.flatMap(({ addresses }) => addresses));
+  if (!delegated.nameservers.some(({ addresses }) => addresses.some((address) => named.has(address)))) {
+    const names = firstOf(delegated.nameservers.map(({ name }) => name));
+    return `the parent delegates to ${names}, but --to names no such nameserver${destination.problem ? ` (${destination.problem})` : ''}`;
+  }
+  return delegated.lame.length > 0 ? `${firstOf(delegated.lame)} does not serve the zone` : silence(delegated);
 }
 
 export function handoverOf(situation: Situation, sightings: Sightings, { destination, isUnsigned }: MoveOptions): Handover {

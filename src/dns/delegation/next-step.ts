@@ -91,7 +91,7 @@ function missingPublication(handover: Handover): Step | undefined {
     keys.filter((key) => !party.keys.some(({ publicKey, isEverywhere }) => isEverywhere && publicKey === key.publicKey));
   const lacked = lackedBy(there, here.ownKeys);
   if (lacked.length > 0) return steps.publishKeyThere(handover, there, lacked);
-  return lackedBy(here, there.ownKeys).length > 0 ? steps.publishKeyHere(handover, there) : undefined;
+  return lackedBy(here, there.ownKeys).length > 0 ? steps.publishKeyHere(handover, here, there) : undefined;
 }
 
 /**

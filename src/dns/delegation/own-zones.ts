@@ -64,8 +64,8 @@ export interface ZoneContents {
   readonly ttlSeconds: number;
   /** Until when resolvers may cache the answers of domains that were removed, or had a longer TTL. */
   readonly cachedUntil: number;
-  /** Those that have no name in another zone. */
-  readonly domains: readonly string[];
+  /** The configured ones with a name in this zone. `otherNames` are those in other zones. */
+  readonly domains: readonly { readonly name: string; readonly otherNames: readonly string[] }[];
   readonly isOfFile: boolean;
   /** The addresses to which its operators have announced a move. */
   readonly destination: readonly string[];
@@ -82,12 +82,15 @@ export function zoneContentsOf(state: State, zone: string): ZoneContents {
       .map(({ ttl }) => ttl ?? configuration.dns.default_ttl),
     ...domains.map((domain) => ttlSecondsOf(configuration, domain)),
   ];
+  const isOfZone = (name: string): boolean => closestZoneName(zones, name) === zone;
   const earlier = (state.keptUntil.answers ?? []).filter(({ service }) => isInZone(service, zone));
   return {
     isEmpty: ttls.length === 0,
     ttlSeconds: ttls.reduce((longest, ttl) => Math.max(longest, ttl), 0),
     cachedUntil: earlier.reduce((latest, { until }) => Math.max(latest, until), 0),
-    domains: domains.filter((domain) => namesOf(domain).every((name) => closestZoneName(zones, name) === zone)).map(({ name }) => name),
+    domains: domains
+      .filter((domain) => !state.discovered.has(domain.name) && namesOf(domain).some(isOfZone))
+      .map((domain) => ({ name: domain.name, otherNames: namesOf(domain).filter((name) => !isOfZone(name)) })),
     isOfFile: file.zones.has(zone),
     destination: announced.flatMap((record) => (record.type === 'TXT' ? [record.text].flat() : [])),
   };

@@ -55,18 +55,42 @@ function announcement({ zone, from, to, contents }: Handover): { readonly notes:
   };
 }
 
-/** Guards reject the removal of names that are in use, which these no longer are. */
+/**
+ * Guards reject the removal of names that are in use, which these no longer are. A domain with names in several zones keeps the others:
+ *
+ *     its own name is   its aliases are   the domain
+ *     in the zone       in the zone       is removed
+ *     in the zone       also elsewhere    keeps the whole zone here, because a domain cannot be renamed
+ *     elsewhere         also in the zone  loses these aliases
+ */
 function removal({ zone: { name }, contents: { domains, isOfFile } }: Handover): Pick<Step, 'text' | 'commands'> {
+  const needed = domains.flatMap((domain) => (domain.otherNames.includes(domain.name) ? [] : domain.otherNames));
+  if (needed.length > 0) {
+    const remedy = 'Replace each of these aliases by a domain of its own, and check again';
+    return { text: `the move is complete, but keep the zone here: its domains also answer for ${firstOf(needed)}. ${remedy}` };
+  }
   const forced = '--force --reason "the zone has moved"';
-  const last = isOfFile ? '. Then remove it from dns.zones in the file of each overwatch, and reload them' : '';
+  const commandOf = (domain: (typeof domains)[number]): string => {
+    const aliases = domain.otherNames.filter((other) => other !== domain.name);
+    const change = domain.otherNames.length === 0 ? `remove '${domain.name}'` : `set '${domain.name}' 'aliases=${aliases.join()}'`;
+    return `opengslb domains ${change} ${forced}`;
+  };
+  const last =
+    '. Then remove it from dns.zones in the file of each overwatch, and reload them. If it is the only zone there, list an added one';
   return {
-    text: `the move is complete. Remove the ${isOfFile ? 'names of the ' : ''}zone here${last}`,
+    text: isOfFile ? `the move is complete. Remove the names of the zone here${last}` : 'the move is complete. Remove the zone here',
     commands: [
-      ...domains.map((domain) => `opengslb domains remove '${domain}' ${forced}`),
+      ...domains.map(commandOf),
       `echo 'dns: { zones: [{ name: ${name}, records: [] }] }' | opengslb apply - --prune ${forced}`,
       ...(isOfFile ? [] : [`opengslb zones remove ${name}`]),
     ],
   };
+}
+
+/** A step that was done is printed again while one nameserver lags. */
+function partlyDone({ keys: published }: Party, keys: readonly ServedKey[], remedy: string): string {
+  const isPartly = keys.every((key) => published.some(({ publicKey }) => publicKey === key.publicKey));
+  return isPartly ? `. Only some nameservers have the change so far: ${remedy}` : '';
 }
 
 /** What the parent must gain and lose to name only the new party. */
@@ -118,13 +142,13 @@ export const steps = {
 
   publishKeyThere: ({ zone }: Handover, there: Party, keys: readonly ServedKey[]): Step => ({
     kind: 'publish-key-there',
-    text: `add the key of this node to the zone at ${namesOf(there)}, and have it signed there. If that provider cannot, check with --unsigned`,
+    text: `add the key of this node to the zone at ${namesOf(there)}, and have it signed there. If that provider cannot, check with --unsigned${partlyDone(there, keys, 'wait, and check again')}`,
     add: keys.map((key) => `${zone.name}. ${there.keyTtlSeconds} IN DNSKEY ${keyData(key)}`),
   }),
 
-  publishKeyHere: ({ zone }: Handover, there: Party): Step => ({
+  publishKeyHere: ({ zone }: Handover, here: Party, there: Party): Step => ({
     kind: 'publish-key-here',
-    text: `publish the keys of ${namesOf(there)} here. Their holder can then sign for the zone, so compare them with those that your provider shows`,
+    text: `publish the keys of ${namesOf(there)} here. Their holder can then sign for the zone, so compare them with those that your provider shows${partlyDone(here, there.ownKeys, 'see "opengslb status"')}`,
     commands: [`opengslb records set ${zone.name} DNSKEY ${there.ownKeys.map((key) => `"${keyData(key)}"`).join(' ')}`],
   }),
 
@@ -148,7 +172,7 @@ export const steps = {
       `compare both copies of the zone. If they agree, change the delegation ${inParent(handover)}`,
       ...(observation.parent.views.some(({ servesZone }) => servesZone)
         ? ['Then delete the zone on the nameservers of the parent, which answer from it in place of the delegation']
-        : ['Keep the zone at the old nameservers']),
+        : [`Keep the zone ${handover.from.isThisNode ? 'here' : 'at the old nameservers'}`]),
       ...(isDsUnseen && now < safeAt ? ['The wait assumes that a DS record was removed just before the first check of this node'] : []),
       ...announced.notes,
     ];

@@ -7,7 +7,7 @@
  *     has a CNAME or an ALIAS                           that of its target
  *     is load-balanced                                  that service; none if it may answer with a CNAME
  *     has addresses, or is a listed nameserver          these
- *     any other                                         none
+ *     any other                                         a lookup, because the zone may still, or already, be at another provider
  */
 import { memoize } from '../../base/memoize.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
@@ -17,7 +17,7 @@ import { type ActiveConfiguration, cnameTargetsOf, namesOf } from './configurati
 import { closestZoneName, ownerName, recordsByOwner, zonesByName } from './record-sets.ts';
 
 export type AliasSource =
-  | { readonly kind: 'lookup'; readonly name: string }
+  | { readonly kind: 'lookup'; readonly name: string; readonly isMissingHere?: true }
   | { readonly kind: 'service'; readonly service: string }
   | { readonly kind: 'addresses'; readonly addresses: readonly string[] }
   | { readonly kind: 'none'; readonly reason: string };
@@ -73,7 +73,7 @@ function sourceOf(active: ActiveConfiguration, name: string, aliasesLeft: number
     return mayBeCname ? { kind: 'none', reason: `${name} may answer with a CNAME` } : { kind: 'service', service: domain.name };
   }
   const addresses = addressesAt(zone, owner, records);
-  return addresses.length > 0 ? { kind: 'addresses', addresses } : { kind: 'none', reason: `${name} has no address in its zone` };
+  return addresses.length > 0 ? { kind: 'addresses', addresses } : { kind: 'lookup', name, isMissingHere: true };
 }
 
 function isDelegated(zone: Zone, name: string): boolean {

@@ -11,15 +11,15 @@ const differencesMax = 200;
 const othersMax = 20;
 
 const meanings: Readonly<Record<NameDifference['kind'], string>> = {
-  missing: 'missing on the new side',
-  extra: 'only on the new side',
+  missing: 'only at the provider',
+  extra: 'only on the overwatches',
   changed: 'other records',
   response: 'another response',
   ttl: 'another TTL',
   apex: 'each provider has its own',
-  nameserver: 'a new nameserver',
-  'nested-zone': 'a zone of these overwatches',
-  'empty-name': 'a name without records, which the old side denies',
+  nameserver: 'the name of an overwatch',
+  'nested-zone': 'a zone of these overwatches, which the provider delegates too',
+  'empty-name': 'a name without records, which the provider denies',
 };
 
 export function comparisonText(zone: string, compared: ZoneComparison): string {
@@ -31,11 +31,11 @@ export function comparisonText(zone: string, compared: ZoneComparison): string {
   }[result];
   const head = [
     `${style.strong(zone)}: ${summary}`,
-    `  ${style.dim('old')}    ${compared.old_servers.join(', ') || 'none'}`,
-    `  ${style.dim('new')}    ${compared.new_servers.join(', ') || 'none'}`,
-    `  ${style.dim('asked')}  ${counted(compared.questions, 'question')} about ${counted(compared.names, 'name')}`,
+    `  ${style.dim('provider')}   ${compared.provider_servers.join(', ') || 'none'}`,
+    `  ${style.dim('overwatch')}  ${compared.overwatch_servers.join(', ') || 'none'}`,
+    `  ${style.dim('asked')}      ${counted(compared.questions, 'question')} about ${counted(compared.names, 'name')}`,
   ];
-  const remedy = 'correct these records with "opengslb apply" or "opengslb records set", and compare again before the delegation changes';
+  const remedy = 'correct the copy to which the zone moves, and compare again before the delegation changes';
   return [
     head,
     section('Differences', cut(differences, differencesMax, differenceLines)),
@@ -56,22 +56,22 @@ function cut(all: readonly NameDifference[], count: number, linesOf: (each: Name
   return [...all.slice(0, count).flatMap(linesOf), ...(all.length > count ? [`${all.length - count} more; --json lists all`] : [])];
 }
 
-function differenceLines({ name, type, kind, old, new: current }: NameDifference): readonly string[] {
-  return [`${name} ${type}: ${meanings[kind]}`, ...sideLines('old', old), ...sideLines('new', current)];
+function differenceLines({ name, type, kind, provider, overwatch }: NameDifference): readonly string[] {
+  return [`${name} ${type}: ${meanings[kind]}`, ...sideLines('provider', provider), ...sideLines('overwatch', overwatch)];
 }
 
 /** The servers are named only if those of one side disagree. */
 function sideLines(side: string, groups: readonly ShownOutcome[]): readonly string[] {
   return groups.flatMap(({ servers, response, records }) =>
     [...(response === 'NOERROR' ? [] : [response]), ...records].map(
-      (text) => `  ${style.dim(side)}  ${plain(text)}${groups.length > 1 ? style.dim(`  at ${servers.join(', ')}`) : ''}`,
+      (text) => `  ${style.dim(side.padEnd(9))}  ${plain(text)}${groups.length > 1 ? style.dim(`  at ${servers.join(', ')}`) : ''}`,
     ),
   );
 }
 
-function ttlLines({ name, type, old, new: current }: NameDifference): readonly string[] {
+function ttlLines({ name, type, provider, overwatch }: NameDifference): readonly string[] {
   const seconds = (groups: readonly ShownOutcome[]): string => [...new Set(groups.flatMap(({ ttl }) => ttl ?? []))].join(' or ');
-  return [`${name} ${type}: old ${seconds(old)} s, new ${seconds(current)} s`];
+  return [`${name} ${type}: provider ${seconds(provider)} s, overwatch ${seconds(overwatch)} s`];
 }
 
 function notComparedLines(all: readonly NotCompared[]): readonly string[] {

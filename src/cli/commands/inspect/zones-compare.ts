@@ -1,5 +1,5 @@
 /**
- * `opengslb zones compare`: compares the answers of the old nameservers of a zone with those of the overwatches. The node only lists the names,
+ * `opengslb zones compare`: compares the answers of another provider with those of the overwatches. The node only lists the names,
  * and the command line sends the queries, so no token can make a node send queries to an address of its holder's choice.
  */
 import { type Command, InvalidArgumentError } from 'commander';
@@ -29,7 +29,7 @@ interface GivenServer {
 
 interface CompareFlags extends NodeFlags {
   readonly with: readonly GivenServer[];
-  readonly new?: readonly GivenServer[];
+  readonly overwatch?: readonly GivenServer[];
   readonly names?: string;
 }
 
@@ -37,10 +37,14 @@ const codes = { matches: exitCodes.done, differs: exitCodes.difference, unknown:
 
 export function zonesCompareCommand(io: Io, parseZone: (text: string) => string): Command {
   const example = 'opengslb zones compare example.com --with ns1.example.net --with ns2.example.net';
-  return withNodeFlags(commandWith('compare', 'Compare a zone with its old nameservers', example))
+  return withNodeFlags(commandWith('compare', 'Compare a zone with its copy at another provider', example))
     .argument('<zone>', 'zone name', parseZone)
-    .requiredOption('--with <nameserver>', 'name or address of an old nameserver, with its port if that is not 53 (repeatable)', addServers)
-    .option('--new <nameserver>', 'the same for an overwatch (repeatable; default: the nameservers of the zone)', addServers)
+    .requiredOption(
+      '--with <nameserver>',
+      'name or address of a nameserver of the provider, with its port if that is not 53 (repeatable)',
+      addServers,
+    )
+    .option('--overwatch <nameserver>', 'the same for an overwatch (repeatable; default: the nameservers of the zone)', addServers)
     .option('--names <file>', 'further names, such as from a query log: one on each line, with an optional type')
     .addHelpText('after', 'Exit codes: 0 no difference that matters, 4 difference found, 6 none found, but not everything was compared.\n')
     .action((zone: string, flags: CompareFlags) => compare(io, zone, flags));
@@ -60,24 +64,24 @@ function serverArgument(text: string): GivenServer {
   throw new InvalidArgumentError('Expected a nameserver such as ns1.example.net, 192.0.2.53 or [2001:db8::53]:5353.');
 }
 
-async function compare(io: Io, zone: string, { with: given, new: chosen, names: path, ...flags }: CompareFlags): Promise<void> {
+async function compare(io: Io, zone: string, { with: given, overwatch: chosen, names: path, ...flags }: CompareFlags): Promise<void> {
   const apex = wireNameOf(zone);
   const listed = path === undefined ? [] : readListed(io, path, apex);
   const { record_sets: sets, nameservers, port, complete } = await fetchZoneRecords(io, flags, zone);
   const notCompared: NotCompared[] = complete ? [] : [{ name: null, reason: 'zone-incomplete', message: incompleteZone }];
   if (path === undefined) {
-    const message = 'names that only the old zone has, because no query lists them; pass a query log or a list with --names';
+    const message = 'names that only the provider has, because no query lists them; pass a query log or a list with --names';
     notCompared.push({ name: null, reason: 'unlisted-names', message });
   }
   const own = nameservers.map(({ name, addresses }) => ({ host: name, port: addresses.length > 0 ? port : 53, addresses }));
-  const [old, current] = [await lookUpServers(io, given, notCompared), await lookUpServers(io, chosen ?? own, notCompared)];
-  requireTwoSides(old, current);
+  const [provider, overwatch] = [await lookUpServers(io, given, notCompared), await lookUpServers(io, chosen ?? own, notCompared)];
+  requireTwoSides(provider, overwatch);
 
   const line = progress(io);
   const compared = await compareZone(io, {
     zone: { apex, sets, nameservers: new Set(nameservers.map(({ name }) => wireNameOf(name))) },
-    old,
-    new: current,
+    provider,
+    overwatch,
     listed,
     notCompared,
     onProgress: (done, total) => line.show(() => `comparing ${zone}: ${done} of ${total} names`),
@@ -85,8 +89,8 @@ async function compare(io: Io, zone: string, { with: given, new: chosen, names: 
   io.setExitCode(codes[compared.result]);
   if (flags.json) printJson(io, { zone, ...compared });
   else io.stdout.write(`${comparisonText(zone, compared)}\n`);
-  if (chosen === undefined && compared.new_servers.length === 0 && compared.result === 'unknown')
-    warn(io, 'if this machine reaches the overwatches at other addresses, name them with --new');
+  if (chosen === undefined && compared.overwatch_servers.length === 0 && compared.result === 'unknown')
+    warn(io, 'if this machine reaches the overwatches at other addresses, name them with --overwatch');
 }
 
 function readListed(io: Io, path: string, apex: Name): readonly ListedName[] {
@@ -123,13 +127,13 @@ async function lookUpServers(io: Io, servers: readonly GivenServer[], notCompare
   return [...found.values()];
 }
 
-/** After a change of the delegation, the name of an old nameserver may lead to an overwatch, which would always equal itself. */
-function requireTwoSides(old: readonly ComparedServer[], current: readonly ComparedServer[]): void {
-  const both = old.find(({ address, port }) => current.some((each) => each.address === address && each.port === port));
+/** After a change of the delegation, the name of a nameserver of the provider may lead to an overwatch, which would always equal itself. */
+function requireTwoSides(provider: readonly ComparedServer[], overwatch: readonly ComparedServer[]): void {
+  const both = provider.find(({ address, port }) => overwatch.some((each) => each.address === address && each.port === port));
   if (both === undefined) return;
   throw new CommandFailure(
-    `${endpointText(both.address, both.port)} is both an old and a new nameserver`,
+    `${endpointText(both.address, both.port)} is both a nameserver of the provider and an overwatch`,
     exitCodes.usage,
-    'give the addresses of the old nameservers with --with, and those of the overwatches with --new',
+    'give the addresses of the provider with --with, and those of the overwatches with --overwatch',
   );
 }

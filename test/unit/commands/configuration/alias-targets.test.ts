@@ -36,7 +36,7 @@ describe('an ALIAS record', () => {
     { name: 'a.empty.shops', type: 'TXT', text: 'x' },
     alias('next', 'mail.example.com'),
   ];
-  const none = (name: string) => ({ kind: 'none', reason: `${name} has no address in its zone` });
+  const none = (name: string) => ({ kind: 'lookup', name, isMissingHere: true });
   for (const [to, source, domain] of [
     [target, { kind: 'lookup', name: target }],
     ['x.sub.example.com', { kind: 'lookup', name: 'x.sub.example.com' }],

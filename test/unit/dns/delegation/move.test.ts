@@ -19,7 +19,7 @@ const live = { side: 'there', ds: [theirs], here: [active], there: [ksk, zsk] };
 const ownLive = { ...live, side: 'here', ds: [ours] };
 
 /** Returns a function that checks the zone as one node does, at a time in seconds. */
-function node(ttl = ttls, { isLeaving = false, isUnsigned = false, isEmpty = false } = {}) {
+function node(ttl = ttls, { isLeaving = false, isUnsigned = false, isEmpty = false, to = old, domains = [] } = {}) {
   let sightings: ReturnType<typeof sightingsAfter>;
   return (world, second: number, changes = {}) => {
     const served = (side: string) => ({
@@ -48,12 +48,12 @@ function node(ttl = ttls, { isLeaving = false, isUnsigned = false, isEmpty = fal
         isEmpty,
         ttlSeconds: ttl.records,
         cachedUntil: 0,
-        domains: ['app.example.com'],
+        domains,
         isOfFile: false,
         destination: [],
       }),
     };
-    return judgeZone(situation, { isUnsigned, destination: isLeaving ? destinationOf([old], observation) : undefined });
+    return judgeZone(situation, { isUnsigned, destination: isLeaving ? destinationOf([to], observation) : undefined });
   };
 }
 
@@ -166,6 +166,28 @@ describe('the next step', () => {
   it('announces the way out of a zone that has no DS record', () => {
     const { kind, commands } = node(ttls, { isLeaving: true })({ ...ownLive, ds: [] }, 0).move.step;
     assert.match(`${kind} ${commands[0]}`, /^change-ns opengslb records set _moving-to\.example\.com TXT 192\.0\.2\.9 /);
+  });
+
+  it('removes nothing after the zone has reached other nameservers than the given ones', () => {
+    const { kind, text } = node(ttls, { isLeaving: true, to: { name: 'typo.example.net', addresses: [] } })(live, 0).move.step;
+    assert.match(`${kind} ${text}`, /^prepare .*delegates to old\.example\.com, .*typo\.example\.net has no address/);
+  });
+
+  it('keeps the names of other zones when it removes a zone', () => {
+    const stepWith = (...domains) => node(ttls, { isLeaving: true, domains })(live, 0).move.step;
+    const { commands } = stepWith({ name: 'a.example.com', otherNames: [] }, { name: 'b.test', otherNames: ['b.test', 'c.test'] });
+    assert.match(commands.join('\n'), /^opengslb domains remove 'a\.example\.com' .*\nopengslb domains set 'b\.test' 'aliases=c\.test' /);
+    const kept = stepWith({ name: 'a.example.com', otherNames: ['b.test'] });
+    assert.deepEqual([kept.commands, /keep the zone here: .* b\.test/.test(kept.text)], [undefined, true]);
+  });
+
+  it('names a lagging overwatch as the reason for a repeated step', () => {
+    const udp = { nameservers: [ns1, ns2], keys: [servedKey(active)], nsTtlSeconds: 60, keyTtlSeconds: 60 };
+    const texts = [node()(shared, 0, { udp }), node()({ ...shared, here: [active] }, 0)].map(({ move }) => move.step.text);
+    assert.deepEqual(
+      texts.map((text) => text.includes('Only some nameservers')),
+      [true, false],
+    );
   });
 
   it('changes only the glue if both sides have the same names', () => {
