@@ -67,7 +67,8 @@ export function explainService(explained: Explained, service: string, client?: E
   const { state } = explained;
   const alias = state.configuration && aliasRecordsOf(state.configuration).get(service);
   const source = alias?.source;
-  if (alias && source && source.kind !== 'service') return explainAlias(state, alias, aliasAddressesOf(state.aliasTargets, source));
+  if (alias && source && source.kind !== 'service')
+    return explainAlias(state, alias, aliasAddressesOf(state.aliasTargets, alias.owner, source));
   const answer = answerOf(state, source?.kind === 'service' ? source.service : (state.configuration?.aliases.get(service) ?? service));
   if (answer === undefined) return undefined;
   const received = dnsAnswerOf(state, answer);

@@ -60,7 +60,13 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (names) => new Map(names?.map(({ name, ...resolved }) => [name, resolved])),
   },
   aliasTargets: {
-    restate: (targets) => Array.from(targets, ([name, { addresses, ...target }]) => ({ name, addresses: [...addresses], ...target })),
+    restate: (targets) =>
+      Array.from(targets, ([name, { addresses, inherited, ...target }]) => ({
+        name,
+        addresses: [...addresses],
+        ...(inherited && { inherited: inherited.map((each) => ({ ...each, addresses: [...each.addresses] })) }),
+        ...target,
+      })),
     restore: (targets) => new Map(targets?.map(({ name, ...target }) => [name, target])),
   },
   health: {

@@ -45,7 +45,7 @@ export function withAliases(base: ZoneSet, aliases: Iterable<AliasRecord>, targe
 /** Implements the table above. */
 function aliasNode({ rrsets }: ZoneNode, name: Name, { owner, source, ttlSeconds }: AliasRecord, targets: AliasTargets): ZoneNode {
   if (source.kind === 'service') return { rrsets, service: owner };
-  const { addresses } = aliasAddressesOf(targets, source);
+  const { addresses } = aliasAddressesOf(targets, owner, source);
   if (addresses.length === 0) return { rrsets, service: unresolved };
   return { rrsets: new Map([...rrsets, ...addressRRsets(name, { addresses, ttlSeconds })]), service: undefined };
 }

@@ -1,7 +1,7 @@
 /** The event about the target of an ALIAS record, and its form in a checkpoint. */
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
-import { domainName, timestamp } from '../../base/values/scalars.ts';
+import { domainName, serviceName, timestamp } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 
 const fields = {
@@ -30,5 +30,6 @@ export const restatedAliasTarget = z.strictObject({
   ...fields,
   problem: z.strictObject({ reason, since: timestamp }).optional(),
   missingSince: timestamp.optional(),
+  inherited: z.array(z.strictObject({ owner: serviceName, addresses: fields.addresses })).optional(),
   position: z.int().positive(),
 });

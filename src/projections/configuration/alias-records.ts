@@ -88,6 +88,13 @@ function domainAt({ domains, aliases }: ActiveConfiguration, name: string): Doma
   return domain?.behind === undefined ? domain : undefined;
 }
 
+/** Those of the A and AAAA records of a name. */
+export function staticAddressesOf(active: ActiveConfiguration, name: string): readonly string[] {
+  const zones = zonesByName(active.configuration.dns.zones);
+  const zone = zones.get(closestZoneName(zones, name) ?? '');
+  return zone === undefined ? [] : addressesAt(zone, name, recordsByOwner(zone).get(name) ?? []);
+}
+
 function addressesAt({ nameservers }: Zone, owner: string, records: readonly StaticRecord[]): readonly string[] {
   const written = [
     ...records.flatMap((record) => ('address' in record ? [record.address] : [])),

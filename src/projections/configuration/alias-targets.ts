@@ -1,8 +1,10 @@
 /** The recorded lookups of the targets of ALIAS records, and the addresses that each alias has by them. */
 import { assertNever } from '../../base/assert-never.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
-import type { AliasSource } from './alias-records.ts';
+import { type AliasSource, aliasRecordsOf, staticAddressesOf } from './alias-records.ts';
+import type { ActiveConfiguration } from './configuration.ts';
 
 export interface AliasTarget {
   /** Those that are answered, sorted as text. None: SERVFAIL. */
@@ -12,11 +14,13 @@ export interface AliasTarget {
   readonly problem?: { readonly reason: string; readonly since: number } | undefined;
   /** Since when the resolver has denied that the name has a usable address. */
   readonly missingSince?: number | undefined;
+  /** Only before the first lookup: the addresses that each alias had before it got this target. */
+  readonly inherited?: readonly { readonly owner: string; readonly addresses: readonly string[] }[] | undefined;
   /** The event that recorded it. */
   readonly position: number;
 }
 
-/** By DNS name. A name is missing before its first lookup. */
+/** By DNS name. A name is missing before its first lookup, unless an alias has inherited addresses. */
 export type AliasTargets = ReadonlyMap<string, AliasTarget>;
 
 export function evolveAliasTargets(targets: Mutable<AliasTargets>, { data, position, at }: EventOf<'alias.resolved'>): void {
@@ -33,6 +37,29 @@ export function evolveAliasTargets(targets: Mutable<AliasTargets>, { data, posit
     });
 }
 
+/** Otherwise all overwatches would answer SERVFAIL at the same moment, between the change of a target and its first lookup. */
+export function inheritAddresses(
+  targets: Mutable<AliasTargets>,
+  before: ActiveConfiguration,
+  after: ActiveConfiguration,
+  position: number,
+): void {
+  const added = new Map<string, NonNullable<AliasTarget['inherited']>[number][]>();
+  for (const { owner, source } of aliasRecordsOf(after).values()) {
+    const known = source.kind === 'lookup' ? targets.get(source.name) : undefined;
+    if (source.kind !== 'lookup' || (known !== undefined && known.inherited === undefined)) continue;
+    const addresses = addressesUnder(before, targets, owner);
+    if (addresses.length > 0) getOrCreate(added, source.name, () => []).push({ owner, addresses });
+  }
+  for (const [name, inherited] of added) targets.set(name, { addresses: [], inherited, position });
+}
+
+function addressesUnder(active: ActiveConfiguration, targets: AliasTargets, owner: string): readonly string[] {
+  const source = aliasRecordsOf(active).get(owner)?.source;
+  if (source === undefined) return staticAddressesOf(active, owner);
+  return source.kind === 'service' ? [] : aliasAddressesOf(targets, owner, source).addresses;
+}
+
 export interface AliasAddresses {
   /** None: SERVFAIL. */
   readonly addresses: readonly string[];
@@ -42,10 +69,16 @@ export interface AliasAddresses {
 }
 
 /** An alias of a service has the answer of that service instead. */
-export function aliasAddressesOf(targets: AliasTargets, source: Exclude<AliasSource, { readonly kind: 'service' }>): AliasAddresses {
+export function aliasAddressesOf(
+  targets: AliasTargets,
+  owner: string,
+  source: Exclude<AliasSource, { readonly kind: 'service' }>,
+): AliasAddresses {
   switch (source.kind) {
-    case 'lookup':
-      return targets.get(source.name) ?? { addresses: [] };
+    case 'lookup': {
+      const target = targets.get(source.name);
+      return target?.inherited?.find((each) => each.owner === owner) ?? target ?? { addresses: [] };
+    }
     case 'addresses':
       return source;
     case 'none':

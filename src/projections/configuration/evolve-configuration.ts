@@ -9,6 +9,7 @@ import { removeUnusedNames } from '../servers/dns-names.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import type { MutableState, State } from '../state.ts';
 import { removeDrainsOfRemoved } from '../traffic-moves/drain-decay.ts';
+import { inheritAddresses } from './alias-targets.ts';
 import { type ActiveConfiguration, servicesChanged } from './configuration.ts';
 import { derivedFrom, removeConfigured, withDiscovered } from './discovered-domains.ts';
 import { noteRemovedRecords } from './removed-records.ts';
@@ -32,6 +33,7 @@ export function evolveActive(state: MutableState, event: ConfigurationChange): r
   for (const service of [...state.replacedServers.keys()]) endReplacements(state, service);
   applyConfigurationToLatencies(state, before);
   if (before !== undefined) noteRemovedRecords(state, before.configuration.dns, state.configuration.configuration.dns);
+  if (before !== undefined) inheritAddresses(state.aliasTargets, before, state.configuration, event.position);
   removeUnusedNames(state.dnsNames, state.configuration, state.clusterNames);
   removeDrainsOfRemoved(state.measuredDrains, state.configuration);
   state.keptUntil = cachedUntilAfter(state.keptUntil, before, state.configuration);

@@ -218,7 +218,7 @@ function unresolvedNames({ state: { configuration, dnsNames }, failedLookups }: 
 function unresolvedAliases({ state: { configuration, aliasTargets } }: Evidence): readonly Occurrence[] {
   return [...(configuration === undefined ? [] : aliasRecordsOf(configuration).values())].flatMap(({ owner, target, source }) => {
     if (source.kind === 'service') return [];
-    const { addresses, problem } = aliasAddressesOf(aliasTargets, source);
+    const { addresses, problem } = aliasAddressesOf(aliasTargets, owner, source);
     if (problem === undefined) return [];
     const inUse = addresses.length > 0 ? 'the last known addresses are in use' : 'address queries get SERVFAIL';
     return {

@@ -274,7 +274,7 @@ function* recordsLeadingTo(
     }
   }
   for (const { owner, source } of active === undefined ? [] : aliasRecordsOf(active).values()) {
-    const addresses = source.kind === 'service' ? [] : aliasAddressesOf(aliasTargets, source).addresses;
+    const addresses = source.kind === 'service' ? [] : aliasAddressesOf(aliasTargets, owner, source).addresses;
     if (addresses.some((address) => machines.has(address))) owners.push(owner);
   }
   return owners.filter((owner) => !nameservers.has(owner));

@@ -5,9 +5,10 @@ import { mayAliasPublish } from '../../../../src/commands/servers/server-network
 import { configurationProblems } from '../../../../src/commands/settings/validate.ts';
 import { usableForAlias } from '../../../../src/inputs/dns-names/alias-lookups.ts';
 import { aliasRecordsOf } from '../../../../src/projections/configuration/alias-records.ts';
+import { aliasAddressesOf } from '../../../../src/projections/configuration/alias-targets.ts';
 import { digest } from '../../../../src/projections/digest.ts';
 import { overwatchesWith } from '../../../support/applied-files.ts';
-import { a, a6, app, at, b, configured, oneDomain, restated, stateOf, unchecked } from '../../../support/given.ts';
+import { a, a6, app, applying, at, b, configured, oneDomain, restated, stateOf, unchecked } from '../../../support/given.ts';
 
 const target = 'lb.example.net';
 const alias = (name: string, to: string) => ({ name, type: 'ALIAS', target: to });
@@ -121,6 +122,29 @@ describe('the lookups of a target', () => {
     const restored = stateOf(at(node.state.at, restated(node.state)));
     assert.deepEqual(restored.aliasTargets, node.state.aliasTargets);
     assert.notEqual(digest(restored), digest({ ...restored, aliasTargets: new Map() }));
+  });
+
+  it('begin with the earlier addresses of an alias, which no other alias gets', () => {
+    const { node } = resolving();
+    const next = 'next.example.net';
+    const set = (owner: string) => node.run({ kind: 'setRecords', owner, type: 'ALIAS', records: [alias(`${owner}.`, next)], force: true });
+    const answered = (state = node.state) =>
+      ['example.com', 'shop.example.com'].map(
+        (owner) => aliasAddressesOf(state.aliasTargets, owner, { kind: 'lookup', name: next }).addresses,
+      );
+    set('example.com');
+    node.run({ kind: 'reviewAliasTargets' });
+    set('shop.example.com');
+    assert.deepEqual(answered(), [[b], []]);
+    assert.deepEqual(answered(stateOf(at(node.state.at, restated(node.state)))), [[b], []]);
+    node.run({ kind: 'recordAliasLookups', lookups: [{ name: next, addresses: [a], rotates: false, reason: undefined }] });
+    assert.deepEqual(answered(), [[a], [a]]);
+  });
+
+  it('begin with the static addresses that an alias replaces', () => {
+    const [node] = overwatchesWith(1, fileWith([{ name: 'shop', type: 'A', address: b }]));
+    node.run(applying(fileWith([alias('shop', target)])));
+    assert.deepEqual(aliasAddressesOf(node.state.aliasTargets, 'shop.example.com', { kind: 'lookup', name: target }).addresses, [b]);
   });
 
   it('end with the last alias, so that a later one does not get old addresses', () => {
