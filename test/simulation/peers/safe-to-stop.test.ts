@@ -177,29 +177,26 @@ async function play(seed: number, returnsDrained: boolean, count: (what: string)
   }
 }
 
-async function campaign(seeds: readonly number[], returnsDrained: boolean): Promise<Readonly<Record<string, number>>> {
+/** Any change of a node's timing gives a seed another story, so seeds are played until all required things have occurred. */
+async function campaign(firstSeed: number, returnsDrained: boolean, required: readonly string[]): Promise<Readonly<Record<string, number>>> {
   const counts: Record<string, number> = {};
-  for (const seed of seeds) await play(seed, returnsDrained, (what) => (counts[what] = (counts[what] ?? 0) + 1));
+  const missing = () => required.filter((what) => counts[what] === undefined);
+  for (let seed = firstSeed; seed < firstSeed + 8 && missing().length > 0; seed += 1)
+    await play(seed, returnsDrained, (what) => (counts[what] = (counts[what] ?? 0) + 1));
+  assert.deepEqual(missing(), [], 'these never occurred');
   return counts;
 }
 
-it('an address that was called safe to stop is in no answer until its drain ends, with 2 seeds', async (context) => {
-  const counts = await campaign([1, 2], false);
-  context.diagnostic(JSON.stringify(counts));
+it('an address that was called safe to stop is in no answer until its drain ends', async (context) => {
   const required = [
     ...['applied', 'failed', 'unknown'].map((state) => `result ${state}`),
     ...['drain', 'drain of a region', 'override', 'shift', 'new name', 'new server'].map((kind) => `${kind} after a claim`),
   ];
-  assert.deepEqual(
-    required.filter((what) => counts[what] === undefined),
-    [],
-    'these never occurred',
-  );
+  context.diagnostic(JSON.stringify(await campaign(1, false, required)));
 });
 
 it('with dns.return_drained, the claim says that the address may be answered again, and it is', async (context) => {
-  const counts = await campaign([6], true);
+  const counts = await campaign(6, true, ['answered again, as announced']);
   context.diagnostic(JSON.stringify(counts));
-  assert(counts['answered again, as announced'] > 0);
   assert.equal(counts['answered again'], undefined);
 });
