@@ -178,7 +178,11 @@ async function play(seed: number, returnsDrained: boolean, count: (what: string)
 }
 
 /** Any change of a node's timing gives a seed another story, so seeds are played until all required things have occurred. */
-async function campaign(firstSeed: number, returnsDrained: boolean, required: readonly string[]): Promise<Readonly<Record<string, number>>> {
+async function campaign(
+  firstSeed: number,
+  returnsDrained: boolean,
+  required: readonly string[],
+): Promise<Readonly<Record<string, number>>> {
   const counts: Record<string, number> = {};
   const missing = () => required.filter((what) => counts[what] === undefined);
   for (let seed = firstSeed; seed < firstSeed + 8 && missing().length > 0; seed += 1)
