@@ -4,10 +4,12 @@ import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
 import { convertZone } from '../../src/cli/zone-import/convert-zone.ts';
 import { zoneSourceOf } from '../../src/cli/zone-import/import-files.ts';
+import { steps } from '../../src/dns/delegation/steps.ts';
 import { randomZoneFile } from '../support/zone-files.ts';
 import { createOverwatches } from './overwatches.ts';
 
-const { dig, attempt, run, write, init, join, until } = createOverwatches();
+const server = '10.0.9.1';
+const { dig, attempt, run, write, init, join, until } = createOverwatches(server);
 
 before(async () => {
   await init('gslb.example.org');
@@ -59,4 +61,31 @@ test('an undo removes an added zone together with its records', async () => {
   assert.match((await attempt('ns2', 'undo')).stderr, /opengslb: the configuration removes the zone example\.info: if its parent/);
   await run('ns2', 'undo --wait --force --reason test');
   assert.equal(await dig('ns1', 'www.example.info'), 'REFUSED');
+});
+
+test('the last step of the way out removes a zone, and leaves the names of the others', async () => {
+  const [leaving, staying] = ['example.com', 'gslb.example.org'];
+  const domains = [
+    { name: `lb.${leaving}`, regions: ['eu'] },
+    { name: `app.${staying}`, aliases: [`lb2.${leaving}`, `www.${staying}`], regions: ['eu'] },
+  ];
+  const servers = domains.map(({ name }) => ({ service: name, address: server }));
+  write('ns1', '/tmp/lb.yaml', JSON.stringify({ regions: [{ name: 'eu', servers }], domains }));
+  await run('ns1', 'apply /tmp/lb.yaml --wait --force --reason test');
+  const contents = {
+    isOfFile: false,
+    domains: [
+      { name: `lb.${leaving}`, otherNames: [] },
+      { name: `app.${staying}`, otherNames: [`app.${staying}`, `www.${staying}`] },
+    ],
+  };
+  for (const line of steps.stopOldNameservers({ zone: { name: leaving }, from: { isThisNode: true }, contents } as never).commands) {
+    const [, input] = /^echo '(.*)' \|/.exec(line) ?? [];
+    if (input !== undefined) write('ns1', '/tmp/input', input);
+    const command = line.replace(/^.*?opengslb /, '').replace('apply -', 'apply /tmp/input');
+    // The world has no parent, which could show that the zone has left.
+    await run('ns1', command.replaceAll("'", '"') + (command.startsWith('zones') ? ' --force --reason test --wait' : ''));
+  }
+  const answers = [await dig('ns2', `lb.${leaving}`), await dig('ns2', `app.${staying}`), await dig('ns2', `www.${staying}`)];
+  assert.deepEqual(answers, ['REFUSED', server, server]);
 });

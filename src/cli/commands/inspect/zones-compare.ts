@@ -37,7 +37,7 @@ const codes = { matches: exitCodes.done, differs: exitCodes.difference, unknown:
 
 export function zonesCompareCommand(io: Io, parseZone: (text: string) => string): Command {
   const example = 'opengslb zones compare example.com --with ns1.example.net --with ns2.example.net';
-  return withNodeFlags(commandWith('compare', 'Compare a zone with its copy at another provider', example))
+  return withNodeFlags(commandWith('compare', 'Compare a zone with another provider', example))
     .argument('<zone>', 'zone name', parseZone)
     .requiredOption(
       '--with <nameserver>',
