@@ -7,6 +7,7 @@
  *     either     the name awaits its primary; critical if clients fail beside a healthy standby (`primary-wait.ts`)
  *     either     clients receive servers that fail their health checks (`failing-answers.ts`)
  *     warning    instead of the rows above, if peers reach all servers that clients receive (`rankings.ts`)
+ *     warning    instead of the second row, if only a freeze keeps the servers of the fallback from being healthy
  *     warning    clients of a region receive servers of other regions, because theirs has none and is not drained
  *     warning    a server is unhealthy, stale, or not checked yet
  *     warning    a shift was aborted
@@ -61,6 +62,13 @@ function isDrainedWithoutTier({ tier, servers }: Candidate): boolean {
   );
 }
 
+/** A freeze that began while checks failed holds that status after the servers have recovered, and their clients do not fail. */
+function fallbackProblem(fallback: readonly Candidate[], text: string): ServiceProblem {
+  const hasRecovered = ({ servers }: Candidate): boolean => servers.every(({ effectiveStatus }) => effectiveStatus.heldBack === 'healthy');
+  if (fallback.length === 0 || !fallback.every(hasRecovered)) return { severity: 'critical', text };
+  return { severity: 'warning', text: 'clients receive servers that have recovered, but a freeze holds their earlier status' };
+}
+
 export function answerProblems(answer: ServiceAnswer, wait?: PrimaryWait): readonly ServiceProblem[] {
   const problems: ServiceProblem[] = [];
   const tiers = shownFamilies(answer).map(([, { tier }]) => (tier === 'draining' && answer.canaries ? 'healthy' : tier));
@@ -75,15 +83,14 @@ export function answerProblems(answer: ServiceAnswer, wait?: PrimaryWait): reado
   else if (withoutAddress.length > 0)
     problems.push({ severity: 'critical', text: `clients of ${withoutAddress.join(', ')} receive no address` });
   const [fallback] = tiers.flatMap((tier) => (tier === undefined || tier === 'healthy' ? [] : [tier]));
+  const answered = answer.candidates.filter(({ answers }) => answers);
   if (fallback !== undefined && !tiers.includes('healthy'))
-    problems.push({
-      severity: 'critical',
-      text: wait?.isOutage ? 'clients receive a primary that is not healthy' : fallbackTexts[fallback],
-    });
+    problems.push(fallbackProblem(answered, wait?.isOutage ? 'clients receive a primary that is not healthy' : fallbackTexts[fallback]));
   if (wait !== undefined) problems.push({ severity: wait.isOutage ? 'critical' : 'warning', text: wait.text });
   const stranded = tiers.includes('healthy') ? regionsWithoutHealthyServer(answer).filter((each) => !withoutAddress.includes(each)) : [];
+  const spare = answer.candidates.filter(({ tier }) => tier !== 'healthy');
   if (stranded.length > 0)
-    problems.push({ severity: 'critical', text: `clients of ${stranded.join(', ')} have no healthy server in their allowed regions` });
+    problems.push(fallbackProblem(spare, `clients of ${stranded.join(', ')} have no healthy server in their allowed regions`));
   const idle = tiers.includes('healthy') ? undefined : answer.candidates.find(isDrainedWithoutTier);
   if (idle !== undefined)
     problems.push({ severity: 'warning', text: `${idle.address} is drained, and no fallback: if it still runs, end its drain to use it` });
