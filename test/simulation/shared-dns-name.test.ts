@@ -48,6 +48,10 @@ test('keeps its servers when the name leaves overwatch.server_networks', async (
   setName(first, [outside]);
   await untilShown('ns2', 'status', `cannot resolve ${first}: ${outside} is outside overwatch.server_networks`);
   assert.deepEqual(await serversOf('ns2'), [`${b} ${first} api`, `${c} - api`]);
+  await stop('ns2');
+  await start('ns2');
+  await untilShown('ns2', 'status', `cannot resolve ${first}`);
+  assert.deepEqual(await serversOf('ns2'), [`${b} ${first} api`, `${c} - api`]);
   setName(first, [b]);
 });
 

@@ -94,6 +94,11 @@ export function sharedNameEvents(state: Configured, service: string, freed?: str
   return events;
 }
 
+/** The file or a cluster may use the name too, so a lookup may be recorded that has no address for a shared server. */
+function presentAddresses(registry: Configured['registry'], { service, dns_name: name, port }: NamedServer): readonly string[] {
+  return [...serversOf(registry, service)].flatMap((server) => (server.dnsName === name && server.port === port ? [server.address] : []));
+}
+
 type WantedServer = Omit<NamedServer, 'answer' | 'isShared'> & { readonly address: string };
 
 function wantedServers(
@@ -105,8 +110,9 @@ function wantedServers(
   for (const named of sharedNamesOf(active, service)) {
     if (namedServerProblem(active, named) !== undefined) continue;
     const { answer: _answer, isShared: _isShared, ...settings } = named;
-    const addresses =
-      dnsNames.get(named.dns_name)?.addresses.filter((address) => serverNetworkProblem(active, address) === undefined) ?? [];
+    const isAllowed = (address: string): boolean => serverNetworkProblem(active, address) === undefined;
+    const found = dnsNames.get(named.dns_name)?.addresses.filter(isAllowed) ?? [];
+    const addresses = found.length > 0 ? found : presentAddresses(registry, named).filter(isAllowed);
     for (const address of addresses) {
       const key = backendKey({ service, address, port: named.port });
       const known = key === freed ? undefined : serverOf(registry, service, address, named.port);

@@ -15,6 +15,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { dnsNamesIn } from '../../projections/servers/dns-names.ts';
+import type { State } from '../../projections/state.ts';
 import type { ActiveSecrets } from '../configuration/reload/reload.ts';
 import type { ServerCheckResult } from '../health/shared-checks.ts';
 import type { Probes } from '../probes.ts';
@@ -92,15 +93,14 @@ export function resolveDnsNames(host: Host, { engine, clock, random, logger, sec
     async prepare(configuration) {
       settings = lookupSettings(configuration);
       const names = configuration.regions.flatMap(({ servers }) => servers.flatMap(({ dns_name: name }) => name ?? []));
-      onlyShared = without(onlyShared, names);
+      onlyShared = without(onlySharedNames(engine.state), names);
       await resolver.setNames(new Set([...dnsNamesIn(engine.state.configuration), ...loadBalancerNames(engine.state), ...names]));
     },
     update() {
       const active = engine.state.configuration;
       if (active !== undefined) settings = lookupSettings(active.configuration);
-      const balancers = [...loadBalancerNames(engine.state)];
-      lookedUp = new Set([...dnsNamesIn(active), ...balancers]);
-      onlyShared = without(lookedUp, [...dnsNamesIn(active && { file: active.file, named: new Map() }), ...balancers]);
+      lookedUp = new Set([...dnsNamesIn(active), ...loadBalancerNames(engine.state)]);
+      onlyShared = onlySharedNames(engine.state);
       void resolver.setNames(lookedUp);
     },
     isLookedUp: (name) => lookedUp.has(name),
@@ -120,6 +120,12 @@ function createRecorder(engine: Engine): (name: string, resolved: Resolved, pass
     return engine.execute({ actor, command: { kind: 'recordDnsNames', names, passed } }, { mayBuffer: true });
   });
   return (name, resolved, passed) => record(name, { name, ...resolved, passed });
+}
+
+function onlySharedNames(state: State): ReadonlySet<string> {
+  const { configuration: active } = state;
+  if (active === undefined || state.runtimeChanges.servers === undefined) return new Set();
+  return without(new Set(dnsNamesIn(active)), [...dnsNamesIn({ file: active.file, named: new Map() }), ...loadBalancerNames(state)]);
 }
 
 function without(names: ReadonlySet<string>, others: readonly string[]): ReadonlySet<string> {

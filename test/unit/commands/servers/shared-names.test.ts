@@ -32,6 +32,12 @@ describe('a shared DNS name', () => {
     assert.deepEqual(listed(withName().node), [`${a} static`, `${b} static`, `${c} api`]);
   });
 
+  it('keeps its servers if a lookup for another user of the name has no address for them', () => {
+    const { node } = withName();
+    node.run(lookup('10.0.0.1'));
+    assert.deepEqual(listed(node), [`${a} static`, `${b} static`, `${c} api`]);
+  });
+
   it('is refused beside a peer of 0.3.0', () => {
     const [node] = overwatchesWith(1);
     assert.equal(node.run(changing('add'), undefined, { peers: [{ name: 'ns2', version: '0.3.0' }] }).rejected, 'unsupported-by-peer');
