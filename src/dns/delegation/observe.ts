@@ -275,8 +275,15 @@ export async function observeNameserver(host: Host, address: string, zone: strin
     nameservers,
     keys: servedKeysIn(dnskey.answers, zone, host.time.wall()),
     nsTtlSeconds: nameserverTtlSeconds(ns, zone),
-    keyTtlSeconds: longestTtlSeconds(dnskey.answers.filter(({ type }) => type === 'DNSKEY')),
+    keyTtlSeconds: keyTtlSecondsOf(dnskey),
   };
+}
+
+/** Resolvers also cache that a zone has no keys (RFC 2308 section 5), and that denial is bogus once the parent has a DS record. */
+function keyTtlSecondsOf({ answers, authorities }: DnsResponse): number {
+  const keys = answers.filter(({ type }) => type === 'DNSKEY');
+  if (keys.length > 0) return longestTtlSeconds(keys);
+  return Math.max(0, ...authorities.map((record) => (record.type === 'SOA' ? Math.min(record.ttl ?? 0, record.data.minimum ?? 0) : 0)));
 }
 
 const isAt = (record: Answer, name: string): boolean => record.name.toLowerCase() === name;

@@ -85,8 +85,9 @@ export function providerResponse(zone: ProviderZone | undefined, { name, type }:
   if (zone === undefined) return undefined;
   if (type === 'NS') return { answers: nsRecordsOf(zone) };
   const [signer] = zone.signers;
-  if (type !== 'DNSKEY' || signer === undefined) return {};
   const ttl = zone.keyTtl;
+  if (type !== 'DNSKEY' || signer === undefined)
+    return { authorities: [{ type: 'SOA', name, ttl, data: { mname: name, rname: name, minimum: ttl } }] };
   const keys = publishedKeysOf(zone).map((data): Answer => ({ type: 'DNSKEY', name, ttl, data }));
   const fields = { ...unsignedRrsig('DNSKEY', name, ttl, now), keyTag: Number(tagOfKey(signer)) };
   const signature = sign('sha256', signedBytes(fields, keys), { key: signer.privateKey, dsaEncoding: 'ieee-p1363' });
