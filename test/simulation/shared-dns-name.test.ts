@@ -50,7 +50,9 @@ test('keeps its servers when the name leaves overwatch.server_networks', async (
   assert.deepEqual(await serversOf('ns2'), [`${b} ${first} api`, `${c} - api`]);
   await stop('ns2');
   await start('ns2');
-  await untilShown('ns2', 'status', `cannot resolve ${first}`);
+  // The first lookup after the start must already apply the networks.
+  await world.pass(2_000);
+  assert((await attempt('ns2', 'status')).stdout.includes(`cannot resolve ${first}`));
   assert.deepEqual(await serversOf('ns2'), [`${b} ${first} api`, `${c} - api`]);
   setName(first, [b]);
 });

@@ -7,6 +7,8 @@
  *     is a server by itself, or of a name in the file        no
  *     is of several shared names                             if it has the address, or is the first and none has it
  *     any other                                              yes
+ *
+ * A name without any address in these networks keeps its present servers.
  */
 import { isSame } from '../../base/plain-data.ts';
 import type { NewEvent } from '../../events/event.ts';

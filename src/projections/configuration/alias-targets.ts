@@ -37,7 +37,7 @@ export function evolveAliasTargets(targets: Mutable<AliasTargets>, { data, posit
     });
 }
 
-/** Otherwise all overwatches would answer SERVFAIL at the same moment, between the change of a target and its first lookup. */
+/** An alias keeps its addresses until the first lookup of its new target. Otherwise all overwatches would answer SERVFAIL at the same moment. */
 export function inheritAddresses(
   targets: Mutable<AliasTargets>,
   before: ActiveConfiguration,
