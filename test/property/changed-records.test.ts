@@ -1,7 +1,8 @@
-/** Whatever follows a change of static records by its difference equals what is computed from all records. */
+/** Whatever follows a change of static records or domains by its difference equals what is computed from all of them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { itemsOnlyIn } from '../../src/base/lists.ts';
 import { keysToCompare, patched } from '../../src/base/patched-map.ts';
 import { comparedZones, zoneChange } from '../../src/commands/configuration/compared-zones.ts';
 import { mailFindings } from '../../src/commands/configuration/mail-findings.ts';
@@ -82,9 +83,30 @@ const versions = fc
     return [first, ...later];
   });
 
+/** The same with domains that are added, changed and removed between the edits. */
+const versionsWithDomains = fc
+  .tuple(
+    versions,
+    fc.array(fc.tuple(name, fc.option(fc.record({ ttl: fc.constantFrom(5, 30, 60), alias: fc.boolean() }))), { minLength: 1 }),
+  )
+  .map(([all, edits]) => {
+    const changes = new Map();
+    return edits.map(([name, fields], index) => {
+      const settings = fields && {
+        ...file.domains[0],
+        name,
+        ttl: fields.ttl,
+        aliases: fields.alias ? [name.replace(/example/, 'alias.example').replace('*', 'w')] : [],
+      };
+      changes.set(name, { name, settings, position: 1, at: 0 });
+      const { configuration } = withRuntimeChanges(all[0], { ...noChanges, domains: [...changes.values()] });
+      return { configuration: { ...configuration, dns: all[Math.min(index >> 1, all.length - 1)].configuration.dns } };
+    });
+  });
+
 test('zones that are built from their previous version equal new ones', () => {
   fc.assert(
-    fc.property(versions, (all) => {
+    fc.property(fc.oneof(versions, versionsWithDomains), (all) => {
       let built: ReturnType<typeof zonesAfter> | undefined;
       for (const { configuration } of all) {
         built = zonesAfter(built, configuration, '127.0.0.1:53');
@@ -92,7 +114,7 @@ test('zones that are built from their previous version equal new ones', () => {
         assert.deepEqual(plain(built.set), plain(checkedZoneSet(configuration, '127.0.0.1:53')));
       }
     }),
-    tries(100),
+    tries(300),
   );
 });
 
@@ -158,4 +180,30 @@ test('a changed record leaves the other names of its zone uncompared', () => {
   const after = zonesAfter(before, withRuntimeChanges(first, { ...noChanges, records }).configuration, '127.0.0.1:53');
   const [was, now] = [before, after].map(({ set }) => [...set.zones.values()][0].nodes);
   assert.deepEqual([...keysToCompare(was, now)], ['\x06other7\x07example\x03com\0']);
+});
+
+test('a changed domain leaves the other names of its zone uncompared', () => {
+  const first = activeConfigurationOf({ configuration: file, digest: '', position: 1, at: 0 });
+  const [one, two] = ['one', 'two'].map((label) => ({ name: `${label}.example.com`, settings: { regions: ['eu'] }, position: 1, at: 0 }));
+  const [earlier, later] = [[one], [one, two]].map(
+    (domains) => withRuntimeChanges(first, { ...noChanges, domains } as never).configuration,
+  );
+  assert.deepEqual(itemsOnlyIn(later.domains, earlier.domains), [{ name: two.name, regions: ['eu'] }]);
+  const before = zonesAfter(undefined, earlier, '127.0.0.1:53');
+  const [was, now] = [before, zonesAfter(before, later, '127.0.0.1:53')].map(({ set }) => [...set.zones.values()][0].nodes);
+  assert.deepEqual([...keysToCompare(was, now)], [nameOf(two.name)]);
+});
+
+test('the items of only one list are those that a search finds', () => {
+  const items = Array.from({ length: 6 }, (_, index) => ({ index }));
+  const list = fc.oneof(fc.subarray(items), fc.shuffledSubarray(items));
+  fc.assert(
+    fc.property(list, list, (one, other) =>
+      assert.deepEqual(
+        itemsOnlyIn(one, other),
+        one.filter((item) => !other.includes(item)),
+      ),
+    ),
+    tries(300),
+  );
 });

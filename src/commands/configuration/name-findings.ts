@@ -1,9 +1,10 @@
 /** The names that a change removes, hides or delegates. */
 
+import { itemsOnlyIn } from '../../base/lists.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import { type AliasSource, aliasRecordsOf } from '../../projections/configuration/alias-records.ts';
-import { differInRecordsOnly, namesOf } from '../../projections/configuration/configuration.ts';
+import { namesOf } from '../../projections/configuration/configuration.ts';
 import { answeringWildcard, hiddenNames } from '../settings/hidden-names.ts';
 import { ancestorsOf } from '../settings/zones.ts';
 import {
@@ -26,7 +27,7 @@ const balancedNames = ({ active }: ComparedZones): readonly string[] => active.c
 
 /** Those of one side that the other may lack. */
 const balancedNamesOnlyIn = (one: ComparedZones, other: ComparedZones): readonly string[] =>
-  differInRecordsOnly(one.active, other.active) ? [] : balancedNames(one);
+  itemsOnlyIn(one.active.configuration.domains, other.active.configuration.domains).flatMap(namesOf);
 
 /** `isOfFile`: a file that lacks `records` looks the same, whereas a command names the records that it removes. */
 export function* emptiedZones({ before, after }: ZoneChange, isOfFile: boolean): Iterable<Finding> {

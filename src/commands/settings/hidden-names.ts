@@ -70,16 +70,20 @@ function challengesOf(configuration: Names): ReadonlySet<string> {
   return new Set(challenges.filter((name) => balanced.has(closest(name) ?? '')));
 }
 
-const isAtWildcard = ({ name }: StaticRecord): boolean => name.startsWith('*');
+const isWildcard = (name: string): boolean => name.startsWith('*');
+const isAtWildcard = ({ name }: StaticRecord): boolean => isWildcard(name);
 const knownWildcards = createMemo<readonly unknown[], boolean>();
 
-function hasAny<T>(list: readonly T[], isWildcard: (item: T) => boolean): boolean {
-  return knownWildcards.get(list) ?? knownWildcards.keep(list, list.some(isWildcard));
+function hasAny<T>(list: readonly T[], isWanted: (item: T) => boolean): boolean {
+  return knownWildcards.get(list) ?? knownWildcards.keep(list, list.some(isWanted));
 }
 
 /** Without any, it does not matter to a name which others exist, and that takes long to find. */
 export function hasWildcards({ domains, dns }: Names): boolean {
-  const ofDomains = hasAny(domains, (domain) => namesOf(domain).some((name) => name.startsWith('*')));
+  const ofDomains = hasAny(
+    domains,
+    ({ name, aliases, behind }) => behind === undefined && (isWildcard(name) || aliases?.some(isWildcard) === true),
+  );
   return ofDomains || hasAny(dns.zones, ({ records }) => records.some(isAtWildcard));
 }
 

@@ -4,10 +4,12 @@
  * a reload with lower TTLs would proceed too early.
  */
 
+import { itemsOnlyIn } from '../../base/lists.ts';
 import { memoize } from '../../base/memoize.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { type ActiveConfiguration, differInRecordsOnly, isInZone, namesOf, ttlSecondsOf } from '../configuration/configuration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { type ActiveConfiguration, isInZone, namesOf, ttlSecondsOf } from '../configuration/configuration.ts';
 
 /**
  * TTL of negative answers, unless the zone's SOA has a shorter one (RFC 9077). It is short because a missing name may
@@ -40,7 +42,8 @@ export function longestTtlSecondsOf(configuration: Configuration, zone?: string)
     if (zone === undefined || name === zone) for (const { ttl = 0 } of records) longest = Math.max(longest, ttl);
   }
   for (const domain of configuration.domains) {
-    if (namesOf(domain).some((name) => zone === undefined || isInZone(name, zone))) longest = Math.max(longest, domain.ttl ?? 0);
+    const { ttl = 0 } = domain;
+    if (ttl > longest && namesOf(domain).some((name) => zone === undefined || isInZone(name, zone))) longest = ttl;
   }
   return longest;
 }
@@ -52,9 +55,10 @@ function ttlOfAll(configuration: Configuration): number {
   return Math.max(dnskeyTtlSecondsOf(configuration), ofDefault ?? 0, ofApex);
 }
 
-/** Changes of records leave the domains and their TTLs alone. */
-function domainsToCompare(previous: ActiveConfiguration, next: ActiveConfiguration): Configuration['domains'] {
-  return differInRecordsOnly(previous, next) ? [] : previous.configuration.domains;
+/** A change at run time leaves the other domains and their TTLs alone. */
+function domainsToCompare(previous: ActiveConfiguration, next: ActiveConfiguration): readonly Domain[] {
+  const { domains } = previous.configuration;
+  return previous.file === next.file ? itemsOnlyIn(domains, next.configuration.domains) : domains;
 }
 
 /** Whether any record of `previous` no longer exists or has a lower TTL. */

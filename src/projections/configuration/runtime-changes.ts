@@ -15,7 +15,7 @@
 
 import { assertNever } from '../../base/assert-never.ts';
 import { getOrCreate } from '../../base/maps.ts';
-import { createMemo } from '../../base/memoize.ts';
+import { createMemo, memoize } from '../../base/memoize.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import type { DomainSettings, NamedServerSettings, RecordSettings, RegionSettings } from '../../events/configuration/runtime-changes.ts';
 import { type Affecting, affects, type Event, type EventOf, type NewEventOf } from '../../events/event.ts';
@@ -246,7 +246,7 @@ function tablesWith(file: LookupTables, all: RuntimeChanges): LookupTables {
   if (!hasChanges(changes)) return file;
   const { dns } = file.configuration;
   const { records = [], zones: added = [] } = changes;
-  const zones = merged(dns.zones, added, (name) => ({ name, nameservers: dns.zones[0]?.nameservers ?? [], records: [] }));
+  const zones = merged(dns.zones, added, ({ name }) => ({ name, nameservers: dns.zones[0]?.nameservers ?? [], records: [] }));
   const { changes: changesBefore, tables: before } = known ?? { changes: noChanges, tables: file };
   // The same objects tell that no domain changed, without a comparison of all.
   const names = haveSameEffect(changesBefore, all, sectionsOfNames) ? before : tablesOfNames(file, changes, zones);
@@ -268,12 +268,15 @@ function tablesOfNames(file: LookupTables, changes: RuntimeChanges, zones: Confi
   const configuration: Configuration = {
     ...file.configuration,
     dns: { ...file.configuration.dns, zones },
-    domains: merged(file.configuration.domains, changes.domains, (name, settings): Domain => ({ name, ...settings })),
+    domains: merged(file.configuration.domains, changes.domains, changedDomain),
     regions: changedRegions(file, changes, omitted),
   };
   const names = namesIn(configuration);
   return { ...file, ...names, named: withSharedNames(namedWithout(file.named, omitted), changes.servers ?? [], names.domains) };
 }
+
+/** A domain stays the same object while others change, so that its versions are compared by identity. */
+const changedDomain = memoize(({ name, settings }: Applying<DomainSettings>): Domain => ({ name, ...settings }));
 
 function withSharedNames(
   named: LookupTables['named'],
@@ -307,21 +310,28 @@ function haveSameEffect(
   );
 }
 
+type Applying<S> = RuntimeChange<S> & { readonly settings: S };
+
 /** The order of the file, then the others by name. */
 function merged<T extends { readonly name: string }, S>(
   ofFile: readonly T[],
   changes: readonly RuntimeChange<S>[],
-  withChanged: (name: string, settings: S) => T,
+  withChanged: (change: Applying<S>) => T,
 ): T[] {
   if (changes.length === 0) return [...ofFile];
   const added = new Map(changes.map((change) => [change.name, change]));
-  const kept = ofFile.flatMap((item) => {
+  const all: T[] = [];
+  const take = (change: RuntimeChange<S>): void => {
+    added.delete(change.name);
+    if (change.settings !== null) all.push(withChanged(change as Applying<S>));
+  };
+  for (const item of ofFile) {
     const change = added.get(item.name);
-    added.delete(item.name);
-    if (change === undefined) return [item];
-    return change.settings === null ? [] : [withChanged(item.name, change.settings)];
-  });
-  return [...kept, ...[...added.values()].flatMap(({ name, settings }) => (settings === null ? [] : [withChanged(name, settings)]))];
+    if (change === undefined) all.push(item);
+    else take(change);
+  }
+  for (const change of added.values()) take(change);
+  return all;
 }
 
 /** Region -> the services whose servers in it are not active. */
@@ -341,7 +351,7 @@ function omittedServers(file: LookupTables, { domains }: RuntimeChanges): Omitte
 function changedRegions(file: LookupTables, { regions }: RuntimeChanges, omitted: OmittedServers): Region[] {
   const ofFile = file.configuration.regions;
   if (regions.length + omitted.size === 0) return ofFile;
-  const changed = merged(ofFile, regions, (name, settings): Region => {
+  const changed = merged(ofFile, regions, ({ name, settings }): Region => {
     const before = file.regions.get(name);
     return before === undefined ? { name, ...settings, servers: [] } : withSettings(before, { name, ...settings }, omitted.get(name));
   });

@@ -140,7 +140,10 @@ export function afterServersChanged(assign: () => void, { state }: Pick<Engine, 
       assign();
     });
   }
+  let known = state.configuration;
   return ({ cause, services }) => {
+    const before = known;
+    known = state.configuration;
     if (withReplaced.size > 0 || state.replacedServers.size > 0) {
       for (const service of services) {
         if (replacedPrimariesOf(state, service).length > 0) withReplaced.add(service);
@@ -156,7 +159,10 @@ export function afterServersChanged(assign: () => void, { state }: Pick<Engine, 
         assign();
       });
     }
-    if (changesConfiguration(cause.event) || type.startsWith('server.') || type === 'check.forced') assignSoon();
+    // No check depends on the settings of a domain.
+    const comesOrGoes = (service: string) => state.registry.has(service) && before?.domains.has(service) !== known?.domains.has(service);
+    const changesChecks = changesConfiguration(cause.event) && (!type.startsWith('domain.') || services.some(comesOrGoes));
+    if (changesChecks || type.startsWith('server.') || type === 'check.forced') assignSoon();
   };
 }
 

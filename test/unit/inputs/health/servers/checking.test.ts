@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LogError } from '../../../../../src/engine/log/log.ts';
-import { createHealthReadiness } from '../../../../../src/inputs/health/servers/checking.ts';
+import { afterServersChanged, createHealthReadiness } from '../../../../../src/inputs/health/servers/checking.ts';
 import { validationTargets } from '../../../../../src/inputs/health/servers/scheduled-checks.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { evolve } from '../../../../../src/projections/evolve.ts';
 import {
   a,
   at,
@@ -69,4 +71,19 @@ describe('health readiness', () => {
       [true],
     );
   });
+});
+
+it('assigns the checks again when a domain with servers goes or returns, but not when its settings change', async () => {
+  const state = stateOf(at(0, ...configured(oneDomain([a]))));
+  const [{ name, ...settings }] = state.configuration.configuration.domains;
+  let assignments = 0;
+  const listener = afterServersChanged(() => (assignments += 1), { state }, virtualClock(0));
+  const counts = [];
+  for (const changed of [{ ...settings, ttl: 7 }, null, settings]) {
+    const event = { type: 'domain.changed', data: { name, settings: changed }, position: state.position + 1, at: state.at } as never;
+    listener({ cause: { event }, at: state.at, services: evolve(state, event) }, state);
+    await Promise.resolve();
+    counts.push(assignments);
+  }
+  assert.deepEqual(counts, [0, 1, 2]);
 });
