@@ -19,12 +19,13 @@ import { affects, type NewEvent } from '../events/event.ts';
 import { backendKey } from '../projections/agents/claims.ts';
 import { candidatesWithin, isFailing } from '../projections/answers/answers.ts';
 import type { Candidate } from '../projections/answers/candidate-tiers.ts';
+import { hasPlainlyHealthy } from '../projections/answers/plainly-healthy.ts';
 import { type ClientView, clientViewsOf, everyone } from '../projections/clients/client-views.ts';
 import { createShift, type QueryMix, type Shift } from '../projections/clients/query-mix.ts';
 import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
 import { hasRecordSet } from '../projections/configuration/record-sets.ts';
 import { type AnswerChange, answerChange, stateAfter } from '../projections/preview.ts';
-import type { State } from '../projections/state.ts';
+import { type State, stateWith } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from './command.ts';
 import { mayHaveNewChecks, type NewCheck, newCheckFinder } from './trial/new-checks.ts';
@@ -65,18 +66,19 @@ export function* guard(
   if ((minimum === 0 && shift === undefined && !isTried) || areAboutClients(events)) return undefined;
   const { services, after } = stateAfter(state, events);
   // A replaced server leaves at the first result of its successor, also if that is a failure.
-  const lasting: State = { ...after, replacedServers: new Map() };
+  const lasting = stateWith(after, { replacedServers: new Map() });
   const newChecksOf = isTried ? newCheckFinder(state, after) : undefined;
   const names: PlannedName[] = [];
   const report = events.every((event) => completed(event) === event) ? onChange : undefined;
   for (const service of services) {
     yield;
-    const change = (shift ?? report) && answerChange(state, after, service);
+    const change = shift?.concerns(service) || report !== undefined ? answerChange(state, after, service) : undefined;
     if (change !== undefined) {
       shift?.add(change);
       report?.(change);
     }
     if (!after.configuration?.domains.has(service)) continue;
+    if (!isTried && restrictedViews(state, service).length === 0 && hasPlainlyHealthy(lasting, service, minimum)) continue;
     const known = after.replacedServers.has(service) ? undefined : change?.after?.candidates;
     const candidates = known ?? candidatesWithin(lasting, service, undefined);
     const checks = newChecksOf?.(candidates) ?? [];
@@ -116,7 +118,7 @@ export function* guard(
 export function* unguardedPlan(events: readonly NewEvent[], state: State): Steps<TrialPlan | undefined> {
   if (!state.configuration?.configuration.guards.prove_checks || !mayHaveNewChecks(events)) return undefined;
   const { services, after } = stateAfter(state, events);
-  const lasting: State = { ...after, replacedServers: new Map() };
+  const lasting = stateWith(after, { replacedServers: new Map() });
   const newChecksOf = newCheckFinder(state, after);
   const names: PlannedName[] = [];
   for (const service of services) {

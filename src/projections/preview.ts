@@ -18,7 +18,7 @@ import { copyOfIntent } from './intent/intent.ts';
 import { endReplacements } from './servers/evolve-replacements.ts';
 import { copyOfServers, serversOf } from './servers/registry.ts';
 import { positionedServices } from './servers/server-order.ts';
-import type { MutableState, State } from './state.ts';
+import { type MutableState, type State, stateWith } from './state.ts';
 import { servicesOfAddressDrain } from './traffic-moves/address-drains.ts';
 import { servicesOfDrain } from './traffic-moves/traffic-moves.ts';
 
@@ -53,7 +53,7 @@ export function stateAfter(
   const services = affectedServices(state, events);
   if (services.length === 0) return { services, after: state };
   const changesIntent = events.some(({ type }) => type === 'configuration.applied' || type.startsWith('intent.'));
-  const source = changesIntent ? { ...state, intent: copyOfIntent(state.intent) } : state;
+  const source = changesIntent ? stateWith(state, { intent: copyOfIntent(state.intent) }) : state;
   const copied = withServingWildcards(state, services);
   const copy = copyOfServices(source, copied, affectedAgents(state, copied, events), events.every(isAboutRegion));
   for (const { request: _idempotencyKey, ...event } of events) {
@@ -75,7 +75,7 @@ export function affectedServices(state: State, events: readonly NewEvent[]): rea
 /** A state with these services alone, whose answers and statuses stay as they are when `state` changes. */
 export function detachedServices(state: State, services: readonly string[]): State {
   const copied = withServingWildcards(state, services);
-  return copyOfServices({ ...state, intent: copyOfIntent(state.intent) }, copied, affectedAgents(state, copied, []), false);
+  return copyOfServices(stateWith(state, { intent: copyOfIntent(state.intent) }), copied, affectedAgents(state, copied, []), false);
 }
 
 /** A name of a cluster may have the answer of its wildcard. */
@@ -146,7 +146,7 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
   const ofAgents = <V, C>(from: ReadonlyMap<string, V>, copy: (value: V) => C) => some(from, agents, copy);
   // Callers apply no event that changes what is shared.
   const shared = state as MutableState;
-  return {
+  const copy: MutableState = {
     position: state.position,
     at: state.at,
     livedAt: state.livedAt,
@@ -204,6 +204,7 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     removedRecords: new Map(),
     deadlines: noDeadlines(),
   };
+  return stateWith(copy, {});
 }
 
 function copyOfHealth(backends: ReadonlyMap<string, BackendHealth>): Map<string, MutableBackendHealth> {

@@ -281,3 +281,11 @@ export function initialState(): MutableState {
     deadlines: noDeadlines(),
   };
 }
+
+/**
+ * A state that shares all other fields. Unlike a spread, it has the hidden class of every other state: with a new one, V8 would discard
+ * the optimized code of all projections at the first preview, which is when a drain needs it.
+ */
+export function stateWith<S extends State>(state: S, fields: Partial<S>): S {
+  return Object.assign(initialState(), state, fields);
+}

@@ -8,8 +8,9 @@ import fc from 'fast-check';
 import { tiers } from '../../src/base/values/vocabulary.ts';
 import type { DataOf, Event } from '../../src/events/event.ts';
 import { families, otherFamily } from '../../src/projections/answers/address-family.ts';
-import { answerOf, hasHealthyServer, type ServiceAnswer } from '../../src/projections/answers/answers.ts';
+import { answerOf, hasHealthyServer, isFailing, type ServiceAnswer } from '../../src/projections/answers/answers.ts';
 import { answerForRegion, variantsOf, viewFor } from '../../src/projections/answers/client-answers.ts';
+import { hasPlainlyHealthy } from '../../src/projections/answers/plainly-healthy.ts';
 import { clientViewFor } from '../../src/projections/clients/client-views.ts';
 import { advanceOnce, evolve } from '../../src/projections/evolve.ts';
 import { emptyTimeline, recordChange, shown, summarize } from '../../src/projections/explain/timeline.ts';
@@ -51,6 +52,19 @@ function allowedFor({ configuration }: State, service: string, client: string | 
 }
 
 describe('answer', () => {
+  it('has at least the healthy addresses that a guard counts without it', () => {
+    let found = 0;
+    always((state) => {
+      for (const { service, candidates } of answersOf(state)) {
+        const stays = ({ tier, effectiveStatus }) => tier === 'healthy' && !effectiveStatus.leaving;
+        const healthy = candidates.filter((each) => each.servers.every(stays) && !isFailing(each)).length;
+        assert.equal(hasPlainlyHealthy(state, service, healthy + 1), false, service);
+        if (hasPlainlyHealthy(state, service, 1)) found += 1;
+      }
+    });
+    assert.ok(found > 0);
+  });
+
   it('contains only the first tier that is not empty (I5)', () =>
     always((state) => {
       for (const { service, families: answers, candidates } of answersOf(state)) {

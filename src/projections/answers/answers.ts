@@ -83,7 +83,8 @@ function ownAnswerOf(state: State, service: string): ServiceAnswer | undefined {
   const grouped = viewsFor(context, groups);
   const plans = plansOf(grouped, movesOf(state, service));
   const views = grouped.map((view, at) => ({
-    ...view,
+    clients: view.clients,
+    allowed: view.allowed,
     answers: familyAnswers(
       context,
       groups,
@@ -153,9 +154,10 @@ export function groupedViewsOf(state: State, service: string): readonly GroupedV
 }
 
 function viewsFor(context: ServiceContext, unrestricted: readonly FamilyGroup<Candidate>[]): readonly GroupedView<Candidate>[] {
-  return clientViewsOf(context.active, context.domain).map((view) => ({
-    ...view,
-    groups: view.allowed === undefined ? unrestricted : answeringGroups(context, view.allowed),
+  return clientViewsOf(context.active, context.domain).map(({ clients, allowed }) => ({
+    clients,
+    allowed,
+    groups: allowed === undefined ? unrestricted : answeringGroups(context, allowed),
   }));
 }
 

@@ -44,6 +44,8 @@ export function createShift({ names, seconds, queries }: QueryMix, aliases: (ser
   let most = 0;
   let least = 0;
   return {
+    /** Whether a change of the service can move any of the queries. */
+    concerns: (service: string): boolean => names.has(service) || aliases(service).some((alias) => names.has(alias)),
     add({ service, before, after }: AnswerChange): void {
       for (const name of [service, ...aliases(service)]) {
         for (const answered of names.get(name) ?? []) {

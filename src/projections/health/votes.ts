@@ -66,6 +66,7 @@ export function evolveVotes(
 
 /** Positions of results, and of the failed checks that votes among them are about. */
 export function withVotedChecks(positions: readonly number[], votedChecks: readonly VotedCheck[] = []): readonly number[] {
+  if (votedChecks.length === 0) return [...positions];
   return positions.flatMap((position) => [...votedChecks.filter(({ vote }) => vote === position).map(({ check }) => check), position]);
 }
 

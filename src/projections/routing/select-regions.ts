@@ -26,11 +26,11 @@ const noReceivers: ViewPlan['receivers'] = new Map();
 
 /** The first stage of the plan. */
 export function planOfAlgorithm(view: RoutedView): ViewPlan {
-  const { service } = view;
+  const { service, clients, shift } = view;
   const available = availableRegions(service);
-  if (available.size === 0) return { ...view, decision: () => [], receivers: noReceivers };
-  if (overflows(service, available)) return { ...view, ...beforeOverflow(service, available) };
-  return { ...view, decision: algorithms[service.domain.routing_algorithm](service, available), receivers: noReceivers };
+  if (available.size === 0) return { service, clients, shift, decision: () => [], receivers: noReceivers };
+  if (overflows(service, available)) return { service, clients, shift, ...beforeOverflow(service, available) };
+  return { service, clients, shift, decision: algorithms[service.domain.routing_algorithm](service, available), receivers: noReceivers };
 }
 
 const forAll = (pools: readonly Pool[]) => () => pools;

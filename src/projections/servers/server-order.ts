@@ -38,13 +38,16 @@ function numberIn(intent: Intent, server: Backend, field: 'order' | 'position'):
  * others. Equal positions come from different files.
  */
 export function inAnswerOrder(intent: Intent, active: ActiveConfiguration, domain: Domain, servers: readonly Server[]): Server[] {
+  const regionOf = ({ region }: Server): number => domain.regions.indexOf(region);
+  const hasOneInEach = servers.every((server, at) => at === 0 || regionOf(servers[at - 1] as Server) < regionOf(server));
+  if (hasOneInEach) return [...servers];
   const fileOrderOf = fileOrderIn(active, domain.name);
   const placed = inSharedOrder(intent, servers).map((server) => {
     // A server of the file that moved to another region follows those that are listed there. Peers registered it at different times.
     const isMoved = server.source === 'static' && intent.has('server') && fileOrderOf(server) === undefined;
     const applied = appliedPosition(intent, server) ?? (isMoved ? Number.MAX_SAFE_INTEGER - 1 : undefined);
     const position = applied ?? (fileOrderOf(server) ?? Number.MAX_SAFE_INTEGER) + 0.5;
-    return { server, region: domain.regions.indexOf(server.region), position, name: applied === undefined ? '' : serverName(server) };
+    return { server, region: regionOf(server), position, name: applied === undefined ? '' : serverName(server) };
   });
   return sorted(placed, (a, b) => a.region - b.region || a.position - b.position || Number(a.name > b.name) - Number(a.name < b.name)).map(
     ({ server }) => server,

@@ -1,0 +1,34 @@
+/**
+ * Counts healthy addresses without computing an answer. The guard of a drain asks that for thousands of names before the first one may
+ * change. The count is a lower bound of the healthy candidates of `candidate-tiers.ts`, and a property test compares them.
+ */
+import { effectiveStatusOf } from '../servers/effective-status.ts';
+import type { Server } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+import { drainOn, serversInUse } from '../traffic-moves/traffic-moves.ts';
+
+/** Above so many servers, the search for other ports of an address would cost more than the candidates. */
+const serversMax = 16;
+
+/** Whether the service has at least so many healthy addresses that stay. False may also mean that only the candidates can tell. */
+export function hasPlainlyHealthy(state: State, service: string, needed: number): boolean {
+  const servers = serversInUse(state, service);
+  if (servers.length > serversMax || state.replacedServers.has(service) || state.holds.has(service)) return false;
+  let count = 0;
+  for (const server of servers) {
+    if (count < needed && isPlain(state, server, servers) && isHealthy(state, server)) count += 1;
+  }
+  return count >= needed;
+}
+
+/** Whether only its status decides the tier of its address. */
+function isPlain(state: State, server: Server, servers: readonly Server[]): boolean {
+  if (server.source === 'agent' || server.agent !== undefined || server.weight === 0) return false;
+  if (drainOn(state, server.region, server.service)?.to === 0) return false;
+  return servers.every((other) => other === server || other.address !== server.address);
+}
+
+function isHealthy(state: State, server: Server): boolean {
+  const { status, failing } = effectiveStatusOf(state, server);
+  return status === 'healthy' && !failing;
+}
