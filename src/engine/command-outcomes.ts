@@ -14,6 +14,8 @@ export const tooMany = (max: number): Rejection => ({
   remedy: 'repeat it later with the same idempotency key',
 });
 
+export const postponed: Rejection = { rejected: 'too-many-commands', error: 'a more urgent command is queued', remedy: 'repeat it later' };
+
 function eventsDeleted(position: number): Rejection {
   return {
     rejected: 'already-executed',

@@ -17,6 +17,7 @@ export interface QueuedCommand {
 
 export interface CommandQueue {
   length(): number;
+  some(matches: (command: QueuedCommand) => boolean): boolean;
   add(command: QueuedCommand): void;
   /** A command stays in the queue while it is executed, so that a failed write rejects it with the others. */
   next(): QueuedCommand | undefined;
@@ -31,6 +32,7 @@ export function createCommandQueue(): CommandQueue {
   let commands: QueuedCommand[] = [];
   return {
     length: () => commands.length,
+    some: (matches) => commands.some(matches),
     add: (command) => void commands.push(command),
     next: () => commands[0],
     take: () => commands.shift(),

@@ -9,14 +9,15 @@
  *     a sync is due, or awaited     syncs the log
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isRejection } from '../commands/command.ts';
-import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
+import { runSteps, type Steps } from '../base/steps.ts';
+import { isRejection, type Rejection } from '../commands/command.ts';
+import { decideInSteps, isObservation } from '../commands/decide.ts';
 import { TooLargeError } from '../events/encoded-value.ts';
 import type { Event, NewEvent } from '../events/event.ts';
 import type { Time } from '../platform/host/time.ts';
-import { runInSlices } from '../platform/run-in-slices.ts';
+import { runUrgently } from '../platform/run-in-slices.ts';
 import type { State } from '../projections/state.ts';
-import { repeatOf, tooLarge, unavailableRejection } from './command-outcomes.ts';
+import { postponed, repeatOf, tooLarge, unavailableRejection } from './command-outcomes.ts';
 import type { CommandQueue, QueuedCommand } from './command-queue.ts';
 import type { DiskFailure } from './disk-failure.ts';
 import type { GroupCommit } from './group-commit.ts';
@@ -134,11 +135,12 @@ async function execute(
   time: Time,
   { envelope, settle }: QueuedCommand,
   { log, recentQueries }: World,
-  { state, commit }: TurnsOptions,
+  { state, commit, commands }: TurnsOptions,
 ): Promise<void> {
+  const steps = decideInSteps(envelope, state, recentQueries);
   const decision = isLarge(envelope.command, state)
-    ? await runInSlices(time, decideInSteps(envelope, state, recentQueries), 1)
-    : decide(envelope, state, recentQueries);
+    ? await runUrgently(time, envelope.command.kind === 'attestAnswers' ? untilOtherCommand(steps, commands) : steps)
+    : runSteps(steps);
   if (isRejection(decision) || 'plan' in decision) return settle(decision);
   if ('executed' in decision) return settle(await repeatOf(log, decision.executed));
   if (decision.facts.length === 0) return settle({ events: [], repeated: false });
@@ -150,6 +152,16 @@ async function execute(
   const outcome = { events, repeated: false };
   if (sync) settle(outcome);
   else commit.settleAfterSync(outcome, settle);
+}
+
+/** An attestation computes every answer, which takes seconds, and a drain must not wait for that. The attester repeats it. */
+function* untilOtherCommand<T>(steps: Steps<T>, commands: CommandQueue): Steps<T | Rejection> {
+  const isWaiting = ({ envelope: { command } }: QueuedCommand): boolean => command.kind !== 'attestAnswers' && !isObservation(command);
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done) return step.value;
+    if (commands.some(isWaiting)) return postponed;
+    yield;
+  }
 }
 
 /** The events of a command are one batch. Only the parts of a checkpoint have one each, and no other event comes between them. */

@@ -4,9 +4,11 @@ import { describe, it, mock } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isRejection } from '../../src/commands/command.ts';
 import { createTableWriter } from '../../src/dns/compiled/table-writer.ts';
+import { signMany } from '../../src/dns/dnssec/sign-many.ts';
 import type { ZoneSigning } from '../../src/dns/dnssec/zone-signing.ts';
 import { createPresigner, type Presigner } from '../../src/dns/publication/presigner.ts';
 import { answerPublisher } from '../../src/dns/publication/published-answers.ts';
+import { createStandbySignatures } from '../../src/dns/publication/standby-signatures.ts';
 import { createEngine, type Listener } from '../../src/engine/engine.ts';
 import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
@@ -30,7 +32,7 @@ function configurationWith(names: number, ttl: number, hasStandby: boolean) {
   });
 }
 
-async function serving(names: number, zones = signedZones([]), presigner?: Presigner, hasStandby = false) {
+async function serving(names: number, zones = signedZones([]), presigner?: Presigner, hasStandby = false, queries = new Map()) {
   const world = { clock: virtualClock(1_000), random: () => 0, log: openMemoryLog({ node: 'test' }) };
   const listeners: Listener[] = [];
   const engine = createEngine(machine.time, world, listeners, (error) => assert.fail(String(error)));
@@ -43,7 +45,7 @@ async function serving(names: number, zones = signedZones([]), presigner?: Presi
   const publisher = answerPublisher(machine, engine.state, undefined, presigner);
   listeners.push(publisher.listener);
   const writer = createTableWriter(publisher.firstTable(zones), { workers: 1 });
-  publisher.begin(writer);
+  publisher.begin(writer, () => queries);
   /** The number of names that have an answer with this TTL. */
   const answered = (ttl: number) =>
     Array.from({ length: names }, (_, index) => writer.answerOf(nameAt(index))).filter((answer) => answer?.ttlSeconds === ttl).length;
@@ -83,25 +85,59 @@ describe('answers that a deadline changes', () => {
   }
 });
 
+const drain = { kind: 'drainRegion', region: 'eu', services: null, overMs: 0, reason: 'test', expiresInMs: null, force: false } as const;
+
+it('publishes the busiest names of a drain first', async () => {
+  const queries = new Map([
+    [nameAt(7), 3],
+    [nameAt(299), 40],
+    [nameAt(150), 2 ** 33],
+  ]);
+  const { engine, writer, publisher } = await serving(300, undefined, undefined, true, queries);
+  const published: string[] = [];
+  const { publish } = writer;
+  mock.method(writer, 'publish', (answers, ...rest) => {
+    const all = [...answers];
+    published.push(...all.map(({ service }) => service));
+    publish(all, ...(rest as [number]));
+  });
+  assert(!isRejection(await engine.execute(order(drain))));
+  await until(publisher.isCurrent);
+  assert.deepEqual([published.slice(0, 4), published.length], [[150, 299, 7, 0].map(nameAt), 300]);
+});
+
 describe('many answers that need new signatures', () => {
   const names = 300;
-  const drain = { kind: 'drainRegion', region: 'eu', services: null, overMs: 0, reason: 'test', expiresInMs: null, force: false } as const;
 
   /** Failover names, whose standby is not signed yet. */
-  async function draining(presignerOf: (real: Presigner) => Presigner) {
+  async function draining(presignerOf: (real: Presigner) => Presigner, signsStandby = false) {
     const zones = signedZones(['example.com']);
     const presigner = presignerOf(createPresigner(machine, zones.signatures, (error) => assert.fail(String(error))));
     const { engine, writer, publisher } = await serving(names, zones, presigner, true);
+    if (signsStandby) {
+      const clock = virtualClock(0);
+      const sign = mock.fn((records) => signMany(machine, zones.signatures, records));
+      createStandbySignatures({ state: engine.state, clock, table: writer, sign }).request(engine.state.registry.keys());
+      await clock.moveTo(5_000);
+      assert.equal(await sign.mock.calls[0]?.result, names);
+    }
     const signing = mock.method((zones.signings.get('example.com') as ZoneSigning).dataKey, 'sign');
     assert(!isRejection(await engine.execute(order(drain))));
     const addressOf = (index: number) => writer.answerOf(nameAt(index))?.families.A?.answerSet.variants[0]?.addresses[0];
     return { engine, publisher, addressOf, signedInline: () => signing.mock.callCount() };
   }
 
-  it('are signed in a thread', async () => {
+  it('need none if the standby was signed before', async () => {
+    const sign = mock.fn(async () => {});
+    const { publisher, addressOf, signedInline } = await draining((real) => ({ ...real, sign }), true);
+    await until(publisher.isCurrent);
+    assert.deepEqual([addressOf(0), addressOf(names - 1), signedInline(), sign.mock.callCount()], [standby, standby, 0, 0]);
+  });
+
+  it('are signed in a thread, except for the first 32 and one in 16', async () => {
     const { publisher, addressOf, signedInline } = await draining((real) => real);
     await until(publisher.isCurrent);
-    assert.deepEqual([addressOf(0), addressOf(names - 1), signedInline()], [standby, standby, 0]);
+    assert.deepEqual([addressOf(0), addressOf(names - 1), signedInline()], [standby, standby, 32 + Math.floor(names / 16)]);
   });
 
   it('do not replace an answer that changed while they were signed', async () => {
@@ -110,14 +146,15 @@ describe('many answers that need new signatures', () => {
       ...real,
       sign: () => new Promise((resolve) => held.push(resolve)),
     }));
-    await until(() => held.length > 0, { pause: 0 });
-    assert(!isRejection(await engine.execute(order({ ...drain, kind: 'undrainRegion', services: [nameAt(0)] }))));
+    await until(() => held.length > 0 && addressOf(47) === standby, { pause: 0 });
+    assert.equal(addressOf(40), primary);
+    assert(!isRejection(await engine.execute(order({ ...drain, kind: 'undrainRegion', services: [nameAt(40)] }))));
     assert.equal(publisher.isCurrent(), false);
     await until(() => {
       held.shift()?.();
       return publisher.isCurrent();
     });
-    assert.deepEqual([addressOf(0), addressOf(1), signedInline()], [primary, standby, names - 1]);
+    assert.deepEqual([addressOf(40), addressOf(41), signedInline()], [primary, standby, names - 1]);
   });
 });
 

@@ -4,8 +4,10 @@
  */
 
 import type { KeyObject } from 'node:crypto';
+import type { Steps } from '../../base/steps.ts';
 import { usableProcessors } from '../../platform/control-groups.ts';
 import type { Host } from '../../platform/host/host.ts';
+import { runInSlices } from '../../platform/run-in-slices.ts';
 import { WatchedThread } from '../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 import type { RRset } from '../protocol/reply.ts';
@@ -36,27 +38,29 @@ export interface SignedChunk {
   readonly signatures: Uint8Array;
 }
 
+export type RecordsToSign = Iterable<readonly [zone: Zone, rrset: RRset]>;
+
 export interface SignManyOptions {
   /** Default: one for each usable core, at most eight. */
   readonly threads?: number;
+  readonly onMissing?: OnMissing;
 }
 
+/** Receives each record set that lacks a signature. */
+type OnMissing = (rrset: RRset) => void;
+
 /** Resolves to the number of new signatures. Rejects with a sentence if a thread crashes; earlier signatures remain stored. */
-export async function signMany(
-  host: Host,
-  store: SignatureStore,
-  work: Iterable<readonly [zone: Zone, rrset: RRset]>,
-  options: SignManyOptions = {},
-): Promise<number> {
-  const chunks = chunksOf(tasksOf(store, work));
-  const first = [chunks.next(), chunks.next()].flatMap((chunk) => (chunk.done === true ? [] : [chunk.value]));
+export async function signMany(host: Host, store: SignatureStore, work: RecordsToSign, options: SignManyOptions = {}): Promise<number> {
+  const records = work[Symbol.iterator]();
+  const nextChunk = (): Promise<readonly SigningTask[]> => runInSlices(host.time, chunkOf(store, records, options.onMissing));
+  const first = [await nextChunk(), await nextChunk()];
   const firstTasks = first.flat();
   if (firstTasks.length < tasksWithoutThread) {
     signNow(firstTasks);
     return firstTasks.length;
   }
   let hasFailed = false;
-  const next = () => (hasFailed ? undefined : (first.shift() ?? chunks.next().value));
+  const next = async (): Promise<readonly SigningTask[]> => (hasFailed ? [] : (first.shift() ?? nextChunk()));
   const threads = Array.from({ length: Math.max(1, options.threads ?? Math.min(defaultThreadsMax, usableProcessors())) }, async () => {
     try {
       return await signInThread(host, next);
@@ -72,28 +76,27 @@ export async function signMany(
   return results.reduce((sum, result) => sum + (result.status === 'fulfilled' ? result.value : 0), 0);
 }
 
-function* tasksOf(store: SignatureStore, work: Iterable<readonly [Zone, RRset]>): Generator<SigningTask> {
-  for (const [zone, rrset] of work) yield* store.tasksFor(zone, rrset);
-}
-
-function* chunksOf(tasks: Iterable<SigningTask>): Generator<readonly SigningTask[], undefined> {
-  let chunk: SigningTask[] = [];
-  for (const task of tasks) {
-    chunk.push(task);
-    if (chunk.length < tasksPerChunk) continue;
-    yield chunk;
-    chunk = [];
+/** The next missing signatures; none at the end. It takes steps, because a renewal finds few among all records. */
+function* chunkOf(store: SignatureStore, records: Iterator<readonly [Zone, RRset]>, onMissing?: OnMissing): Steps<readonly SigningTask[]> {
+  const chunk: SigningTask[] = [];
+  while (chunk.length < tasksPerChunk) {
+    const next = records.next();
+    if (next.done === true) break;
+    const [zone, rrset] = next.value;
+    const tasks = store.tasksFor(zone, rrset);
+    if (tasks.length > 0) onMissing?.(rrset);
+    chunk.push(...tasks);
+    yield;
   }
-  if (chunk.length > 0) yield chunk;
-  return undefined;
+  return chunk;
 }
 
 /** Runs one thread until no chunks are left. The next chunk is sent while the thread signs the previous one. */
-async function signInThread(host: Host, next: () => readonly SigningTask[] | undefined): Promise<number> {
+async function signInThread(host: Host, next: () => Promise<readonly SigningTask[]>): Promise<number> {
   const thread = openSigningThread(host);
   let count = 0;
   const signAll = async () => {
-    for (let chunk = next(); chunk !== undefined; chunk = next()) {
+    for (let chunk = await next(); chunk.length > 0; chunk = await next()) {
       await thread.sign(chunk);
       count += chunk.length;
     }

@@ -59,6 +59,8 @@ export interface SignatureStore extends Signatures {
   tasksFor(zone: Zone, rrset: RRset): readonly SigningTask[];
   /** The owners of the RRsets that `signaturesOver` has signed since the last call. Stored copies of their previous signatures may be due. */
   takeSignedOwners(): ReadonlySet<Name>;
+  /** How many signatures `signaturesOver` has made. */
+  readonly signedOnDemand: number;
   /** Deletes the signatures of all other zones. */
   retainZones(zones: Iterable<Zone>): void;
   /** Number of stored signatures, and their memory. */
@@ -74,6 +76,7 @@ interface ZoneCaches {
 export function createSignatureStore({ signingOf, now, otherNow, random }: SignatureOptions): SignatureStore {
   const zones = new Map<Name, ZoneCaches>();
   let signedOwners = new Set<Name>();
+  let signedOnDemand = 0;
   const present = (): Present => presentOf(now(), otherNow?.());
   const isGood = (validity: Validity) => isGoodAt(validity, present());
 
@@ -108,8 +111,12 @@ export function createSignatureStore({ signingOf, now, otherNow, random }: Signa
       lookUp(zone, rrset, (found) => {
         if ('cached' in found) return found.cached;
         signedOwners.add(rrset.wildcard ?? rrset.owner);
+        signedOnDemand += 1;
         return signNow(found);
       }),
+    get signedOnDemand() {
+      return signedOnDemand;
+    },
     takeSignedOwners() {
       const owners = signedOwners;
       signedOwners = new Set();

@@ -45,6 +45,8 @@ export interface DecisionTally {
   gather(onReplaced: (decision: Decision, count: number, period: number) => void): void;
   /** Reports the sums over all periods. Unlike `gather`, this allocates for each decision. */
   read(report: (decision: Decision, count: number) => void): void;
+  /** The same by the name in the query, without looking up a decision. Replaced answers may be missing. */
+  readNames(report: (name: string, count: number) => void): void;
   /** Clears a period and makes it the current one. Call `gather` first. */
   begin(period: number): void;
 }

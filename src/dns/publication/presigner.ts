@@ -1,6 +1,6 @@
 /**
  * Signs the new addresses of many changed answers in a thread, before they are published: a signature takes as long as the rest of a name.
- * It is an optimization only. What it omits, or fails to sign, is signed when the name is compiled.
+ * While few are missing, the thread is not worth its start, nor the search for them. It is an optimization only. What it omits, or fails to sign, is signed when the name is compiled.
  */
 
 import type { Host } from '../../platform/host/host.ts';
@@ -24,12 +24,19 @@ export interface Presigner {
 /** The order of records does not affect their signature. */
 const keyOf = (addresses: readonly string[]) => (addresses.length === 1 ? (addresses[0] as string) : addresses.toSorted().join());
 
+/** So many signatures are made on demand: some at once, and then one for this many answers. */
+const onDemand = { first: 32, everyAnswers: 16 } as const;
+
 export function createPresigner(host: Host, store: SignatureStore, onError: (error: unknown) => void): Presigner {
   const tasks: SigningTask[] = [];
   let thread: SigningThread | undefined;
   let hasFailed = false;
+  /** The count of the store up to which signatures are made on demand; undefined: at rest. */
+  let onDemandUntil: number | undefined;
   return {
     add(answer, served) {
+      onDemandUntil = (onDemandUntil ?? store.signedOnDemand + onDemand.first) + 1 / onDemand.everyAnswers;
+      if (store.signedOnDemand + 1 <= onDemandUntil) return false;
       const before = served.answerOf(answer.service);
       const location = loadBalancedName(served.zones, answer.service);
       if (hasFailed || before === undefined || location === undefined || served.dnssec?.signingOf(location.zone) === undefined)
@@ -64,6 +71,7 @@ export function createPresigner(host: Host, store: SignatureStore, onError: (err
       void thread?.close();
       thread = undefined;
       hasFailed = false;
+      onDemandUntil = undefined;
       tasks.length = 0;
     },
   };

@@ -26,7 +26,7 @@ import type { ZoneSet } from '../zones/zone.ts';
 import { type AnsweredNames, createAnsweredNames } from './answered-names.ts';
 import { createClientPublisher } from './client-publisher.ts';
 import type { Presigner } from './presigner.ts';
-import { createSlicedPublisher } from './sliced-publisher.ts';
+import { createSlicedPublisher, type SlicedPublisherOptions } from './sliced-publisher.ts';
 import { createZonePublisher, withCopiedAnswers } from './zone-publisher.ts';
 
 type Withheld = ZoneSet['withheld'];
@@ -65,7 +65,7 @@ export interface AnswerPublisher {
   /** What that table must equal now. It is built from the state and the challenges, and uses nothing that was published. */
   tableFromNothing(signed: ZoneSigningSource): AnswerTable;
   /** Publishes all changes so far, and each later one immediately. `table`: the writer of the first table. */
-  begin(table: TableWriter): void;
+  begin(table: TableWriter, queriesByName?: SlicedPublisherOptions['queriesByName']): void;
   /** The country database changed. */
   updateClients(): void;
   /** The addresses of the machine changed, which zones without configured nameservers name; or what is withheld. */
@@ -81,7 +81,7 @@ export interface AnswerPublisher {
 }
 
 /** If one event or deadline changes more answers than this, they are published in slices. */
-const atOnceMax = 256;
+export const atOnceMax = 256;
 /** The same for the serials of zones. */
 const zonesAtOnceMax = 32;
 
@@ -113,6 +113,7 @@ export function answerPublisher(
   incomplete?: IncompleteServices,
 ): AnswerPublisher {
   let table: TableWriter | undefined;
+  let recentQueries: SlicedPublisherOptions['queriesByName'] | undefined;
   let isDue = false;
   let { reorderings } = state.removedNetworks;
   const changed: Unpublished = {
@@ -127,7 +128,8 @@ export function answerPublisher(
   const names = createAnsweredNames(host.network, state, incomplete);
   const zones = createZonePublisher(state);
   const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(names.answersFor(services));
-  const slices = createSlicedPublisher(host.time, state, { currentTable: () => table, currentAnswers, presigner });
+  const queriesByName = (): ReadonlyMap<string, number> => recentQueries?.() ?? new Map();
+  const slices = createSlicedPublisher(host.time, state, { currentTable: () => table, currentAnswers, presigner, queriesByName });
   const clients = createClientPublisher(host.time, geography, () => table);
 
   function publishSerials(to: TableWriter): void {
@@ -205,9 +207,10 @@ export function answerPublisher(
       const sources = { signed, geography: places, withheld: withheld(), challenges: zones.challenges() };
       return tableOf(state, createAnsweredNames(host.network, state, incomplete), sources);
     },
-    begin(target) {
+    begin(target, queries) {
       assert(table === undefined, 'I6: a publisher has one table');
       table = target;
+      recentQueries = queries;
       zones.begin(target.zones);
       publish();
     },

@@ -16,18 +16,21 @@ import type { Host } from '../../platform/host/host.ts';
 import type { Time } from '../../platform/host/time.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
+import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import { isSigned } from '../../projections/keys/key-rotation.ts';
+import type { State } from '../../projections/state.ts';
 import type { AnswerSource, ZoneSigningSource } from '../authority/records-at.ts';
 import { recordsToSign } from '../authority/zone-contents.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
 import type { Keys } from '../dnssec/keys/keys.ts';
 import { createServedKeyChanges } from '../dnssec/keys/served-key-changes.ts';
 import { type Membership, openKeys } from '../dnssec/keys/zone-keys.ts';
-import { signMany } from '../dnssec/sign-many.ts';
+import { type RecordsToSign, type SignManyOptions, signMany } from '../dnssec/sign-many.ts';
 import { createSignatureStore, type SignatureStore, signatureTimes } from '../dnssec/signatures.ts';
 import type { Name } from '../protocol/names.ts';
 import { createPresigner, type Presigner } from './presigner.ts';
+import { createStandbySignatures, type StandbySignatures } from './standby-signatures.ts';
 
 export interface SigningParts {
   /** A running engine with a configuration. */
@@ -57,6 +60,7 @@ export interface Signing {
 export async function openSigning(host: Host, { engine, clock, random, secrets, logger, membership }: SigningParts): Promise<Signing> {
   const { state } = engine;
   let table: TableWriter | undefined;
+  let standby: StandbySignatures | undefined;
   let working: Promise<void> | undefined;
   let cancel = () => {};
   let isStopped = false;
@@ -87,25 +91,16 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
   const keys = await openKeys(host, { engine, clock, secrets, logger, membership, onChange, servedSince: servedChanges.servedSince });
   const signingOf: ZoneSigningSource['signingOf'] = (zone) => keys.signingOf(zone.name);
   const waitsForKey: ZoneSigningSource['waitsForKey'] = (zone) => isSigned(state, zone.name) && keys.signingOf(zone.name) === undefined;
-  const times = (): readonly number[] => clock.trust?.possibleTimes(state.at) ?? [clock.systemNow()];
-  const now = (): number => Math.min(...times(), clock.trust?.earliestTime() ?? Number.POSITIVE_INFINITY);
-  const store = createSignatureStore({ signingOf, now, otherNow: () => Math.max(...times()), random });
+  const present = presentIn(clock, state);
+  const store = createSignatureStore({ signingOf, now: () => present().earliest, otherNow: () => present().latest, random });
   clock.trust?.onChange(() => requestWork('renewals'));
 
   const logFailure = (error: unknown) => logger.error({ err: error }, 'parallel signing failed, signing on demand');
 
-  /** Yields record sets without a valid signature, and adds their owners to `owners`. */
-  function* needed(source: AnswerSource, owners: Set<Name>): ReturnType<typeof recordsToSign> {
-    for (const [zone, rrset] of recordsToSign(source)) {
-      if (store.tasksFor(zone, rrset).length === 0) continue;
-      owners.add(rrset.owner);
-      yield [zone, rrset];
-    }
-  }
   /** Returns the number of new signatures. */
-  async function sign(work: ReturnType<typeof recordsToSign>): Promise<number> {
+  async function sign(work: RecordsToSign, options?: SignManyOptions): Promise<number> {
     try {
-      return await signMany(host, store, work);
+      return await signMany(host, store, work, options);
     } catch (error) {
       logFailure(error);
       return 0;
@@ -117,7 +112,7 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
     due = 'nothing';
     const owners = new Set<Name>();
     const answeredFrom = servedChanges.buildStarted();
-    await sign(needed(of, owners));
+    await sign(recordsToSign(of), { onMissing: ({ owner }) => void owners.add(owner) });
     if (isStopped) return;
     if (what === 'layout') {
       if ((await of.replaceZonesInBackground(of.zones, state.at, state.position)) === 'cancelled') return;
@@ -126,6 +121,7 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
     // Compiling one name may have renewed a signature that others contain too, and that no longer looks due.
     for (const owner of store.takeSignedOwners()) owners.add(owner);
     await runInSlices(host.time, untilStopped(of.refresh(owners)));
+    standby?.request(servicesOf(state.configuration));
   }
 
   function* untilStopped(steps: Steps<void>): Steps<void> {
@@ -147,6 +143,7 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
       keys.listener(change, now);
       if (!('event' in change.cause)) return;
       const { type } = change.cause.event;
+      if (type === 'server.registered' || changesConfiguration(change.cause.event)) standby?.request(change.services);
       if (type === 'clock.stepped') requestWork('renewals');
       // After the new zones are published, because the previous ones are served until then.
       if (changesConfiguration(change.cause.event)) queueMicrotask(() => table && store.retainZones(table.zones.zones.values()));
@@ -162,6 +159,8 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
     },
     begin(of) {
       table = of;
+      standby = createStandbySignatures({ state, clock, table: of, sign: (records) => sign(records, { threads: 1 }) });
+      standby.request(servicesOf(state.configuration));
       startedAt = clock.now();
       firstAnsweredFrom(startedAt);
       keys.start();
@@ -172,8 +171,21 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
       isStopped = true;
       cancel();
       await keys.stop();
+      await standby?.stop();
       await working;
     },
+  };
+}
+
+/** The range of the right time. The clocks are read once until the next microtask, because that takes as long as finding a signature. */
+function presentIn(clock: Clock, state: Pick<State, 'at'>): () => { readonly earliest: number; readonly latest: number } {
+  let known: { readonly earliest: number; readonly latest: number } | undefined;
+  return () => {
+    if (known !== undefined) return known;
+    queueMicrotask(() => (known = undefined));
+    const times = clock.trust?.possibleTimes(state.at) ?? [clock.systemNow()];
+    known = { earliest: Math.min(...times, clock.trust?.earliestTime() ?? Number.POSITIVE_INFINITY), latest: Math.max(...times) };
+    return known;
   };
 }
 
@@ -182,7 +194,7 @@ const progressMs = 5_000;
 /** Record sets between two readings of the clock. */
 const progressAfter = 1_024;
 
-function* withProgress(time: Time, work: ReturnType<typeof recordsToSign>, logger: Pick<Logger, 'info'>): ReturnType<typeof recordsToSign> {
+function* withProgress(time: Time, work: RecordsToSign, logger: Pick<Logger, 'info'>): RecordsToSign {
   let loggedAt = time.monotonic();
   let count = 0;
   for (const each of work) {

@@ -1,9 +1,11 @@
 /**
- * Publishes many answers in slices, because compiling and signing ten thousand would block the event loop. So are the serials of many
- * zones, after the answers, because each needs a signature. The presigner signs the answers of the next slices meanwhile.
+ * Publishes many answers in slices, because compiling and signing ten thousand would block the event loop. Clients feel only the order, so
+ * the services with the most queries come first. The serials of many zones follow after the answers, because each needs a signature. The
+ * presigner signs the answers of the next slices meanwhile.
  */
 import type { Steps } from '../../base/steps.ts';
 import type { Time } from '../../platform/host/time.ts';
+import { urgentSlicer } from '../../platform/run-in-slices.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { State } from '../../projections/state.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
@@ -29,24 +31,25 @@ export interface SlicedPublisherOptions {
   /** The current answers of these services, under all their names. */
   readonly currentAnswers: (services: Iterable<string>) => Iterable<ServiceAnswer>;
   readonly presigner: Presigner | undefined;
+  /** The number of recent queries for each name that had any. */
+  readonly queriesByName: () => ReadonlyMap<string, number>;
 }
 
-/** Duration of a slice, after which the event loop runs other work. */
-const sliceMs = 5;
 /** Answers that may wait for their signatures. */
 const unsignedMax = 2_048;
 
 export function createSlicedPublisher(
   time: Time,
-  state: Pick<State, 'at' | 'position'>,
-  { currentTable, currentAnswers, presigner }: SlicedPublisherOptions,
+  state: Pick<State, 'at' | 'position' | 'configuration'>,
+  { currentTable, currentAnswers, presigner, queriesByName }: SlicedPublisherOptions,
 ): SlicedPublisher {
-  const later = new Set<string>();
+  let later = new Set<string>();
   /** Answers that were taken from `later` and lacked signatures, until their service changes again; and those that have them now. */
   const [presigned, signed] = [new Map<string, readonly ServiceAnswer[]>(), new Set<string>()];
   /** The zones whose SOA is not published yet. */
   const staleZones = new Set<Name>();
   let nextSlice: NodeJS.Immediate | undefined;
+  let slicer = urgentSlicer(time);
 
   const hasAnswers = (): boolean => later.size + presigned.size > 0;
 
@@ -79,18 +82,22 @@ export function createSlicedPublisher(
     nextSlice = undefined;
     const table = currentTable();
     if (table === undefined) return;
-    const until = time.working() + sliceMs;
-    if (hasAnswers() || signed.size > 0) table.publish(answersOfSlice(table, until), state.at, state.position);
-    else table.updateSerials(takeUntil(time, staleZones, until));
+    slicer((until) => {
+      if (hasAnswers() || signed.size > 0) table.publish(answersOfSlice(table, until), state.at, state.position);
+      else table.updateSerials(takeUntil(time, staleZones, until));
+    });
     const isDone = !hasAnswers();
-    if (isDone) presigner?.rest();
+    if (isDone) {
+      presigner?.rest();
+      slicer = urgentSlicer(time);
+    }
     const hasWork = signed.size > 0 || (isDone ? staleZones.size > 0 : later.size > 0 && presigned.size < unsignedMax);
     if (hasWork) scheduleSlice();
   }
 
   return {
     addAnswers(services) {
-      for (const service of services) later.add(service);
+      later = busiestFirst([...later, ...services], queriesByName(), state.configuration?.aliases);
       scheduleSlice();
     },
     addSerials(zones) {
@@ -99,12 +106,10 @@ export function createSlicedPublisher(
     },
     discardPresigned: (service) => void presigned.delete(service),
     *publishNew() {
-      for (const service of later) {
+      for (const service of [...later]) {
         const table = currentTable();
-        if (table !== undefined && table.answerOf(service) === undefined) {
-          later.delete(service);
+        if (table !== undefined && table.answerOf(service) === undefined && later.delete(service))
           table.publish(currentAnswers([service]), state.at, state.position);
-        }
         yield;
       }
     },
@@ -114,6 +119,22 @@ export function createSlicedPublisher(
       presigner?.rest();
     },
   };
+}
+
+/** Services whose queries have as many binary digits keep their order: an exact sort of a hundred thousand would delay the first. */
+function busiestFirst(
+  services: readonly string[],
+  byName: ReadonlyMap<string, number>,
+  aliases: ReadonlyMap<string, string> = new Map(),
+): Set<string> {
+  const ofAliases = new Map<string, number>();
+  for (const [alias, service] of aliases) ofAliases.set(service, (ofAliases.get(service) ?? 0) + (byName.get(alias) ?? 0));
+  const byLeadingZeros = Array.from({ length: 33 }, (): string[] => []);
+  for (const service of services) {
+    const queries = (byName.get(service) ?? 0) + (ofAliases.get(service) ?? 0);
+    byLeadingZeros[Math.clz32(Math.min(queries, 2 ** 31))]?.push(service);
+  }
+  return new Set(([] as string[]).concat(...byLeadingZeros));
 }
 
 /** Removes and yields names until the deadline; at least one. */

@@ -21,6 +21,8 @@ interface Row {
 
 export interface RecentQueries {
   readonly mix: () => QueryMix;
+  /** The totals of the names that had queries. They cost a fraction of the mix. */
+  readonly byName: () => ReadonlyMap<string, number>;
   /** Begins to count the queries of this DNS server. Returns a function that stops it. */
   follow(dns: Pick<DnsStatistics, 'openTally'>): () => void;
 }
@@ -76,6 +78,14 @@ export function createRecentQueries(clock: Pick<Clock, 'now' | 'schedule'>): Rec
       tally?.read(add);
       const names = new Map(Array.from(counted, ([name, answers]) => [name, [...answers.values()]]));
       return { seconds: Math.round((clock.now() - from) / 1_000), queries, names };
+    },
+    byName() {
+      collectNow();
+      const totals = new Map<string, number>();
+      const add = (name: string, count: number): void => void totals.set(name, count + (totals.get(name) ?? 0));
+      for (const { decision, counts } of replaced.values()) add(decision.service, sumOf(counts));
+      tally?.readNames(add);
+      return totals;
     },
     follow(dns) {
       tally = dns.openTally(slices);

@@ -2,7 +2,7 @@
  * Records once a minute what has changed: a digest of the answers, so that a replay can compare them, and primaries, so that an upgrade
  * after a crash keeps them.
  */
-import type { Command } from '../../commands/command.ts';
+import { type Command, isRejection } from '../../commands/command.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { primariesOf } from '../../projections/answers/primaries.ts';
 import { digestIntervalMs } from '../../projections/node/recorded-answers.ts';
@@ -24,13 +24,13 @@ export function createAttester(clock: Clock): Attester {
       if (services.length > 0) changed = true;
     },
     start(engine) {
-      const execute = (command: Command) => void engine.execute({ command, actor: { kind: 'system', name: 'attester' } });
+      const execute = (command: Command) => engine.execute({ command, actor: { kind: 'system', name: 'attester' } });
       const attest = () => {
         const primaries = new Map(primariesOf(engine.state).map((primary) => [JSON.stringify(primary), primary.service]));
         const services = [...primaries].filter(([text]) => !knownPrimaries.has(text)).map(([, service]) => service);
         knownPrimaries = new Set(primaries.keys());
-        if (services.length > 0) execute({ kind: 'recordPrimaries', services });
-        if (changed) execute({ kind: 'attestAnswers' });
+        if (services.length > 0) void execute({ kind: 'recordPrimaries', services });
+        if (changed) void execute({ kind: 'attestAnswers' }).then((outcome) => (changed ||= isRejection(outcome)));
         changed = false;
         cancel = clock.schedule(clock.now() + digestIntervalMs, attest);
       };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { machine } from '../../../src/platform/host/machine.ts';
-import { runInSlices, startInSlices } from '../../../src/platform/run-in-slices.ts';
+import { runInSlices, startInSlices, urgentSlicer } from '../../../src/platform/run-in-slices.ts';
 
 describe('work in slices', () => {
   it('continues in later turns of the event loop until it is cancelled', async () => {
@@ -22,6 +22,17 @@ describe('work in slices', () => {
     isOver = true;
     assert.ok(second > first, `${first} steps, then ${second}`);
     assert.equal(count, second);
+  });
+
+  it('gives urgent work eight times as long as all other work took, from 5 to 50 ms', () => {
+    let now = 0;
+    const slicer = urgentSlicer({ ...machine.time, working: () => now });
+    const lengths = [900, 0, 2, 900].map((otherMs) => {
+      const start = (now += otherMs);
+      slicer((until) => (now = until));
+      return now - start;
+    });
+    assert.deepEqual(lengths, [5, 5, 16, 50]);
   });
 
   it('resolves with the result, or rejects with the error, of any slice', async () => {

@@ -16,7 +16,7 @@ function entryOf({ words, bytes, directory }: TableMemory, name: Name): { readon
     if (block === 0) return { entry, hash };
     const from = 4 * (block + nameBlock.bytes);
     const isSame = words[at] === hash && words[block + nameBlock.length] === wire.length;
-    if (isSame && wire.equals(bytes.subarray(from, from + wire.length))) return { entry, hash };
+    if (isSame && wire.every((byte, index) => byte === bytes[from + index])) return { entry, hash };
   }
 }
 

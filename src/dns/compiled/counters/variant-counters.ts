@@ -73,6 +73,8 @@ export function createVariantCounters(options: VariantCountersOptions): VariantC
   });
   const ranges = createCounterRanges({ numbers, owners: sizes.countedFamilies }, buffer.grow);
   const drain = (): void => buffer.drain(0, ranges.end());
+  const nameAt = (number: number): string | undefined =>
+    ranges.ownerAt(number) === noOwner ? undefined : serviceOfOwner(ranges.ownerAt(number), options);
 
   function resolve(countOf: (number: number) => number, report: Report): void {
     resolveRetired(retired, countOf, report);
@@ -87,7 +89,7 @@ export function createVariantCounters(options: VariantCountersOptions): VariantC
   }
 
   function openTally(periods: number): DecisionTally {
-    const tally = createVariantTally(periods, { capacity: buffer.capacity, drain, resolve });
+    const tally = createVariantTally(periods, { capacity: buffer.capacity, drain, nameAt, resolve });
     tallies.push(tally);
     return tally;
   }
@@ -132,7 +134,7 @@ export function createVariantCounters(options: VariantCountersOptions): VariantC
         capacity: buffer.capacity,
         drain,
         retired,
-        nameAt: (number) => (ranges.ownerAt(number) === noOwner ? undefined : serviceOfOwner(ranges.ownerAt(number), options)),
+        nameAt,
         decisionsAround(number) {
           const owner = ranges.ownerAt(number);
           return { first: ranges.firstOf(owner), decisions: decisionsOfOwner(owner, options) };

@@ -16,6 +16,8 @@ export interface TallySource {
   capacity(): number;
   /** Adds what readers counted since the last call to all tallies. */
   drain(): void;
+  /** The name whose current answer has this number. */
+  nameAt(number: number): string | undefined;
   /** Reports the decision of each number with a count above 0. */
   resolve(countOf: (number: number) => number, report: (decision: Decision, count: number) => void): void;
 }
@@ -56,6 +58,14 @@ export function createVariantTally(periods: number, source: TallySource): Varian
       for (const replaced of released.splice(0)) onReplaced(...replaced);
     },
     read: (report) => source.resolve(sumOf, report),
+    readNames(report) {
+      const end = Math.max(...counts.map(({ length }) => length));
+      for (let number = 0; number < end; number += 1) {
+        const count = sumOf(number);
+        const name = count === 0 ? undefined : source.nameAt(number);
+        if (name !== undefined) report(name, count);
+      }
+    },
     begin(period) {
       current = period;
       counts[period]!.fill(0);

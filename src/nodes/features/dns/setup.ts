@@ -65,7 +65,7 @@ export async function setupAnswers(
     publisher.stop();
     readers.writer.stop();
   });
-  publisher.begin(readers.writer);
+  publisher.begin(readers.writer, node.recentQueries.byName);
   if (node.logger.isLevelEnabled('info')) node.onChange(answerLog(node.logger, readers.writer.answerOf));
   node.onStart(() => dnssec.begin(readers.writer));
   node.onStart(incomplete.begin, incomplete.stop);

@@ -18,9 +18,10 @@ it('counts by first address, and forgets queries after five minutes', async () =
   let readings = 0;
   const stop = recent.follow({
     openTally(periods) {
-      const { begin, gather, read } = pair.writer.counters.openTally(periods);
+      const { begin, gather, read, readNames } = pair.writer.counters.openTally(periods);
       return {
         begin,
+        readNames,
         gather(onReplaced) {
           collections += 1;
           gather(onReplaced);
@@ -58,4 +59,13 @@ it('counts by first address, and forgets queries after five minutes', async () =
   const before = collections;
   await clock.moveTo(600_000);
   assert.equal(collections, before);
+});
+
+it('has the total of each name, also after its answer was replaced', () => {
+  const [recent, pair] = [createRecentQueries(virtualClock(0)), pairOver(demoTable())];
+  recent.follow(pair.writer.counters);
+  for (let time = 0; time < 5; time += 1) pair.ask(query(app));
+  pair.writer.publish([serviceAnswer(app, { A: ['192.0.2.99'] })], 0);
+  pair.ask(query(app));
+  assert.deepEqual(recent.byName(), new Map([[app, 6]]));
 });

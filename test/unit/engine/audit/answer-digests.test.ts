@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isRejection } from '../../../../src/commands/command.ts';
 import { createAttester } from '../../../../src/engine/audit/answer-digests.ts';
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
-import { a, b, checked, configured, oneDomain, order, overridden } from '../../../support/given.ts';
+import { a, applying, b, checked, configurationOf, configured, oneDomain, order, overridden } from '../../../support/given.ts';
 
 test('records a primary within a minute of its change, and not again', async () => {
   const clock = virtualClock(1);
@@ -32,6 +33,33 @@ test('records a primary within a minute of its change, and not again', async () 
   assert.deepEqual(await afterMinute(...configured(domain), checked(a, 'ok'), checked(b, 'ok')), [a]);
   assert.deepEqual(await afterMinute(), []);
   assert.deepEqual(await afterMinute(overridden(a, 'down')), [b]);
+  attester.stop();
+  await engine.stop();
+});
+
+test('an attestation of many names gives way to a command, and is repeated a minute later', async () => {
+  const clock = virtualClock(1);
+  const attester = createAttester(clock);
+  const types: string[] = [];
+  const world = { clock, random: () => 0, log: openMemoryLog({ node: 'test' }) };
+  // A slice ends after a few steps.
+  let readings = 0;
+  const time = { ...machine.time, working: () => (readings += 1) };
+  const listeners = [attester.listener, ({ cause }) => 'event' in cause && types.push(cause.event.type)];
+  const engine = createEngine(time, world, listeners, assert.ifError);
+  engine.start();
+  const domains = Array.from({ length: 2_000 }, (_, index) => ({ name: `s${index}.example.com`, regions: ['eu'] }));
+  const configuration = configurationOf({ dns: { zones: ['example.com'] }, regions: [{ name: 'eu' }], domains });
+  assert(!isRejection(await engine.execute(order(applying(configuration)))));
+  attester.start(engine);
+  const afterMinute = async (meanwhile = async () => {}) => {
+    await clock.moveTo(clock.now() + 60_000);
+    await meanwhile();
+    await engine.sync();
+    return types.splice(0).includes('node.attested');
+  };
+  const interrupt = async () => void (await engine.execute(order({ kind: 'recordPrimaries', services: [] })));
+  assert.deepEqual([await afterMinute(interrupt), await afterMinute(), await afterMinute()], [false, true, false]);
   attester.stop();
   await engine.stop();
 });
