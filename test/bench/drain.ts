@@ -3,22 +3,21 @@
  *
  *     npm run bench -- drain [NAMES] [ALGORITHM...] [signed|unsigned] [stream] [previous]      default: 10000 names, all cases
  *
- * `stream`: a client follows the changes, as an open dashboard does. `previous` measures the last release. BENCH_NODE_FLAGS are Node.js
+ * `stream`: a client follows the changes, as an open dashboard does. `previous` measures release 58e8751e. BENCH_NODE_FLAGS are Node.js
  * options of the node.
  */
 import assert from 'node:assert/strict';
-import { createSocket } from 'node:dgram';
-import { on, once } from 'node:events';
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { decode, encode } from 'dns-packet';
 import { WebSocket } from 'ws';
 import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
-import { buildCommit, checkout, previousRelease } from '../releases/programs.ts';
+import { buildCommit, checkout, fourthRelease } from '../releases/programs.ts';
 import { found } from './dns/tools.ts';
 import { type Command, gdnsdCommand, ports, prepareNode, zone } from './fleet/configurations.ts';
+import { areDrained, mainThreadUs, request } from './fleet/drains.ts';
 import { type Running, withProgram } from './fleet/processes.ts';
 
 const allAlgorithms = ['round-robin', 'failover', 'geolocation'] as const;
@@ -40,7 +39,7 @@ if (unknown.length > 0 || count < 1 || count > 100_000)
   fail(`expected a number of names (at most 100000), ${[...allAlgorithms, ...allZones].join(', ')}, stream or previous`);
 if (Object.keys(networkInterfaces()).join() !== 'lo') fail('it needs its own network namespace. Run "npm run bench -- drain" on Linux.');
 
-const program = words.includes('previous') ? await buildCommit(previousRelease) : checkout;
+const program = words.includes('previous') ? await buildCommit(fourthRelease) : checkout;
 const labels = Array.from({ length: count }, (_, index) => `n${index}`);
 const names = labels.map((label) => `${label}.${zone}`);
 /** The first is drained. It is the primary, and the region of the client. */
@@ -49,7 +48,6 @@ const serversIn = (region: number) => [1, 2].map((host) => `127.${region + 1}.0.
 const api = `127.0.0.1:${ports.api}/api/v1`;
 const limitMs = 30_000;
 const pollMs = 10;
-const queriesAtOnce = 100;
 
 function prepareOverwatch(folder: string, algorithm: Algorithm, isSigned: boolean): Command {
   const settings = {
@@ -98,29 +96,6 @@ function prepareGdnsd(folder: string, algorithm: Algorithm): Command {
   );
 }
 
-/** Whether the answer of each name lacks the drained region. Rejects unless all have addresses. */
-async function areDrained(batch: readonly string[]): Promise<readonly boolean[]> {
-  const socket = createSocket('udp4');
-  try {
-    const replies = on(socket, 'message', { signal: AbortSignal.timeout(1_000) });
-    socket.connect(ports.dns, '127.0.0.1', () => {
-      for (const [id, name] of batch.entries()) socket.send(encode({ type: 'query', id, questions: [{ type: 'A', name }] }));
-    });
-    const results = new Map<number, boolean>();
-    for await (const [reply] of replies) {
-      const { id = 0, answers = [] } = decode(reply);
-      assert(answers.length > 0, `${batch[id]} has no address`);
-      results.set(id, !answers.some((record) => record.type === 'A' && serversIn(0).includes(record.data)));
-      if (results.size === batch.length) break;
-    }
-    return batch.map((_, id) => results.get(id) as boolean);
-  } finally {
-    socket.close();
-  }
-}
-
-const mainThreadUs = (pid: number) => Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, 'utf8'), 10) / 1_000;
-
 /**
  * Milliseconds from the command until the first and the last of five names changed: querying all would take a core from the server. They
  * include the last one of the configuration, which is published last. All names are checked afterwards.
@@ -140,10 +115,7 @@ async function timeChange({ pid }: Running, drains: boolean, command: () => Prom
   }
   const cpuUs = (mainThreadUs(pid) - cpuBefore) / count;
   // Backwards, so that a late name has the least time.
-  for (let end = count; end > 0; end -= queriesAtOnce) {
-    const batch = names.slice(Math.max(0, end - queriesAtOnce), end);
-    assert(!(await areDrained(batch)).includes(!drains), `one of ${batch} did not change`);
-  }
+  assert(!(await areDrained(names.toReversed())).includes(!drains), 'a name did not change');
   await ended;
   return { firstMs: times[0] as number, lastMs: times.at(-1) as number, cpuUs };
 }
@@ -155,13 +127,6 @@ async function untilAnswering(server: Running): Promise<void> {
       () => false,
     ),
   );
-}
-
-async function request(method: string, path: string, body?: object): Promise<void> {
-  const content = body && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
-  const response = await fetch(`http://${api}${path}`, { method, signal: AbortSignal.timeout(limitMs), ...content });
-  const text = await response.text();
-  assert(response.ok, text);
 }
 
 /** The longest response time of the API until the work ends: how long the event loop was blocked. */

@@ -4,6 +4,7 @@
  *     npm run bench -- fleet [SIZE...] [PART...]      default: 400, 4000 and 16000 servers, all parts
  *
  *     gdnsd, same   CPU, memory and the outage, with the same check settings
+ *     release       the same for release 58e8751e
  *     init          the outage, with the settings for retries that `opengslb init` writes
  *     start         from the start to the first answer, in turns with gdnsd and the previous release
  *     agent         resident memory of an agent with one backend, and of the previous release
@@ -13,7 +14,7 @@
 import { networkInterfaces } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import { initialValidation } from '../../src/nodes/install/overwatch-files.ts';
-import { buildCommit, checkout, type Program, secondRelease } from '../releases/programs.ts';
+import { buildCommit, checkout, fourthRelease, type Program, secondRelease } from '../releases/programs.ts';
 import { median } from './dns/results.ts';
 import { found } from './dns/tools.ts';
 import * as fleet from './fleet/configurations.ts';
@@ -21,7 +22,7 @@ import { addressesOf, firstAnswerSeconds, outageMsMax, requestCount, type Watche
 import { withProgram } from './fleet/processes.ts';
 import { costOf } from './load/child.ts';
 
-const allParts = ['gdnsd', 'same', 'init', 'start', 'agent'];
+const allParts = ['gdnsd', 'same', 'release', 'init', 'start', 'agent'];
 const words = process.argv.slice(2).flatMap((word) => word.split(','));
 const askedParts = words.filter((word) => allParts.includes(word));
 const askedSizes = words.filter((word) => !allParts.includes(word)).map(Number);
@@ -71,10 +72,12 @@ function reportWatched(who: string, own: Watched, peer?: Watched): void {
 async function compareOutages(servers: number): Promise<void> {
   const watch = (prepare: (folder: string) => fleet.Command, hasApi: boolean) =>
     withProgram(prepare, (server) => watchFleet(server, { servers, intervals: 2, hasApi }));
-  const overwatch = (settings: object) => watch((folder) => fleet.prepareOverwatch(folder, checkout, servers, settings), true);
+  const overwatch = (settings: object, program = checkout) =>
+    watch((folder) => fleet.prepareOverwatch(folder, program, servers, settings), true);
   const gdnsd = parts.has('gdnsd') ? await watch((folder) => fleet.prepareGdnsd(folder, servers), false) : undefined;
   if (gdnsd !== undefined) reportWatched('gdnsd', gdnsd);
   if (parts.has('same')) reportWatched('opengslb', await overwatch({}), gdnsd);
+  if (parts.has('release')) reportWatched(`release ${fourthRelease}`, await overwatch({}, await buildCommit(fourthRelease)), gdnsd);
   if (parts.has('init')) reportWatched('with the retries of `init`', await overwatch({ validation: initialValidation }), gdnsd);
 }
 

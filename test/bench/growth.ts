@@ -5,7 +5,7 @@
  *
  *     npm run bench -- growth [PATTERN] [--release] [--progress]
  *
- * PATTERN selects rows, such as `^GET` or `servers`. `--release` measures the previous release instead. BENCH_NAMES has other sizes:
+ * PATTERN selects rows, such as `^GET` or `servers`. `--release` measures release 58e8751e instead. BENCH_NAMES has other sizes:
  * `300,3000`, or one.
  */
 import assert from 'node:assert/strict';
@@ -19,13 +19,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { Request } from 'playwright-core';
 import { columns } from '../../src/cli/terminal/table.ts';
-import { startBrowser } from '../e2e/browser.ts';
 import { api, freePort } from '../e2e/overwatch-process.ts';
-import { buildCommit, checkout, moduleOf, previousRelease } from '../releases/programs.ts';
+import { buildCommit, checkout, fourthRelease, moduleOf } from '../releases/programs.ts';
 import { until } from '../support/until.ts';
 import { costOf } from './load/child.ts';
+import { openPage } from './load/dashboard-page.ts';
 import { addressAt, commands, nameAt, pages, pathValues, queries, regions, repeatedWhenDown, webPort, zone } from './load/growth-cases.ts';
 import { type ProbedNode, startProbedNode } from './load/probed-node.ts';
 
@@ -34,7 +33,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const selected = new RegExp(positionals[0] ?? '');
-const program = moduleOf(values.release ? await buildCommit(previousRelease) : checkout, 'cli/main');
+const program = moduleOf(values.release ? await buildCommit(fourthRelease) : checkout, 'cli/main');
 const sizes = (process.env.BENCH_NAMES ?? '1000,10000').split(',').map(Number);
 const stallMsMax = 100;
 
@@ -117,36 +116,6 @@ async function reloadChanged(node: ProbedNode, folder: string): Promise<Outcome>
   return runCommand('config reload', node, folder);
 }
 
-/** Until each route that the page asks has responded once. It keeps asking some. */
-async function openPage(fragment: string, { apiUrl }: ProbedNode): Promise<Outcome> {
-  const browser = await startBrowser();
-  try {
-    const page = await browser.newPage();
-    const session = await page.context().newCDPSession(page);
-    await session.send('Performance.enable', { timeDomain: 'threadTicks' });
-    const [asked, answered] = [new Set<string>(), new Set<string>()];
-    const pathOf = (request: Request) => new URL(request.url()).pathname;
-    let answeredAt = 0;
-    page.on('request', (request) => asked.add(pathOf(request)));
-    page.on('response', (response) => {
-      const request = response.request();
-      if (!answered.has(pathOf(request))) answeredAt = Date.now();
-      answered.add(pathOf(request));
-    });
-    await page.goto(`${new URL(apiUrl).origin}/#/${fragment}`);
-    await page.locator('#content').waitFor({ timeout: 120_000 });
-    await until('the page is loaded', () => answered.size === asked.size && Date.now() > answeredAt + 500, {
-      withinMs: 120_000,
-      instead: () => [...asked].filter((path) => !answered.has(path)),
-    });
-    const { metrics } = await session.send('Performance.getMetrics');
-    const seconds = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? Number.NaN;
-    return { bytes: (await page.content()).length, clientMs: seconds * 1_000 };
-  } finally {
-    await browser.close();
-  }
-}
-
 /** Until the node has finished what the last case began, such as signing. */
 async function untilIdle(node: ProbedNode): Promise<void> {
   const isIdle = async () => {
@@ -194,7 +163,7 @@ async function measure(count: number): Promise<ReadonlyMap<string, Row>> {
       ['GET /metrics', () => download(`http://${metrics}/metrics`)],
       ...commands.map((words) => [words, () => runCommand(words, node, folder)] as const),
       ['config reload, with another TTL of one name', () => reloadChanged(node, folder)],
-      ...pages.map((fragment) => [`page #/${fragment}`, () => openPage(fragment, node)] as const),
+      ...pages.map((fragment) => [`page #/${fragment}`, () => openPage(fragment, node.apiUrl)] as const),
     ];
     const rows = await measureCases(node, cases);
     const again = cases.flatMap(([name, run]): Cases => (repeatedWhenDown.test(name) ? [[`down: ${name}`, run]] : []));
