@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCommandLine } from '../../src/cli/command-line.ts';
+import { dataFolder } from '../../src/cli/simulation/node-configurations.ts';
 import { scenario as schema } from '../../src/cli/simulation/scenario.ts';
 import type { ScenarioOverwatch } from '../../src/cli/simulation/scenario-overwatch.ts';
 import { simulate } from '../../src/cli/simulation/simulation.ts';
@@ -60,6 +61,15 @@ const revokingAnother: Sabotage = ({ machine }) => {
   Object.assign(machine, { spawn: (args) => spawn(args[1] === 'revoke' ? ['tokens', 'revoke', 'other'] : args) });
 };
 
+/** The next start finds no keys of the identity provider. */
+const losingKeys: Sabotage = ({ machine }) => machine.disk.files.rmSync(`${dataFolder}/issuer-keys.json`);
+
+const withoutProvider = [
+  { at: '5s', leave: { name: 'carol', on: 'ow-1', jwt: 'block' } },
+  { at: '25s', partition: ['identity-provider', 'overwatches'] },
+  { at: '30s', for: '2s', crash: 'ow-1' },
+];
+
 const run = (at: string, command: string) => ({ at, run: { on: 'ow-1', command } });
 const blind = { at: '40s', block: { from: 'ow-1', to: ['servers'], only: 'checks' } };
 const down = { at: '10s', for: '30s', down: '10.0.0.1' };
@@ -88,6 +98,13 @@ const cases: readonly (readonly [guarantee: string, scenario: object, atSeconds:
     corrupt,
   ],
   ['revocation-holds', { steps: [{ at: '5s', for: '15s', leave: { name: 'carol', on: 'ow-1' } }] }, 10, revokingAnother],
+  [
+    'revocation-holds',
+    { steps: [{ at: '5s', for: '15s', leave: { name: 'carol', on: 'ow-1', jwt: 'block' } }] },
+    10,
+    withCommand((args) => (args[1] === 'block' ? args.with(2, 'other') : args)),
+  ],
+  ['access-stays', { steps: withoutProvider }, 28, losingKeys],
   ['replay-agrees', {}, 90, corrupt],
   ['safe-to-stop-is-true', { steps: [run('20s', 'drain 10.0.0.1 --reason test --wait')] }, 5, freeze],
   ['outage-is-reported', { steps: [{ at: '10s', down: 'all' }] }, 5, withCommand(() => ['version', '--json'])],

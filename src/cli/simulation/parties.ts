@@ -6,6 +6,7 @@ import type { Endpoint } from './world/servers.ts';
 export const clientsParty = 'clients';
 export const zoneParty = 'zone';
 export const leaseStoreParty = 'lease-store';
+export const issuerParty = 'identity-provider';
 /** The nameservers around a zone that moves. */
 export const parentServers = ['parent-1', 'parent-2'] as const;
 export const providerServers = ['provider-1', 'provider-2'] as const;
@@ -46,6 +47,7 @@ export function createParties(scenario: Scenario, servers: readonly Endpoint[]):
     ...scenario.clusters.flatMap(({ name }) => [name, copyOfCluster(name)]),
     ...parentServers,
     ...providerServers,
+    issuerParty,
   ];
   const free = freeAddresses(new Set(groups.get('servers')));
   const addresses = new Map(machines.map((name) => [name, free.next().value]));

@@ -1,6 +1,7 @@
 /** What people do in a scenario. They use the command line on the host of an overwatch, and the judge reads their commands and its output. */
 import { type Command, isRejection } from '../../commands/command.ts';
 import { appliedFileOf, partOfTeam, withSlip, writeAppliedFile } from './applied-file.ts';
+import type { IdentityProvider } from './identity-provider.ts';
 import { type Installation, invitationOf } from './installation.ts';
 import { commandWords, readCommandLine } from './judge/commands.ts';
 import type { CommandDetails, Judge } from './judge/judge.ts';
@@ -17,6 +18,8 @@ export interface PeopleOptions extends Installation {
   readonly now: () => number;
   readonly scenario: Scenario;
   readonly judge: Judge;
+  /** Undefined: no step has a JWT. */
+  readonly issuer: IdentityProvider | undefined;
   /** Adds a line to the timeline. */
   readonly note: (text: string) => void;
 }
@@ -49,6 +52,19 @@ export function commandResult(machine: Machine, args: readonly string[]): Promis
   });
 }
 
+/** Resolves to the token, or else to why there is none. `rights`: flags. With an `issuer`, the token is a JWT of the subject `name`. */
+export async function grantAccess(
+  machine: Machine,
+  name: string,
+  rights: readonly string[],
+  issuer: IdentityProvider | undefined,
+): Promise<{ readonly token: string } | { readonly failure: string }> {
+  const args = issuer?.trustOn(machine, name) ?? ['tokens', 'create', name];
+  const { code, stdout } = await commandResult(machine, [...args, ...rights]);
+  if (stdout.trim() === '') return { failure: `"tokens ${args[1]}" exits with ${code}` };
+  return { token: issuer?.tokenOf(name) ?? stdout.trim() };
+}
+
 export function createPeople(options: PeopleOptions): People {
   const { now, overwatches, agents, configuration, judge, note } = options;
   const { ledger } = judge;
@@ -79,7 +95,7 @@ export function createPeople(options: PeopleOptions): People {
   }
 
   /** The token is created beside later steps. It is of a person, because the judge knows only the precedence of people. */
-  function team({ on, name, ttl, without, also, force, command }: NonNullable<Step['team']>): End {
+  function team({ on, name, ttl, without, also, force, command, jwt }: NonNullable<Step['team']>): End {
     const { machine, runningSince } = overwatchOf(on);
     teams += 1;
     const tokenName = `team-${teams}`;
@@ -91,10 +107,10 @@ export function createPeople(options: PeopleOptions): People {
     }
     const limits = ['--role', 'operator', '--kind', 'human', '--services', name, '--actions', 'apply', 'overrides', 'domains'];
     judge.countCommand();
-    void commandResult(machine, ['tokens', 'create', tokenName, ...limits]).then(({ code, stdout }) => {
-      if (stdout.trim() === '') return note(`${on}: "tokens create" exits with ${code}`);
+    void grantAccess(machine, tokenName, limits, jwt ? options.issuer : undefined).then((access) => {
+      if ('failure' in access) return note(`${on}: ${access.failure}`);
       if (hasEnded) return;
-      token = stdout.trim();
+      token = access.token;
       if (command !== undefined) start(on, commandWords(command), { services: [name], token });
       else applyPart(withSlip(partOfTeam(file, [name, also ?? name], ttl), { without }), force === true, tokenName);
     });

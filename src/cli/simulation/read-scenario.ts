@@ -12,7 +12,7 @@ import { locationAt, type MapTree } from '../../inputs/configuration/tree.ts';
 import { machine } from '../../platform/host/machine.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import { commandWords, knownCommands, readCommandLine } from './judge/commands.ts';
-import { clientsParty, leaseStoreParty, parentServers, partyGroups, providerServers, zoneParty } from './parties.ts';
+import { clientsParty, issuerParty, leaseStoreParty, parentServers, partyGroups, providerServers, zoneParty } from './parties.ts';
 import { actionOf, anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
 import { clustersWithAllNames, containersOfStep, learnedDomainOf, serversOfStep, simulatedEndpointsOf } from './scenario-servers.ts';
 
@@ -108,7 +108,15 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
   const nodes = [...overwatches, ...agents, ...clusters];
   const nameservers: readonly string[] = scenario.delegation === undefined ? [] : [...parentServers, ...providerServers];
   const outsideNames = scenario.outside_names.map(({ name }) => name);
-  const parties = [...nodes, ...nameservers, ...partyGroups(scenario, endpoints).keys(), clientsParty, zoneParty, leaseStoreParty];
+  const parties = [
+    ...nodes,
+    ...nameservers,
+    ...partyGroups(scenario, endpoints).keys(),
+    clientsParty,
+    zoneParty,
+    leaseStoreParty,
+    issuerParty,
+  ];
   const unknown = (path: Path, name: string, kind: string, known: readonly string[]): Problem => {
     const intended = closestMatch(name, known);
     const remedy = intended === undefined ? `known are ${known.slice(0, 10).join(', ')}` : `did you mean ${intended}?`;

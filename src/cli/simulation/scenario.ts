@@ -180,6 +180,8 @@ const requests = {
       force: z.boolean().optional(),
       /** A command line that the team runs instead of the first file, without `opengslb`. */
       command: z.string().min(1).optional(),
+      /** Whether the token is one of the identity provider, with a rule of its own. */
+      jwt: z.boolean().optional(),
     })
     .optional(),
   /** An operator enters latencies from the networks to the regions, the nearest region first, and clears the networks at the end of the step. */
@@ -195,6 +197,8 @@ const requests = {
       on: node,
       ended_on: node.optional(),
       cancel: z.boolean().optional(),
+      /** The token is one of the identity provider. Instead of a revocation, its subject is blocked, or its rule is removed. */
+      jwt: z.enum(['block', 'distrust']).optional(),
     })
     .optional(),
   /** An operator runs `opengslb status` on the overwatch, and then the first command in it that changes something. */

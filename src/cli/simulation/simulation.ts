@@ -15,6 +15,7 @@ import { shown } from '../../projections/explain/timeline.ts';
 import { watchConnections } from './client-connections.ts';
 import { type ClientExperience, createClients } from './clients.ts';
 import type { AnswerChange } from './followed-answers.ts';
+import { startIdentityProvider } from './identity-provider.ts';
 import { startInstallation } from './installation.ts';
 import { createJudge } from './judge/judge.ts';
 import { createFindings, type Findings, type Reached, type Violation } from './judge/laws.ts';
@@ -100,8 +101,10 @@ export async function simulate({ scenario, configuration, onSecond = () => {}, .
     findings,
   );
   const faults = createNodeFaults({ ...scene, judge });
-  const people = createPeople({ ...scene, judge });
-  const leavers = createLeavers({ ...scene, judge });
+  const hasIssuer = scenario.steps.some(({ team, leave }) => (team ?? leave)?.jwt);
+  const issuer = hasIssuer ? startIdentityProvider(world, parties) : undefined;
+  const people = createPeople({ ...scene, judge, issuer });
+  const leavers = createLeavers({ ...scene, judge, issuer });
   const mover = installation.moving && createMover({ ...scene, people }, installation.moving);
   const connect = watchConnections(scenario, installation.agents, judge.ledger);
   const steps = createSteps({ ...scene, faults, people, leavers, mover, connect, random: seededRandom(seed, 'steps') });

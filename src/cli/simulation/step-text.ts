@@ -111,10 +111,10 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       return text(`${on}: the file is applied${slips.join('')}`, `${reverter}: the right file is applied`);
     }
     case 'team': {
-      const { on, name: service, ttl, without, also, command } = step.team as NonNullable<Step['team']>;
+      const { on, name: service, ttl, without, also, command, jwt } = step.team as NonNullable<Step['team']>;
       const changes = [ttl && ` with the TTL ${ttl}`, without && ` without ${without}`, also && `, and with ${also}`];
       const begin = command === undefined ? `applies its file${changes.join('')}` : `runs ${typed(command)}`;
-      return `${on}: the team of ${service} ${text(begin, 'applies its unchanged file')}`;
+      return `${on}: the team of ${service}${jwt ? ', with a JWT,' : ''} ${text(begin, 'applies its unchanged file')}`;
     }
     case 'latency': {
       const { on, networks, nearest } = step.latency as NonNullable<Step['latency']>;
@@ -126,9 +126,14 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       return `clients in ${networks.join(', ')} ${text(begin, 'no longer connect on these paths')}`;
     }
     case 'leave': {
-      const { name: person, on, ended_on: endedOn = on, cancel } = step.leave as NonNullable<Step['leave']>;
-      const end = cancel ? 'all invitations are cancelled' : `the token of ${person} is revoked`;
-      return text(`${on}: ${person} gets a token, and invites an overwatch`, `${endedOn}: ${end}`);
+      const { name: person, on, ended_on: endedOn = on, cancel, jwt } = step.leave as NonNullable<Step['leave']>;
+      const ends = {
+        revoke: `the token of ${person} is revoked`,
+        block: `${person} is blocked`,
+        distrust: `the rule for ${person} is removed`,
+      };
+      const end = cancel ? 'all invitations are cancelled' : ends[jwt ?? 'revoke'];
+      return text(`${on}: ${person} gets a ${jwt ? 'JWT' : 'token'}, and invites an overwatch`, `${endedOn}: ${end}`);
     }
     case 'follow_advice':
       return `${step.follow_advice}: ${text('an operator runs status', 'the operator leaves')}`;

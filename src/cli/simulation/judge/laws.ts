@@ -41,6 +41,7 @@ export const guarantees = {
   'last-file-holds': 6,
   'later-change-wins': 6,
   'revocation-holds': 6,
+  'access-stays': 6,
   'overwatches-agree': 6,
   'replay-agrees': 6,
   'outage-is-reported': 7,
@@ -93,6 +94,7 @@ export const rareStates = [
   'the agents behind a provider are revoked',
   'an overwatch is away while a person leaves',
   'a team has applied its file',
+  'a JWT is accepted after a restart without its provider',
 ] as const;
 
 export type Reached = (typeof rareStates)[number] | GuaranteeId;

@@ -13,6 +13,7 @@ import { clusterKinds, selectsClusters } from './random-clusters.ts';
 import { containerKinds, withRandomContainers } from './random-containers.ts';
 import { faultKinds } from './random-faults.ts';
 import { randomInstallation } from './random-installation.ts';
+import { selectsIssuer, withProviderTokens } from './random-issuers.ts';
 import { randomLatencies, withLatencyLearning } from './random-latencies.ts';
 import { randomLeavers, selectsLeavers } from './random-leavers.ts';
 import { moveKinds, randomMoves, selectsMove, withoutFalseCommands, withRandomDelegation } from './random-moves.ts';
@@ -69,7 +70,7 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
   const third = Math.ceil(written.random_steps / 3);
   const [hasContainers, stepsOf] = [agents.some(({ containers }) => containers), randomSteps.bind(null, scenario, configuration)];
   const only = (kinds: object): Theme => ({ ...theme, kinds: Object.keys(kinds) as Theme['kinds'] });
-  const drawn = [
+  const withStaticTokens = [
     ...stepsOf(written.random_steps - (hasContainers ? third : 0), {
       ...choices,
       theme: { ...theme, hasLatencies: hasLatencies || hasProviders },
@@ -81,7 +82,9 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
     ...(hasProviders ? firstConnections(ofProviders, configuration) : []),
     ...(hasLatencies ? randomLatencies(ofLatencies, scenario, configuration, scenario.duration - quietMs) : []),
     ...(given === undefined && selectsLeavers(seed) ? randomLeavers(choicesFor('leavers'), scenario, scenario.duration - quietMs) : []),
-  ].sort((one, other) => one.at - other.at);
+  ];
+  const withTokens = selectsIssuer(seed) ? withProviderTokens(choicesFor('issuer'), scenario, withStaticTokens) : withStaticTokens;
+  const drawn = withTokens.toSorted((one, other) => one.at - other.at);
   const steps = [...scenario.steps, ...(scenario.delegation === undefined ? drawn : withoutFalseCommands(drawn))];
   return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
 }

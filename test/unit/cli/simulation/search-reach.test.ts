@@ -20,15 +20,14 @@ const commandsLeftOut = {
     agents show, overrides list, servers list, domains list, domains show, domains decay, regions list, regions show, records list, acme list,
     geo list, geo test, geo advice, geo latencies, dnssec ds, dnssec dnskey, dnssec keys, dnssec status, dnssec identity, gossip-key generate, gossip-key list, backup,
     zones import, zones export, zones compare, bundle, replay, log *, simulate, context *, completion, version`,
-  'sets up the installation, or is a step of its own':
-    'init, join, invite agent, invite cluster, overwatch, agent, agent kubernetes, agent move-state, apply, drain on, drain off, zones check',
+  'sets up the installation, or is a step of its own': `init, join, invite agent, invite cluster, overwatch, agent, agent kubernetes,
+    agent move-state, apply, drain on, drain off, zones check, tokens trust, tokens distrust, tokens block`,
   'is another name of drain or undrain': 'regions drain, regions undrain, agents cordon, agents uncordon',
-  'needs an outside that the world lacks':
-    'monitor *, monitors *, deploy, service *, demo *, tokens trust, tokens distrust, tokens block, tokens unblock',
+  'needs an outside that the world lacks': 'monitor *, monitors *, deploy, service *, demo *',
   'needs a file, which the nodes of a scenario do not have': 'config reload',
   'has a procedure of several hosts, which a test of test/simulation follows': `restore, peers remove, peers begin-alone,
     peers accept-differences, agents forget, agents replace-token, gossip-key install, gossip-key use, gossip-key remove,
-    dnssec remove`,
+    dnssec remove, tokens unblock`,
   'restores what the judge cannot tell from a file that was applied': 'domains reset, regions reset',
 };
 
@@ -96,7 +95,7 @@ test('the search uses every action but those that the command line replaces', ()
   const used = new Set(steps.map(actionOf));
   assert.deepEqual(
     actionNames.filter((name) => !used.has(name)),
-    ['partition', 'mistyped_check', 'override', 'apply'],
+    ['mistyped_check', 'override', 'apply'],
   );
 });
 
