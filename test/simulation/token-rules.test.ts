@@ -93,7 +93,7 @@ test('a key that the provider withdraws ends within ten minutes, and a removed r
   for (const host of both) assert.match((await identityOn(host, tokenOf('kim'))).error, /unknown key "first"/);
   await run('ns1', 'tokens distrust sre');
   const { length } = issuer.requests;
-  assert.equal((await identityOn('ns2', tokenOf('kim', second))).reason, 'token-unknown');
+  assert.equal((await identityOn('ns2', tokenOf('kim', second))).reason, 'token-rejected');
   await world.pass(601_000);
   assert.equal(issuer.requests.length, length);
 });

@@ -13,7 +13,7 @@
  *     some     anywhere       one of the tokens   the token's name   the token's role
  *
  * A shared token (`shared-tokens.ts`) counts before this table, and changes nothing for requests without it. So does the token of an
- * identity provider (`provider-tokens.ts`), once there is a rule for such tokens.
+ * identity provider (`provider-tokens.ts`), once there has been a rule for such tokens.
  */
 
 import { createHash, timingSafeEqual } from 'node:crypto';

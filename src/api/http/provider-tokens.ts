@@ -42,16 +42,17 @@ const signedByProvider = 'send a token that the provider has signed with one of 
 const askForRule = 'an admin can compare it with "opengslb tokens list", and add a rule with "opengslb tokens trust"';
 
 /**
- * Undefined: the secret is no JWT, or there are no rules. Rejects if no trusted issuer has signed the token. The returned function throws
- * if the token does not apply now.
+ * Undefined: the secret is no JWT, or there has never been a rule. Rejects if no trusted issuer has signed the token. The returned function
+ * throws if the token does not apply now.
  */
 export async function findProviderToken(time: Time, source: ProviderSource, secret = ''): Promise<(() => SharedGrant) | undefined> {
   const [, first, second] = /^([\w-]+)\.([\w-]+)\.[\w-]*$/.exec(secret) ?? [];
   const header = first === undefined ? undefined : headerSchema.safeParse(decoded(first)).data;
   if (header === undefined) return undefined;
   await source.caughtUp;
+  // A removed rule counts: without `api.tokens`, an ignored token would give a limited client on this host the role admin.
+  if (!source.intent().get('token-rule')?.size) return undefined;
   const rules = tokenRulesIn(source.intent()).map(({ rule }) => rule);
-  if (rules.length === 0) return undefined;
   if (secret.length > apiLimits.providerTokenBytesMax)
     throw rejected(`the token exceeds ${apiLimits.providerTokenBytesMax / 1024} KiB`, 'let the provider send fewer claims, such as groups');
   checkHeader(header);
