@@ -24,7 +24,7 @@ import { type ClientView, clientViewsOf, everyone } from '../projections/clients
 import { createShift, type QueryMix, type Shift } from '../projections/clients/query-mix.ts';
 import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
 import { hasRecordSet } from '../projections/configuration/record-sets.ts';
-import { type AnswerChange, answerChange, stateAfter } from '../projections/preview.ts';
+import { type AnswerChange, answerChange, stateAfterInSteps } from '../projections/preview.ts';
 import { type State, stateWith } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from './command.ts';
@@ -64,7 +64,7 @@ export function* guard(
   const shift = recent && shiftIn(state, recent);
   const isTried = provesChecks && onPlan !== undefined && mayHaveNewChecks(events);
   if ((minimum === 0 && shift === undefined && !isTried) || areAboutClients(events)) return undefined;
-  const { services, after } = stateAfter(state, events);
+  const { services, after } = yield* stateAfterInSteps(state, events);
   // A replaced server leaves at the first result of its successor, also if that is a failure.
   const lasting = stateWith(after, { replacedServers: new Map() });
   const newChecksOf = isTried ? newCheckFinder(state, after) : undefined;
@@ -117,7 +117,7 @@ export function* guard(
 /** The new checks of a forced change. They reject nothing. */
 export function* unguardedPlan(events: readonly NewEvent[], state: State): Steps<TrialPlan | undefined> {
   if (!state.configuration?.configuration.guards.prove_checks || !mayHaveNewChecks(events)) return undefined;
-  const { services, after } = stateAfter(state, events);
+  const { services, after } = yield* stateAfterInSteps(state, events);
   const lasting = stateWith(after, { replacedServers: new Map() });
   const newChecksOf = newCheckFinder(state, after);
   const names: PlannedName[] = [];

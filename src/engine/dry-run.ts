@@ -11,7 +11,7 @@ import { affects, type NewEvent } from '../events/event.ts';
 import { clientRegionsOf } from '../projections/clients/geo-mappings.ts';
 import type { QueryMix, Shift } from '../projections/clients/query-mix.ts';
 import { configurationAfter } from '../projections/configuration/runtime-changes.ts';
-import { type AnswerChange, isSeen, preview } from '../projections/preview.ts';
+import { type AnswerChange, answerChange, isSeen, stateAfterInSteps } from '../projections/preview.ts';
 import { isPreviewed } from '../projections/servers/server-order.ts';
 import type { State } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
@@ -51,7 +51,8 @@ export function* dryRunInSteps(
   const facts = 'facts' in decision ? decision.facts : [];
   const rejection = unstorable(facts);
   if (rejection !== undefined) return rejection;
-  for (const change of previewed > 0 ? [] : preview(state, facts.filter(isPreviewed).map(completed))) yield void add(change);
+  const { services, after } = yield* stateAfterInSteps(state, previewed > 0 ? [] : facts.filter(isPreviewed).map(completed));
+  for (const service of services) yield void add(answerChange(state, after, service));
   const newEvents = facts.filter(({ type }) => type !== 'intent.changed');
   const moved = shift?.total();
   const isUnknown = areAboutClients(newEvents) || (moved?.moved === 0 && movesPlaces(newEvents, state));

@@ -1,6 +1,7 @@
 /** Previews the effect of events on answers, on a copy of the affected services. */
 
 import { assertNever } from '../base/assert-never.ts';
+import { runSteps, type Steps } from '../base/steps.ts';
 import { affects, type Event, type NewEvent } from '../events/event.ts';
 import { serversOfAgent } from './agents/claims.ts';
 import { answerText } from './answers/answer-text.ts';
@@ -45,11 +46,21 @@ export function isSeen({ before, after }: AnswerChange): boolean {
 }
 
 /** The services that the events affect, and a state after the events for these alone. It is valid until `state` changes. */
-export function stateAfter(
-  state: State,
-  events: readonly NewEvent[],
-  { keepsReplaced = false } = {},
-): { readonly services: readonly string[]; readonly after: State } {
+export function stateAfter(state: State, events: readonly NewEvent[], options: PreviewOptions = {}): StateAfter {
+  return runSteps(stateAfterInSteps(state, events, options));
+}
+
+interface PreviewOptions {
+  readonly keepsReplaced?: boolean;
+}
+
+interface StateAfter {
+  readonly services: readonly string[];
+  readonly after: State;
+}
+
+/** The same with one event in each step: an applied file may have thirty thousand. */
+export function* stateAfterInSteps(state: State, events: readonly NewEvent[], { keepsReplaced }: PreviewOptions = {}): Steps<StateAfter> {
   const services = affectedServices(state, events);
   if (services.length === 0) return { services, after: state };
   const changesIntent = events.some(({ type }) => type === 'configuration.applied' || type.startsWith('intent.'));
@@ -57,6 +68,7 @@ export function stateAfter(
   const copied = withServingWildcards(state, services);
   const copy = copyOfServices(source, copied, affectedAgents(state, copied, events), events.every(isAboutRegion));
   for (const { request: _idempotencyKey, ...event } of events) {
+    yield;
     evolve(copy, { node: '', v: 0, ...event, position: copy.position + 1, at: copy.at } as Event);
   }
   // A preview shows where a replacement leads.

@@ -128,8 +128,20 @@ test('a changed record has the sets and findings that a search of all names give
         const change = zoneChange(comparedZones(before, ['ns1']), comparedZones(after, ['ns1']));
         const findings = (of) => [...danglingCnames(of), ...mailFindings(of)].map(({ message }) => message).sort();
         assert.deepEqual(findings(change), findings({ ...change, affected: undefined }));
-        const hidden = (domains) => hiddenNames(before.configuration, { ...after.configuration, domains }, () => true);
-        assert.deepEqual(hidden(after.configuration.domains), hidden([...after.configuration.domains]));
+      }
+    }),
+    tries(200),
+  );
+});
+
+test('a changed record or domain hides the names that a search of all names finds', () => {
+  fc.assert(
+    fc.property(fc.oneof(versions, versionsWithDomains), (all) => {
+      for (const [index, { configuration }] of all.slice(1).entries()) {
+        const hidden = (zones) =>
+          hiddenNames(all[index].configuration, { ...configuration, dns: { ...configuration.dns, zones } }, () => true);
+        const { zones } = configuration.dns;
+        assert.deepEqual(hidden(zones), hidden(zones.map((zone) => ({ ...zone, nameservers: [...zone.nameservers] }))));
       }
     }),
     tries(200),

@@ -112,7 +112,9 @@ export function* delegations({ before, after, owners }: ZoneChange): Iterable<Fi
   );
   const newCuts = new Set([...cuts.keys()].filter((cut) => targetsAt(before, cut).length === 0));
   const hidden = new Map<string, string[]>();
-  for (const name of newCuts.size === 0 ? [] : new Set([...balancedNames(before), ...ownersIn(before, () => true)])) {
+  const [suffix = ''] = newCuts.size === 1 ? newCuts : [];
+  const all = newCuts.size === 0 ? [] : [...balancedNames(before), ...ownersIn(before, () => true)];
+  for (const name of new Set(all.filter((each) => each.endsWith(suffix)))) {
     const cut = [...ancestorsOf(name)].findLast((each) => newCuts.has(each));
     if (cut !== undefined && !cuts.get(cut)?.includes(name)) getOrCreate(hidden, cut, () => []).push(name);
   }

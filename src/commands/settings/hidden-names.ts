@@ -4,6 +4,7 @@
  * An ACME challenge is the exception, because a program sets it: the names that it would hide become aliases of the wildcard's domain.
  */
 
+import { itemsOnlyIn } from '../../base/lists.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -219,20 +220,24 @@ export function hiddenNames(
   return [...byCause.values()];
 }
 
-/** If only records differ, their new owners; otherwise all names. Whether that of a challenge counts depends on the wildcards. */
+/** If only records and domains differ, their new names; otherwise all names. Whether that of a challenge counts depends on the wildcards. */
 function possiblyNewNames(before: Names, after: Names): Iterable<string> {
-  if (before.domains !== after.domains || before.dns.zones.length !== after.dns.zones.length) return existingNames(after);
-  const added: string[] = [];
+  const added = itemsOnlyIn(after.domains, before.domains).flatMap(namesOf);
+  const removed = itemsOnlyIn(before.domains, after.domains).flatMap(namesOf);
+  const hasSameZones = after.dns.zones.length > 0 && before.dns.zones.length === after.dns.zones.length;
+  if (!hasSameZones || [...added, ...removed].some(affectsChallenges)) return existingNames(after);
   for (const [index, zone] of after.dns.zones.entries()) {
     const old = before.dns.zones[index];
     if (old?.name !== zone.name || old.nameservers !== zone.nameservers) return existingNames(after);
     for (const owner of changedOwners(old, zone)) {
-      if (owner.startsWith('*') || owner.startsWith('_acme-challenge.')) return existingNames(after);
+      if (affectsChallenges(owner)) return existingNames(after);
       if (!recordsByOwner(old).has(owner)) added.push(owner);
     }
   }
   return added;
 }
+
+const affectsChallenges = (name: string): boolean => isWildcard(name) || name.startsWith('_acme-challenge.');
 
 const parentOf = (name: string): string => (name.includes('.') ? name.slice(name.indexOf('.') + 1) : '');
 

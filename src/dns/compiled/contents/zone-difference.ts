@@ -114,7 +114,10 @@ function addNamesBelowCuts(changes: Map<Name, ZoneChange>, before: Layout, { zon
     if (zone === undefined) continue;
     const change = changes.get(apex) ?? { old: before.zones.get(apex), zone, isWhole: false, names: new Set() };
     changes.set(apex, change);
+    // Searching the ancestors of each name is slow, and the usual single cut needs only its suffix.
+    const [suffix = ''] = cuts.size === 1 ? cuts : [];
     for (const name of change.isWhole ? [] : zone.nodes.keys()) {
+      if (!name.endsWith(suffix)) continue;
       let above = name;
       while (above !== apex && !cuts.has(above)) above = parentOf(above) as Name;
       if (above !== apex) change.names.add(name);
