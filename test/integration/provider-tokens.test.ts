@@ -127,6 +127,13 @@ test('applies the rule with the highest role whose claims all match, with its li
   assert.equal((await ask(tokenWith({ 'k8s.io/x': { id: 7 } }), ...override)).status, 200);
 });
 
+test('lists a rule with services', async (context) => {
+  const { trust, ask } = await withRule(context);
+  await trust('sre', { services: ['*.Shop.example.com'] });
+  const { status, body } = await ask(admin.token, 'GET', '/tokens');
+  assert.deepEqual([status, Object(body).rules?.[0].services], [200, ['*.shop.example.com']]);
+});
+
 test('rejects a rule without a claim, with keys over plain HTTP, or with limits that have no effect', async (context) => {
   const { trust } = await withRule(context);
   const errorOf = async (rule: object) => (await trust('bad', rule)).body.error;

@@ -33,6 +33,9 @@ const grant = {
     .describe('The changes that an operator may make. Omitted: all; with `services`, all except `records` and `apply`.'),
 };
 
+/** The schema of a request makes names canonical, and no response can be encoded with such a transform. */
+const listedServices = z.array(z.string()).optional();
+
 const command = {
   access: 'admin',
   query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
@@ -52,7 +55,7 @@ export const listApiTokens = operation({
         z.strictObject({
           name: z.string(),
           ...grant,
-          services: z.array(z.string()).optional(),
+          services: listedServices,
           actions: z.array(z.enum(tokenActions)).optional(),
           source: z.enum(['shared', 'file']).describe('`file`: of `api.tokens`, and valid on this node only.'),
           status: z.enum(['valid', 'expired', 'revoked']),
@@ -62,7 +65,7 @@ export const listApiTokens = operation({
       ),
       rules: later(
         z
-          .array(tokenRule.extend({ name: z.string(), created_by: z.string().optional(), keys_error: keysError }))
+          .array(tokenRule.extend({ name: z.string(), services: listedServices, created_by: z.string().optional(), keys_error: keysError }))
           .describe('For the tokens of identity providers. The first rule that matches a token applies.'),
       ),
       blocked: later(z.array(z.strictObject({ name: z.string(), blocked_by: z.string().optional() })).describe('Subjects of providers.')),

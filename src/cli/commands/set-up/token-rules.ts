@@ -5,6 +5,7 @@ import { shellCommand } from '../../../base/shell-command.ts';
 import { ruleRoles, type TokenRule, tokenActions } from '../../../base/values/token-rule.ts';
 import type { Confirmation } from '../../client/changes.ts';
 import type { Answer } from '../../client/client.ts';
+import { NodeError } from '../../client/node-error.ts';
 import type { Io } from '../../io.ts';
 import { confirmationRows, requireApplied, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -71,17 +72,23 @@ function readAuthorities(io: Io, path: string): string {
   }
 }
 
+/** A list only adds notes, so its failure must not prevent a change that takes access away. */
+export function withoutList(error: unknown): undefined {
+  if (error instanceof NodeError) return undefined;
+  throw error;
+}
+
 async function trust(io: Io, name: string, flags: TrustFlags): Promise<void> {
   const { issuer, audience, claim: claims, role, kind, services, actions, keysUrl, issuerCa } = flags;
   const ca = issuerCa === undefined ? undefined : readAuthorities(io, issuerCa);
   const body = { issuer, audience, claims, role, kind, services, actions, keys_url: keysUrl, ca };
-  const { tokens, change, keys_error } = await requestOne(io, flags, async (client) => ({
-    ...(await client.call(listApiTokens)),
+  const { listed, change, keys_error } = await requestOne(io, flags, async (client) => ({
+    listed: await client.call(listApiTokens).catch(withoutList),
     ...(await client.call(setTokenRule, { params: { name }, body, key: io.randomness.uuid() })),
   }));
   print(io, flags, `rule ${name} set`, { name, change, keys_error });
   if (keys_error !== undefined) warn(io, plain(`cannot update the keys of the issuer: ${keys_error}`));
-  if (!tokens.some(({ source }) => source === 'file'))
+  if (listed?.tokens.every(({ source }) => source !== 'file'))
     warn(io, 'this overwatch has no api.tokens, so clients can still read without a token');
   // A rule that replaces another one may take access away.
   requireEverywhere(change);

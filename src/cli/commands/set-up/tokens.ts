@@ -3,7 +3,6 @@ import { type Command, Option } from 'commander';
 import { createApiToken, listApiTokens, reviewActor, revokeApiToken, tokenRoles } from '../../../api/operations/api-tokens.ts';
 import { listInvitations } from '../../../api/operations/peers/invitations.ts';
 import { tokenActions } from '../../../base/values/token-rule.ts';
-import { NodeError } from '../../client/node-error.ts';
 import type { Io } from '../../io.ts';
 import { confirmationRows, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -11,7 +10,7 @@ import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFla
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, plain } from '../../terminal/table.ts';
 import { type InvitationList, invitationTable, leftBehindText } from './leaving-text.ts';
-import { ruleTables, tokenRuleCommands } from './token-rules.ts';
+import { ruleTables, tokenRuleCommands, withoutList } from './token-rules.ts';
 
 interface CreateFlags extends NodeFlags {
   readonly role: (typeof tokenRoles)[number];
@@ -84,9 +83,9 @@ async function create(io: Io, name: string, flags: CreateFlags): Promise<void> {
 
 async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   const request = { params: { name }, key: io.randomness.uuid() };
-  const { tokens, invited, change, left_behind } = await requestOne(io, flags, async (client) => ({
-    ...(await client.call(listApiTokens)),
-    invited: await client.call(listInvitations).catch(unlessRejected),
+  const { listed, invited, change, left_behind } = await requestOne(io, flags, async (client) => ({
+    listed: await client.call(listApiTokens).catch(withoutList),
+    invited: await client.call(listInvitations).catch(withoutList),
     ...(await client.call(revokeApiToken, request)),
   }));
   const overwatches = change?.overwatches ?? [];
@@ -98,7 +97,9 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
     io.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...invitations, ...left].join('\n')}\n`);
   }
   warnOfEarlierReleases(io, left_behind !== undefined, invited);
-  if (tokens.some((token) => token.name === name && token.source === 'file')) warn(io, `the token ${name} of api.tokens stays valid`);
+  if (listed === undefined) warn(io, `cannot list the tokens; if api.tokens has a token ${name} too, that one stays valid`);
+  else if (listed.tokens.some((token) => token.name === name && token.source === 'file'))
+    warn(io, `the token ${name} of api.tokens stays valid`);
   requireMember(overwatches, '');
   const lacking = overwatches.filter(({ status, cause }) => status !== 'applied' && status !== 'replaced' && cause !== 'earlier-release');
   if (lacking.length === 0) return requireCurrentReleases(overwatches, '');
@@ -108,12 +109,6 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
     exitCodes.unreachable,
     'the revocation follows when they are reachable, also for its invitations; repeat the command to check, and to complete the list',
   );
-}
-
-/** An earlier release or a damaged file of invitations must not prevent a revocation. */
-function unlessRejected(error: unknown): undefined {
-  if (error instanceof NodeError && error.kind === 'rejected') return undefined;
-  throw error;
 }
 
 function warnOfEarlierReleases(io: Io, isNodeCurrent: boolean, invited: InvitationList | undefined): void {
