@@ -2,20 +2,13 @@
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
 import { ProgramError } from '../../base/program-error.ts';
+import { invitationFields } from '../../base/values/invitation-fields.ts';
 import type { Exchange } from './exchange.ts';
 import { type Invitation, type Invitations, makerOfInvitation } from './invitations.ts';
 import { isUnsupported, type Operation, PeerError, type Peers } from './operation.ts';
 import type { PeerView } from './peer-links.ts';
 
-const listed = z.object({
-  role: z.enum(['overwatch', 'agent', 'cluster']),
-  created_by: z.string(),
-  created_with: z.string(),
-  expires_at: z.iso.datetime(),
-  services: z.array(z.string()).optional(),
-  cluster: z.string().optional(),
-  replaces: z.string().optional(),
-});
+const listed = z.object(invitationFields);
 type Listed = z.output<typeof listed>;
 
 export interface InvitationList {

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { network } from '../../../base/values/addresses.ts';
 import { durationMs } from '../../../base/values/duration.ts';
+import { invitationFields } from '../../../base/values/invitation-fields.ts';
 import { domainName, duration, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import { backendCheck } from '../../../events/settings/health-check.ts';
 import { changeFields } from '../command-fields.ts';
@@ -68,16 +69,7 @@ export const createInvitations = operation({
   },
 });
 
-const listedInvitation = z.strictObject({
-  node: z.string().describe('The overwatch that accepts it.'),
-  role: z.enum(['overwatch', 'agent', 'cluster']),
-  created_by: z.string(),
-  created_with: z.string().describe('The kind of credential, such as `shared-token`, `file-token` or `local`.'),
-  expires_at: isoTime,
-  services: z.array(z.string()).optional().describe('Of an agent.'),
-  cluster: z.string().optional(),
-  replaces: z.string().optional().describe('The overwatch that the join removes.'),
-});
+const listedInvitation = z.strictObject({ node: z.string().describe('The overwatch that accepts it.'), ...invitationFields });
 
 export const listInvitations = operation({
   method: 'GET',
