@@ -72,7 +72,7 @@ test('rejects each bad token with its cause', async (context) => {
     [tokenWith({ iss: `${issuer.url}/` }), /no rule trusts the issuer "http:.*\/"/],
     [tokenWith({ iss: elsewhere.url }, {}, stranger), /no rule trusts the issuer/],
     [tokenWith({ aud: ['wiki'] }), /no rule of the issuer has the audience \["wiki"\]/],
-    [tokenWith({ aud: undefined }), /has the audience none/],
+    [tokenWith({ aud: undefined }), /^the token has no claim aud/],
     [`${encodedPart({ alg: 'none' })}.${encodedPart(claims)}.`, /not signed/],
     [
       `${hmacContent}.${createHmac('sha256', JSON.stringify(key.jwk)).update(hmacContent).digest('base64url')}`,
@@ -84,7 +84,11 @@ test('rejects each bad token with its cause', async (context) => {
     [tokenWith({}, { kid: 'first' }, stranger), /signature of the token is not valid/],
     [`${header}.${encodedPart({ ...claims, sub: 'u-2' })}.${signature}`, /signature of the token is not valid/],
     [`${header}.${encodedPart(null)}.${signature}`, /no rule trusts the issuer none/],
-    [tokenWith({ groups: ['sre-interns', ['sre']] }), /^no rule matches the claims of kim@example.com#[0-9a-f]{16}$/],
+    [
+      tokenWith({ groups: ['sre-interns', ['sre']] }),
+      /^no rule matches the claims of kim@example.com#[0-9a-f]{16}: groups is \["sre-interns",\["sre"\]\]$/,
+    ],
+    [tokenWith({ groups: undefined }), /: groups is missing$/],
     [tokenWith({ groups: undefined, _claim_names: { groups: 'src1' } }), /has left the groups out/],
   ];
   for (const [token, cause] of table) {
@@ -125,6 +129,29 @@ test('applies the rule with the highest role whose claims all match, with its li
   assert.equal(await roleWith({ email: 'ada@example.com', email_verified: false }), 'operator');
   assert.equal((await ask(tokenWith({ groups: [], 'k8s.io/x': { id: 7 } }), ...override)).body.reason, 'token-limited');
   assert.equal((await ask(tokenWith({ 'k8s.io/x': { id: 7 } }), ...override)).status, 200);
+});
+
+test('joins the services of rules that are otherwise alike, and names the rules in a rejection', async (context) => {
+  const { trust, tokenWith, ask } = await withRule(context);
+  const team = (name: string, service: string, actions: readonly string[]) =>
+    trust(name, { claims: [{ name: 'groups', value: name }], services: [service], actions });
+  await team('a', 'a.example.com', ['drains', 'servers']);
+  await team('b', app, ['servers', 'drains']);
+  await team('c', app, ['servers']);
+  assert.equal((await ask(tokenWith({ groups: ['a', 'b'] }), ...override)).status, 200);
+  const { error } = (await ask(tokenWith({ groups: ['a', 'c'] }), ...override)).body;
+  assert.match(error, /changes only a.example.com \(applied rules: a; matching but not applied: c\)$/);
+});
+
+test('names a matching rule whose keys are missing, although another rule has verified the token', async (context) => {
+  const { trust, tokenWith, identify } = await withRule(context);
+  const failing = Object.assign(await serveIssuer(context, key), { status: 503 });
+  await trust('dev', { claims: [{ name: 'groups', value: 'dev' }], keys_url: `${failing.url}/keys` });
+  assert.match(
+    (await identify(tokenWith({ groups: ['dev'] }))).error,
+    /^the rule dev matches the token, but this node cannot fetch the keys/,
+  );
+  assert.match((await identify(tokenWith({ groups: ['qa'] }))).error, /^no rule matches/);
 });
 
 test('lists a rule with services', async (context) => {
@@ -270,7 +297,7 @@ test('fetches keys through the proxy of the environment, only from a verified se
   const host = { ...machine, env: { https_proxy: `http://127.0.0.1:${portOf(proxy)}` } };
   const fetchWith = (ca?: string) => fetchKeys(host, { issuer: issuer.url, ca }, new AbortController().signal);
   assert.deepEqual(await fetchWith(cert), { keys: [key.jwk] });
-  await assert.rejects(fetchWith(), /openid-configuration: .*certificate/);
+  await assert.rejects(fetchWith(), /openid-configuration: .*certificate.*--issuer-ca/);
   issuer.discovery = { jwks_uri: `http://127.0.0.1:${portOf(proxy)}/keys` };
   await assert.rejects(fetchWith(cert), /jwks_uri is no https URL/);
 });

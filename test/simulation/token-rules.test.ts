@@ -87,6 +87,71 @@ test('a block ends the invitations of a subject on another overwatch for good, a
   await run('ns1', 'tokens distrust own');
 });
 
+test('block, unblock and review do not take the label of a subject for another subject', async () => {
+  const claims = { iss: issuer.url, aud: 'gslb', sub: 'ann', email: 'ann@example.com', email_verified: true, exp: 4e9, groups: ['sre'] };
+  const token = signToken(first, claims);
+  const { name } = await identityOn('ns1', token);
+  const ofIssuer = `--issuer ${issuer.url}`;
+  const unknown = await attempt('ns1', `tokens block ann@example.com ${ofIssuer}`);
+  assert.match(unknown.stderr, /no change by this subject is recorded.*sub is exactly ann@example.com/);
+  assert.doesNotMatch(unknown.stdout, /has left no/);
+  assert.match((await attempt('ns1', 'tokens review ann@example.com')).stderr, /no change by ann@example.com is recorded/);
+
+  await as(token, 'ns2', 'tokens create of-ann --role viewer');
+  for (const text of ['ann@example.com', 'ann', name]) assert.match(await run('ns1', `tokens review ${text}`), /token of-ann/);
+  for (const line of ['block ann@example.com', `block ann@example.com ${ofIssuer}`, 'unblock ann@example.com']) {
+    const { code, stderr } = await attempt('ns1', `tokens ${line}`);
+    assert.deepEqual([code, stderr.includes(name)], [1, true], stderr);
+  }
+  assert.match(await run('ns1', `tokens block ${name} ${ofIssuer}`), /token of-ann/);
+  assert.equal((await identityOn('ns1', token)).error, `${name} is blocked`);
+  await run('ns1', `tokens unblock ${name} ${ofIssuer}`);
+  assert.equal((await identityOn('ns1', token)).name, name);
+});
+
+test('a person in two teams prunes only listed names, and overlapping services get a note', async () => {
+  const trustTeam = (group: string, limits: string) =>
+    attempt('ns1', `tokens trust ${group} --issuer ${issuer.url} --audience gslb --claim groups=${group} --kind human ${limits}`);
+  const only = (service: string) => `--role operator --actions apply --services ${service}`;
+  for (const _ of ['new', 'replaced']) assert.equal((await trustTeam('shop', only('*.shop.gslb.test'))).stderr, '');
+  assert.match((await trustTeam('pay', only('Pay.shop.gslb.test'))).stderr, /rule shop has pay.shop.gslb.test too/);
+  assert.match((await attempt('ns1', `tokens create wide ${only('*.gslb.test')}`)).stderr, /rule pay has .*rule shop has \*.shop/s);
+  assert.match((await trustTeam('all', '--role viewer --claim azp=gslb')).stderr, /^$/);
+  assert.match((await trustTeam('glob', '--role viewer --claim sub=repo:*')).stderr, /the \* in sub=repo:\* is no wildcard/);
+
+  filesOf('ns1').writeFileSync('/team.yaml', 'domains: []\n');
+  const prune = (groups: readonly string[], flags = '') => {
+    const token = signToken(first, { iss: issuer.url, aud: 'gslb', azp: 'gslb', sub: 'lee', exp: 4e9, groups });
+    return as(token, 'ns1', `apply /team.yaml --prune --dry-run ${flags}`.trim());
+  };
+  assert.match((await prune(['shop', 'pay'])).stderr, /applied rules: pay, shop\).*--prune-names/s);
+  assert.match((await prune(['shop', 'sre'])).stderr, /applied rules: sre; matching but not applied: shop\).*--prune-names/s);
+  for (const { code, stderr } of [await prune(['shop', 'all']), await prune(['shop', 'pay'], '--prune-names a.shop.gslb.test')])
+    assert.equal(code, 0, stderr);
+  for (const rule of ['shop', 'pay', 'all', 'glob']) await run('ns1', `tokens distrust ${rule}`);
+});
+
+test('the command line sends a token of almost 16 KiB', async () => {
+  const token = signToken(first, { iss: issuer.url, aud: 'gslb', sub: 'kim', exp: 4e9, groups: ['sre', 'x'.repeat(11_500)] });
+  const { code, stderr } = await as(token, 'ns1', 'tokens list');
+  assert.equal(code, 0, stderr);
+});
+
+test('revokes a token although the node fails to list tokens and invitations', async () => {
+  const server = createServer(({ method }, response) => {
+    response.writeHead(method === 'DELETE' ? 200 : 500, { 'content-type': 'application/json' });
+    const failure = { error: 'failed', code: 500, reason: 'internal-error', remedy: 'retry' };
+    response.end(JSON.stringify(method === 'DELETE' ? { repeated: false, left_behind: [] } : failure));
+  });
+  hosts.ns1.start(
+    ({ network }) =>
+      new Promise((_, reject) => network.adopt(server, 'webhook').on('error', reject).listen({ host: '127.0.0.1', port: 9_001 })),
+  );
+  await world.pass(100);
+  const { stdout, stderr } = await as('secret', 'ns1', 'tokens revoke ci --api http://127.0.0.1:9001');
+  assert.match(`${stdout}${stderr}`, /^token ci revoked.*cannot list the tokens/s);
+});
+
 test('a key that the provider withdraws ends within ten minutes, and a removed rule ends the fetches', async () => {
   issuer.keys = [second];
   await world.pass(601_000);

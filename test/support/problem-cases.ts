@@ -339,8 +339,13 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     row: 'Vantage point va is unreachable',
   },
   'issuer-unreachable': {
-    facts: { tokenIssuers: [{ name: 'https://id.example.com', error: 'timeout', hasKeys: true }] },
-    line: 'issuer https://id.example.com: timeout; the last known keys are in use',
+    facts: {
+      tokenIssuers: [
+        { name: 'https://id.example.com', rule: 'sre', error: 'timeout', hasKeys: true },
+        { name: 'https://id.example.com', rule: 'ci', error: undefined, hasKeys: true },
+      ],
+    },
+    line: 'issuer https://id.example.com: timeout; the last known keys are in use for the rule sre',
     row: 'The keys of https://id.example.com cannot be updated',
   },
   'publisher-failing': {

@@ -239,8 +239,8 @@ function createIdentify(tokens: readonly Token[]): (address: string, presented: 
 
 const secretIn = (authorization = ''): string | undefined => /^Bearer +(.*)$/i.exec(authorization)?.[1]?.trim();
 
-function identityOfGrant({ name, kind, role, services, actions }: Grant, address: string): Identity {
-  return { actor: { kind, name, address }, authority: kind, role, byToken: true, limits: { services, actions } };
+function identityOfGrant({ name, kind, role, services, actions, rules }: Grant & Pick<SharedGrant, 'rules'>, address: string): Identity {
+  return { actor: { kind, name, address }, authority: kind, role, byToken: true, limits: { services, actions, ...(rules && { rules }) } };
 }
 
 function sharedIdentity(currentGrant: () => SharedGrant, address: string): Identity {

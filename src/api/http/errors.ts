@@ -235,8 +235,16 @@ export function handleErrors(time: Time, api: Api, logger: Logger): void {
       logger.error({ err: error, method: request.method, url: shownUrl(request.url) }, 'request failed');
     // Otherwise a client that ignores `retry-after` takes the time of all others.
     if (answer.body.reason === 'too-many-requests') await time.sleep(apiLimits.rejectionDelayMs);
-    return sendError(reply, answer);
+    return sendError(reply, withRules(answer, request.identity?.limits.rules));
   });
+}
+
+/** The limits of a provider's token are in rules, which its holder cannot list. */
+function withRules(answer: ApiError, rules: Readonly<Record<'applied' | 'others', readonly string[]>> | undefined): ApiError {
+  const { reason, error, remedy } = answer.body;
+  if (reason !== 'token-limited' || rules === undefined) return answer;
+  const others = rules.others.length === 0 ? '' : `; matching but not applied: ${rules.others.join(', ')}`;
+  return new ApiError('token-limited', `${error} (applied rules: ${rules.applied.join(', ')}${others})`, remedy);
 }
 
 /** Headers that HTTP requires with some errors (RFC 6750 section 3, RFC 6585 section 4). */

@@ -34,8 +34,6 @@ export const apiLimits = {
   requestsPerSecond: 100,
   /** Cost of a request with an unknown token, in requests: after a burst of twenty, a warning is logged. */
   unknownTokenCost: 50,
-  /** Maximum size of a JWT: enough for 200 groups with long ids. */
-  providerTokenBytesMax: 16 * 1024,
   /** How far the clock of an identity provider may differ from that of the node. */
   tokenClockSkewMs: 60_000,
   /** Delay of a rejection because of too many requests. */

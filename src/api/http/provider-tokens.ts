@@ -3,7 +3,7 @@
  *
  *     before its signature counts   too large, no signature, a symmetric or unknown algorithm, another type, an issuer without a rule,
  *                                   an unknown key, a wrong signature, no subject or expiry
- *     afterwards, at each use       expired, not valid yet, blocked, another audience, no matching rule
+ *     afterwards, at each use       expired, not valid yet, blocked, no audience or another one, no matching rule
  *
  * Errors repeat only the token's own values, never those of a rule. Times are compared with the system clock, as the provider set them by
  * its own.
@@ -11,12 +11,20 @@
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
 import type { TokenRule } from '../../base/values/token-rule.ts';
+import { tokenBytesMax, tokenTooLarge } from '../../base/values/token-size.ts';
 import type { KeySet } from '../../inputs/issuers/fetch-keys.ts';
 import { type IssuerKeys, keySourceId } from '../../inputs/issuers/issuer-keys.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { parseJson } from '../../platform/parse-json.ts';
-import { blockVersionOf, subjectBlockOf, subjectId, subjectName, tokenRulesIn } from '../../projections/intent/token-rules.ts';
+import {
+  blockVersionOf,
+  type NamedRule,
+  subjectBlockOf,
+  subjectId,
+  subjectName,
+  tokenRulesIn,
+} from '../../projections/intent/token-rules.ts';
 import { ApiError, shortened } from './errors.ts';
 import { apiLimits } from './limits.ts';
 import type { SharedGrant, TokenSource } from './shared-tokens.ts';
@@ -39,6 +47,8 @@ const rejected = (error: string, remedy: string): ApiError => new ApiError('toke
 const quoted = (value: unknown): string => shortened(JSON.stringify(value) ?? 'none');
 const decoded = (part = ''): unknown => parseJson(Buffer.from(part, 'base64url').toString());
 const signedByProvider = 'send a token that the provider has signed with one of its published keys';
+const withoutKeysRemedy = 'use another overwatch or a static token; "opengslb status" shows the cause';
+const howClaimsMatch = 'a rule needs the whole value or one element of a list, and names a nested claim as /outer/inner';
 const askForRule = 'an admin can compare it with "opengslb tokens list", and add a rule with "opengslb tokens trust"';
 
 /**
@@ -53,8 +63,7 @@ export async function findProviderToken(time: Time, source: ProviderSource, secr
   // A removed rule counts: without `api.tokens`, an ignored token would give a limited client on this host the role admin.
   if (!source.intent().get('token-rule')?.size) return undefined;
   const rules = tokenRulesIn(source.intent()).map(({ rule }) => rule);
-  if (secret.length > apiLimits.providerTokenBytesMax)
-    throw rejected(`the token exceeds ${apiLimits.providerTokenBytesMax / 1024} KiB`, 'let the provider send fewer claims, such as groups');
+  if (secret.length > tokenBytesMax) throw rejected(`the token ${tokenTooLarge.fault}`, tokenTooLarge.remedy);
   checkHeader(header);
   const payload: Readonly<Record<string, unknown>> = Object(decoded(second));
   const ofIssuer = rules.filter(({ issuer }) => issuer === payload.iss);
@@ -109,7 +118,7 @@ async function verify(
   if (rules.every((rule) => keys.errorOf(rule) === undefined))
     throw rejected(`the token has the unknown key ${quoted(kid)}`, signedByProvider);
   const error = `the token has the unknown key ${quoted(kid)}, and this node cannot fetch the keys of its issuer`;
-  throw rejected(error, 'use another overwatch or a static token; "opengslb status" shows the cause');
+  throw rejected(error, withoutKeysRemedy);
 }
 
 function grantOf(source: ProviderSource, claims: Claims, id: string, hasSigned: (rule: TokenRule) => boolean): SharedGrant {
@@ -118,22 +127,57 @@ function grantOf(source: ProviderSource, claims: Claims, id: string, hasSigned: 
   const name = subjectName(labelOf(claims), id);
   if (subjectBlockOf(intent, id) !== undefined)
     throw rejected(`${name} is blocked`, 'an admin can end the block with "opengslb tokens unblock"');
-  const rules = tokenRulesIn(intent).filter(({ rule }) => hasSigned(rule) && [claims.aud].flat().includes(rule.audience));
-  if (rules.length === 0) throw rejected(`no rule of the issuer has the audience ${quoted(claims.aud)} of the token`, askForRule);
-  const matching = rules.find(({ rule }) => rule.claims.every((claim) => hasClaim(claims, claim)));
-  if (matching === undefined) throw rejected(`no rule matches the claims of ${name}${hintAt(claims)}`, askForRule);
+  const [first, ...others] = matchingRules(source, claims, name, hasSigned);
   if (source.isUnconfirmed()) {
     const error = 'this node may lack blocks of subjects, so it accepts no token of a provider until a peer confirms its data';
     throw new ApiError('not-available', error, 'use another overwatch, or a token of api.tokens');
   }
-  const { role, kind, services, actions } = matching.rule;
+  return { name, ...rightsOf(first, others), maker: { kind: 'subject', id, rule: first.name, blockVersion: blockVersionOf(intent, id) } };
+}
+
+/** In their order of precedence. Throws if there is none. */
+function matchingRules(
+  { intent, keys }: ProviderSource,
+  claims: Claims,
+  name: string,
+  hasSigned: (rule: TokenRule) => boolean,
+): readonly [NamedRule, ...NamedRule[]] {
+  if (claims.aud === undefined)
+    throw rejected('the token has no claim aud, which every rule requires', 'send an ID token, or let the provider add an audience');
+  const ofAudience = tokenRulesIn(intent()).filter(({ rule }) => rule.issuer === claims.iss && [claims.aud].flat().includes(rule.audience));
+  const matching = ofAudience.filter(({ rule }) => rule.claims.every((claim) => hasClaim(claims, claim)));
+  const [first, ...others] = matching.filter(({ rule }) => hasSigned(rule));
+  if (first !== undefined) return [first, ...others];
+  const withoutKeys = matching.find(({ rule }) => keys.errorOf(rule) !== undefined);
+  if (withoutKeys !== undefined)
+    throw rejected(`the rule ${withoutKeys.name} matches the token, but this node cannot fetch the keys of its issuer`, withoutKeysRemedy);
+  const rules = ofAudience.filter(({ rule }) => hasSigned(rule));
+  if (rules.length === 0) throw rejected(`no rule of the issuer has the audience ${quoted(claims.aud)} of the token`, askForRule);
+  throw rejected(
+    `no rule matches the claims of ${name}: ${testedClaims(claims, rules)}${hintAt(claims)}`,
+    `${howClaimsMatch}; ${askForRule}`,
+  );
+}
+
+/** The same for two lists with the same elements. Empty: not limited. */
+const setText = (list: readonly string[] = []): string => [...new Set(list)].sort().join();
+
+/** Rules that differ from the first one only in their services add these. Any other rule could give a right that no rule has. */
+function rightsOf(first: NamedRule, others: readonly NamedRule[]): Omit<SharedGrant, 'name' | 'maker'> {
+  const { role, kind, services, actions } = first.rule;
+  const isAlike = ({ rule }: NamedRule): boolean => rule.role === role && rule.kind === kind && setText(rule.actions) === setText(actions);
+  const applied = [first, ...others.filter(isAlike)];
+  const changing = [first, ...others].filter(({ rule }) => rule.role !== 'viewer');
   return {
-    name,
     role,
     kind,
-    services,
+    services: services && [...new Set(applied.flatMap(({ rule }) => rule.services ?? []))],
     actions,
-    maker: { kind: 'subject', id, rule: matching.name, blockVersion: blockVersionOf(intent, id) },
+    rules: {
+      applied: applied.map(({ name }) => name),
+      others: others.filter((other) => !isAlike(other)).map(({ name }) => name),
+      differInServices: new Set(changing.map(({ rule }) => setText(rule.services))).size > 1,
+    },
   };
 }
 
@@ -153,15 +197,32 @@ function labelOf(claims: Claims): string {
   return labels.find((label): label is string => typeof label === 'string' && label !== '') ?? claims.sub;
 }
 
-/** A name that begins with a slash is a JSON pointer (RFC 6901). Many providers let a user enter any address, so an unverified one is none. */
-function hasClaim(claims: Claims, { name, value }: TokenRule['claims'][number]): boolean {
+/** A name that begins with a slash is a JSON pointer (RFC 6901). */
+function claimAt(claims: Claims, name: string): unknown {
   const steps = name.startsWith('/')
     ? Array.from(name.slice(1).split('/'), (step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
     : [name];
-  if (steps[0] === 'email' && !isEmailVerified(claims)) return false;
   let found: unknown = claims;
   for (const step of steps) found = typeof found === 'object' && Object.hasOwn(found ?? {}, step) ? Object(found)[step] : undefined;
-  return [found].flat().some((each) => ['string', 'number', 'boolean'].includes(typeof each) && String(each) === value);
+  return found;
+}
+
+/** Many providers let a user enter any address, so an unverified one is none. */
+function hasClaim(claims: Claims, { name, value }: TokenRule['claims'][number]): boolean {
+  if (/^(?:email$|\/email(?:\/|$))/.test(name) && !isEmailVerified(claims)) return false;
+  return [claimAt(claims, name)].flat().some((each) => ['string', 'number', 'boolean'].includes(typeof each) && String(each) === value);
+}
+
+const shownClaimsMax = 10;
+
+/** The token's own values of the claims that the rules test. */
+function testedClaims(claims: Claims, rules: readonly NamedRule[]): string {
+  const names = [...new Set(rules.flatMap(({ rule }) => rule.claims.map(({ name }) => name)))];
+  const shown = names.slice(0, shownClaimsMax).map((name) => {
+    const value = claimAt(claims, name);
+    return `${name} is ${value === undefined ? 'missing' : quoted(value)}`;
+  });
+  return [...shown, ...(names.length > shownClaimsMax ? [`and ${names.length - shownClaimsMax} more`] : [])].join(', ');
 }
 
 /** Why a claim that the user expects does not count. Entra ID replaces many groups by a reference. */

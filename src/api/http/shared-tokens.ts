@@ -14,7 +14,15 @@ export interface TokenSource {
   readonly isUnconfirmed: () => boolean;
 }
 
-export type SharedGrant = Grant & { readonly maker: Maker };
+/** The names of the rules that match the token of a provider. */
+export interface MatchingRules {
+  readonly applied: readonly string[];
+  readonly others: readonly string[];
+  /** Whether those that permit changes have different services, as the rules of two teams do. */
+  readonly differInServices: boolean;
+}
+
+export type SharedGrant = Grant & { readonly maker: Maker; readonly rules?: MatchingRules };
 
 export const hashOfSecret = (secret: string): string => createHash('sha256').update(secret).digest('hex');
 

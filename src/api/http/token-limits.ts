@@ -8,6 +8,8 @@
  *     any          some         names another service, or none     rejected
  *     any          some         any other                          `commands/limited-names.ts` judges its effects
  *
+ * The token of a person in two teams has the names of both, so it must list the names to prune.
+ *
  * A token with `drains` and without `overrides` replaces and ends only overrides that are drains. It also drains regions and
  * hosts, but starts and ends a cordon only if it has `agents` too.
  */
@@ -20,6 +22,7 @@ import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import { ApiError, rejectionError } from './errors.ts';
+import type { MatchingRules } from './shared-tokens.ts';
 
 type Token = Configuration['api']['tokens'][number];
 type Action = NonNullable<Token['actions']>[number];
@@ -28,13 +31,19 @@ type Action = NonNullable<Token['actions']>[number];
 export interface TokenLimits {
   readonly services?: Token['services'];
   readonly actions?: Token['actions'];
+  /** Of the token of a provider. */
+  readonly rules?: MatchingRules;
 }
 
 /** A token with `services` has these actions only if it lists them, so that no upgrade gives it a right that its maker did not intend. */
 const onlyIfListed: readonly Action[] = ['records', 'apply'];
 
 /** Returns the command, perhaps restricted. `name`: of the token. */
-export function permitted(command: Command, { actions, services }: TokenLimits, name: string): Command {
+export function permitted(command: Command, { actions, services, rules }: TokenLimits, name: string): Command {
+  if (rules?.differInServices && command.kind === 'applyFile' && command.prune && command.pruneNames === undefined) {
+    const error = `token ${name} matches rules with different services, so it prunes only the names that the request lists`;
+    throw new ApiError('token-limited', error, 'add --prune-names with the names that belong to this file');
+  }
   if (actions === undefined && services === undefined) return command;
   const action = tokenActionOf(command);
   if (action === undefined) throw onlyUnlimited(name, 'make this change');

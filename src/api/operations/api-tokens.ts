@@ -66,7 +66,7 @@ export const listApiTokens = operation({
       rules: later(
         z
           .array(tokenRule.extend({ name: z.string(), services: listedServices, created_by: z.string().optional(), keys_error: keysError }))
-          .describe('For the tokens of identity providers. The first rule that matches a token applies.'),
+          .describe('For the tokens of identity providers, in their order of precedence.'),
       ),
       blocked: later(z.array(z.strictObject({ name: z.string(), blocked_by: z.string().optional() })).describe('Subjects of providers.')),
     }),
@@ -103,14 +103,19 @@ export const leftBehindSchema = z
   )
   .describe('What was made under the name and still applies, as far as this node has received it.');
 
+const actors = z.array(z.string()).describe('The names in the log that the list covers. Empty: no change under the name is recorded.');
+
 export const reviewActor = operation({
   method: 'GET',
   path: '/tokens/review',
   summary: 'List what was made under the name of a token',
   access: 'admin',
-  query: z.strictObject({ name: z.string().min(1).max(200).describe('As in the changes. The token need not exist any more.') }),
+  query: z.strictObject({
+    name: z.string().min(1).max(200).describe('As in the changes, or the label or `sub` of a subject. The token need not exist any more.'),
+  }),
   responses: {
     200: z.strictObject({
+      actors,
       left_behind: leftBehindSchema,
       unconfirmed: z.array(z.string()).describe('The peers that may have changes which the list lacks.'),
     }),
@@ -158,7 +163,7 @@ export const blockSubject = operation({
   method: 'PUT',
   summary: 'Block a subject of an identity provider',
   ...ofSubject,
-  responses: { 200: ofSubject.responses[200].extend({ left_behind: leftBehindSchema }) },
+  responses: { 200: ofSubject.responses[200].extend({ actors, left_behind: leftBehindSchema }) },
 });
 
 export const unblockSubject = operation({ method: 'DELETE', summary: 'End the block of a subject', ...ofSubject });

@@ -18,6 +18,4 @@ export const clientLimits = {
   furtherListsMs: 250,
   /** Events per page: the maximum of a node. */
   eventsPerPage: 1_000,
-  /** Maximum length of a token. */
-  tokenCharactersMax: 4_096,
 } as const;

@@ -1,8 +1,9 @@
 /** Validates the format of a bearer token: characters allowed in an HTTP header, without whitespace from copying. */
-import { clientLimits } from './limits.ts';
+import { tokenBytesMax, tokenTooLarge } from '../../base/values/token-size.ts';
 
 export const tokenExpected = 'expected a token on one line, without spaces';
 
-export function isToken(text: string): boolean {
-  return text.length <= clientLimits.tokenCharactersMax && /^[\x21-\x7e]+$/.test(text);
-}
+export const isToken = (text: string): boolean => /^[\x21-\x7e]+$/.test(text);
+
+/** Undefined: a node accepts a token of this size. `fault` follows the name of the token in a message. */
+export const excessOf = (text: string): typeof tokenTooLarge | undefined => (text.length > tokenBytesMax ? tokenTooLarge : undefined);

@@ -8,6 +8,7 @@ import { dirname } from 'node:path';
 import { z } from 'zod';
 import { shellCommand } from '../../base/shell-command.ts';
 import { duration } from '../../base/values/scalars.ts';
+import { tokenTooLarge } from '../../base/values/token-size.ts';
 import type { Environment } from '../../inputs/configuration/environment.ts';
 import { invisibleCharacterIn } from '../../inputs/configuration/misreadings.ts';
 import { type Problem, problemList, type Report } from '../../inputs/configuration/problem.ts';
@@ -18,7 +19,7 @@ import { modeRemedy } from '../../platform/file-modes.ts';
 import type { System } from '../../platform/host/system.ts';
 import { endpointExpected, parseEndpoint } from '../client/endpoint.ts';
 import { clientLimits } from '../client/limits.ts';
-import { isToken, tokenExpected } from '../client/token-format.ts';
+import { excessOf, isToken, tokenExpected } from '../client/token-format.ts';
 import type { Io } from '../io.ts';
 
 const context = z
@@ -32,6 +33,7 @@ const context = z
     token: z
       .string()
       .refine((text) => text === '' || isToken(text), tokenExpected)
+      .refine((text) => excessOf(text) === undefined, `the token ${tokenTooLarge.fault}: ${tokenTooLarge.remedy}`)
       .optional(),
     /** File that contains only the token; relative to the folder of this file. */
     token_file: z.string().min(1).optional(),
@@ -170,6 +172,8 @@ export function readTokenFile(io: Io, path: string): string {
       message: 'contains a token, but all users can read the file',
       remedy: modeRemedy(`run ${shellCommand`chmod 600 ${path}`}`),
     });
+  const excess = excessOf(token);
+  if (excess !== undefined) problems.report({ ...location, message: `the token ${excess.fault}`, remedy: excess.remedy });
   if (!isToken(token))
     problems.report({ ...location, message: 'contains no valid token', remedy: tokenExpected, ...invisibleCharacterIn(token) });
   problems.failIfAny();

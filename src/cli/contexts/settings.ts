@@ -15,7 +15,7 @@ import type { Environment } from '../../inputs/configuration/environment.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { endpointExpected, parseEndpoint } from '../client/endpoint.ts';
 import { clientLimits } from '../client/limits.ts';
-import { isToken, tokenExpected } from '../client/token-format.ts';
+import { excessOf, isToken, tokenExpected } from '../client/token-format.ts';
 import type { Io } from '../io.ts';
 import type { ClientSettings } from './client-settings.ts';
 import { SettingsError } from './settings-error.ts';
@@ -138,8 +138,9 @@ async function selectToken(
 ): Promise<string | undefined> {
   const token = flags.token ?? (environment.OPENGSLB_TOKEN || undefined);
   if (token !== undefined) {
-    if (isToken(token)) return token;
-    throw new SettingsError(`${flags.token === undefined ? 'OPENGSLB_TOKEN' : '--token'} is not a valid token`, tokenExpected);
+    const problem = isToken(token) ? excessOf(token) : { fault: 'is not a valid token', remedy: tokenExpected };
+    if (problem === undefined) return token;
+    throw new SettingsError(`${flags.token === undefined ? 'OPENGSLB_TOKEN' : '--token'} ${problem.fault}`, problem.remedy);
   }
   return context?.tokenFile === undefined
     ? context?.token

@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { listEndpoints } from '../../api/operations/peers/peers.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { parsePinnedEndpoint, pinnedEndpoints } from '../client/installation.ts';
-import { isToken } from '../client/token-format.ts';
+import { excessOf, isToken } from '../client/token-format.ts';
 import { discoverPeers, requireAnnounced, warnOfMissing } from '../contexts/follow-peers.ts';
 import { clientSettings } from '../contexts/settings.ts';
 import { type ContextSettings, contextName, readSettingsFile, type SettingsFile } from '../contexts/settings-file.ts';
@@ -134,6 +134,8 @@ async function enteredToken(io: Io): Promise<string> {
   const { value = '' } = await lines[Symbol.asyncIterator]().next();
   lines.close();
   if (io.stdin.isTTY) io.stderr.write('\n');
+  const excess = excessOf(value.trim());
+  if (excess !== undefined) throw new CommandFailure(`the token ${excess.fault}`, exitCodes.usage, excess.remedy);
   if (isToken(value.trim())) return value.trim();
   const remedy = 'create one with "opengslb tokens create", and pass it in OPENGSLB_TOKEN or on standard input';
   throw new CommandFailure('no valid API token was given', exitCodes.usage, remedy);

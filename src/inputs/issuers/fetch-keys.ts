@@ -19,6 +19,9 @@ import { urlTarget } from '../health/url-target.ts';
 const timeoutMs = 3_000;
 const bytesMax = 512 * 1024;
 
+const isUntrusted = /certificate (?:self-signed|signed by an (?:unknown|untrusted) authority)/;
+const trustRemedy = ' (set the rule with its authority in --issuer-ca)';
+
 export type KeySource = Pick<TokenRule, 'issuer' | 'keys_url' | 'ca'>;
 
 export const keySet = z.object({ keys: z.array(z.looseObject({ kty: z.string() })) });
@@ -76,7 +79,7 @@ async function getJson(host: Host, url: string, { ca }: KeySource, signal: Abort
   const { error } = await attempt(target, signal, open, host);
   // The attempt also ends when the server closes the connection, which may be before its complete response has been read.
   const response = await responding?.catch(() => undefined);
-  if (response === undefined) throw new Error(`${url}: ${error}`);
+  if (response === undefined) throw new Error(`${url}: ${error}${isUntrusted.test(error ?? '') ? trustRemedy : ''}`);
   if (response.status !== 200) throw new Error(`${url}: the response has status ${response.status}`);
   if (response.bytes === undefined) throw new Error(`${url}: the response exceeds ${bytesMax / 1024} KiB`);
   return response.json();

@@ -18,7 +18,7 @@ const ruleOf = memoize((entry: Entry): TokenRule | undefined => tokenRule.safePa
 
 const limitsOf = ({ services, actions }: TokenRule): number => Number(services !== undefined) + Number(actions !== undefined);
 
-/** The first rule that matches a token applies: the highest role, then the rule with fewer kinds of limits, then the first name. */
+/** In their order of precedence: the highest role, then the rule with fewer kinds of limits, then the first name. */
 export function tokenRulesIn(intent: Intent): readonly NamedRule[] {
   const rules = [...(intent.get('token-rule') ?? [])].flatMap(([name, entries]) => {
     const entry = wholeEntry(entries);

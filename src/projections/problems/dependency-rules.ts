@@ -104,11 +104,11 @@ export const dependencyRules = {
     remedy: 'Repair the provider or the connection to it, or correct the rule.',
     runbook: 'single-sign-on.md#when-the-provider-is-down',
     find({ tokenIssuers = [] }) {
-      const failing = new Map(tokenIssuers.filter(({ error }) => error != null).map((issuer) => [issuer.name, issuer]));
-      return Array.from(failing.values(), ({ name, error, hasKeys }) => ({
+      const failing = tokenIssuers.filter(({ error }) => error != null);
+      return Array.from(new Set(failing.map(({ name }) => name)), (name) => ({
         subject: `issuer ${name}`,
         title: `The keys of ${name} cannot be updated`,
-        text: `${error}; ${hasKeys ? 'the last known keys are in use' : 'no key is known, so its tokens are rejected'}`,
+        text: keyErrorsText(failing.filter((each) => each.name === name)),
         command: 'opengslb tokens list',
       }));
     },
@@ -247,4 +247,14 @@ function staleAgents({ state }: Evidence): readonly Occurrence[] {
   const title = `${agents} ${silent.length === 1 ? 'sends' : 'send'} no heartbeats`;
   const text = `${agents} without heartbeats: ${firstOf(silent.map(({ agent }) => agent))}`;
   return [{ subject: 'agents', title, text, since, command: 'opengslb agents list' }];
+}
+
+/** The rules of one issuer may have different URLs and authorities, so only some of them may fail. */
+function keyErrorsText(failing: readonly { readonly rule: string; readonly error?: unknown; readonly hasKeys: boolean }[]): string {
+  const rules = new Map<string, readonly string[]>();
+  for (const { rule, error, hasKeys } of failing) {
+    const text = `${error}; ${hasKeys ? 'the last known keys are in use for' : 'no key is known, so no token is accepted by'}`;
+    rules.set(text, [...(rules.get(text) ?? []), rule]);
+  }
+  return Array.from(rules, ([text, names]) => `${text} the rule${names.length > 1 ? 's' : ''} ${names.join(', ')}`).join('; ');
 }

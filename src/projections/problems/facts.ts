@@ -33,7 +33,7 @@ export interface Facts {
   readonly delays: readonly { readonly message: string; readonly remedy: string }[];
   readonly vantagePoints: readonly Attempt[];
   /** One for each token rule, named by its issuer. */
-  readonly tokenIssuers: readonly (Attempt & { readonly hasKeys: boolean })[];
+  readonly tokenIssuers: readonly (Attempt & { readonly rule: string; readonly hasKeys: boolean })[];
   /** By DNS name of servers, while its lookups fail. */
   readonly failedLookups: ReadonlyMap<string, { readonly reason: string; readonly since: number }>;
   readonly overloads: readonly Overload[];

@@ -13,6 +13,7 @@ import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, plain } from '../../terminal/table.ts';
 import { leftBehindText } from './leaving-text.ts';
+import { warnOfOverlaps } from './overlapping-services.ts';
 
 interface TrustFlags extends NodeFlags, Pick<TokenRule, 'issuer' | 'audience' | 'role' | 'kind' | 'services' | 'actions'> {
   readonly claim: TokenRule['claims'];
@@ -87,7 +88,10 @@ async function trust(io: Io, name: string, flags: TrustFlags): Promise<void> {
     ...(await client.call(setTokenRule, { params: { name }, body, key: io.randomness.uuid() })),
   }));
   print(io, flags, `rule ${name} set`, { name, change, keys_error });
-  if (keys_error !== undefined) warn(io, plain(`cannot update the keys of the issuer: ${keys_error}`));
+  if (keys_error !== undefined) warn(io, `cannot update the keys of the issuer: ${keys_error}`);
+  for (const claim of claims.filter(({ value }) => value.includes('*')))
+    warn(io, `the * in ${claim.name}=${claim.value} is no wildcard: the claim must have exactly this value`);
+  warnOfOverlaps(io, { title: `rule ${name}`, services, actions }, listed);
   if (listed?.tokens.every(({ source }) => source !== 'file'))
     warn(io, 'this overwatch has no api.tokens, so clients can still read without a token');
   // A rule that replaces another one may take access away.
@@ -108,11 +112,14 @@ const requestAbout = (io: Io, subject: string, { issuer }: BlockFlags) => ({
 });
 
 async function block(io: Io, subject: string, flags: BlockFlags): Promise<void> {
-  const { name, change, left_behind } = await requestOne(io, flags, (client) =>
+  const { name, change, actors, left_behind } = await requestOne(io, flags, (client) =>
     client.call(blockSubject, requestAbout(io, subject, flags)),
   );
-  print(io, flags, `${name} blocked, with all unused invitations`, { name, change, left_behind });
-  if (!flags.json) io.stdout.write(`${leftBehindText(name, left_behind)}\n`);
+  print(io, flags, `${name} blocked, with all unused invitations`, { name, change, actors, left_behind });
+  if (actors.length === 0) {
+    const condition = name === subject ? 'its id is right' : `the claim sub is exactly ${subject}, which is rarely an email address`;
+    warn(io, `no change by this subject is recorded, so the block has an effect only if ${condition}`);
+  } else if (!flags.json) io.stdout.write(`${leftBehindText(actors.join(' or '), left_behind)}\n`);
   requireEverywhere(change);
 }
 

@@ -10,6 +10,7 @@ import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFla
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, plain } from '../../terminal/table.ts';
 import { type InvitationList, invitationTable, leftBehindText } from './leaving-text.ts';
+import { warnOfOverlaps } from './overlapping-services.ts';
 import { ruleTables, tokenRuleCommands, withoutList } from './token-rules.ts';
 
 interface CreateFlags extends NodeFlags {
@@ -40,7 +41,7 @@ export function tokensCommand(io: Io): Command {
   );
   const reviewing = commandWith('review', 'List what a token has left behind', 'opengslb tokens review ci').argument(
     '<name>',
-    'name of the token, also of a removed one',
+    'name of a token, also of a removed one, or of a subject',
   );
   const tokens = commandWith('tokens', 'Manage API tokens', 'opengslb tokens list')
     .addCommand(
@@ -70,13 +71,17 @@ async function create(io: Io, name: string, flags: CreateFlags): Promise<void> {
   const { role, kind, services, actions, ttl } = flags;
   const secret = `opengslb_${io.randomness.bytes(32).toString('base64url')}`;
   const request = { body: { name, role, kind, services, actions, ttl, secret }, key: io.randomness.uuid() };
-  const { change } = await requestOne(io, flags, (client) => client.call(createApiToken, request));
+  const { listed, change } = await requestOne(io, flags, async (client) => ({
+    listed: services && (await client.call(listApiTokens).catch(withoutList)),
+    ...(await client.call(createApiToken, request)),
+  }));
   const overwatches = change?.overwatches ?? [];
   if (flags.json) printJson(io, { name, token: secret, change });
   else {
     io.stdout.write(`${secret}\n`);
     io.stderr.write(`${[`token ${name} is shown only now`, ...confirmationRows(overwatches)].join('\n')}\n`);
   }
+  warnOfOverlaps(io, { title: `token ${name}`, services, actions }, listed);
   requireMember(overwatches, '');
   requireCurrentReleases(overwatches, '');
 }
@@ -120,7 +125,8 @@ function warnOfEarlierReleases(io: Io, isNodeCurrent: boolean, invited: Invitati
 async function review(io: Io, name: string, flags: NodeFlags): Promise<void> {
   const answer = await requestOne(io, flags, (client) => client.call(reviewActor, { query: { name } }));
   if (flags.json) printJson(io, { name, ...answer });
-  else io.stdout.write(`${leftBehindText(name, answer.left_behind)}\n`);
+  else if (answer.actors.length > 0) io.stdout.write(`${leftBehindText(answer.actors.join(' or '), answer.left_behind)}\n`);
+  if (answer.actors.length === 0) warn(io, `no change by ${name} is recorded; compare the name with those in "opengslb changes"`);
   if (answer.unconfirmed.length === 0) return;
   const message = plain(`the list may lack changes of ${answer.unconfirmed.join(', ')}`);
   throw new CommandFailure(message, exitCodes.unreachable, 'repeat the command when "opengslb peers list" shows all peers as connected');

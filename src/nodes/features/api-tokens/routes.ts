@@ -4,7 +4,7 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { hashOfSecret } from '../../../api/http/shared-tokens.ts';
-import { fetchLeftBehind } from '../../../api/left-behind.ts';
+import { encodeLeftBehind, fetchChangesOfPeers, reviewOf } from '../../../api/left-behind.ts';
 import { createApiToken, listApiTokens, reviewActor, revokeApiToken } from '../../../api/operations/api-tokens.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
@@ -50,9 +50,9 @@ export function apiTokenRoutes(api: Api, context: RouteContext): void {
     const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
-    const { left_behind } = await fetchLeftBehind(context, command.name);
-    return { repeated, change, left_behind };
+    await fetchChangesOfPeers(context);
+    return { repeated, change, left_behind: encodeLeftBehind(context, command.name) };
   });
 
-  serve(api, reviewActor, (request) => fetchLeftBehind(context, request.query.name));
+  serve(api, reviewActor, (request) => reviewOf(context, request.query.name));
 }

@@ -8,7 +8,8 @@ import type { Node } from '../../node.ts';
 
 export function setupIssuerKeys(node: Node): { readonly keys: IssuerKeys; readonly facts: FactSources<'tokenIssuers'> } {
   const { engine, world, logger, configuration } = node;
-  const sources = () => (configuration.api.enabled ? tokenRulesIn(engine.state.intent).map(({ rule }) => rule) : []);
+  const rules = () => (configuration.api.enabled ? tokenRulesIn(engine.state.intent) : []);
+  const sources = () => rules().map(({ rule }) => rule);
   const keys = openIssuerKeys(node.host, { path: join(node.folder, 'issuer-keys.json'), clock: world.clock, logger, sources });
   node.onStop(keys.stop);
   node.onStart(keys.update);
@@ -16,6 +17,11 @@ export function setupIssuerKeys(node: Node): { readonly keys: IssuerKeys; readon
     if ('event' in cause && changesSection(cause.event, 'token-rule')) keys.update();
   });
   const tokenIssuers = () =>
-    sources().map((source) => ({ name: source.issuer, error: keys.errorOf(source), hasKeys: keys.keysOf(source) !== undefined }));
+    rules().map(({ name, rule }) => ({
+      name: rule.issuer,
+      rule: name,
+      error: keys.errorOf(rule),
+      hasKeys: keys.keysOf(rule) !== undefined,
+    }));
   return { keys, facts: { tokenIssuers } };
 }

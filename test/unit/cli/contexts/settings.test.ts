@@ -81,6 +81,7 @@ const wrong: readonly (readonly [name: string, flags: ClientFlags, variables: En
   ['an unknown context', { context: 'tow' }, {}, /--context: unknown context "tow"/, /did you mean two\?/],
   ['an invalid URL', { api: ['http://user:secret@x'] }, {}, /^--api: invalid node URL$/, /without password/],
   ['an invalid URL in the variable', {}, { OPENGSLB_API: 'ftp://x' }, /^OPENGSLB_API: invalid node URL/, /http:/],
+  ['a token that is too long', { token: 'x'.repeat(16_385) }, {}, /^--token exceeds 16 KiB$/, /fewer claims/],
   ['an invalid token', { token: 'se cret' }, {}, /^--token is not a valid token$/, /without spaces/],
   ['an invalid token in the variable', {}, { OPENGSLB_TOKEN: 'se\ncret' }, /^OPENGSLB_TOKEN is not a valid token$/, /without spaces/],
   ['an invalid duration', { timeout: 'soon' }, {}, /^--timeout: /, /from 10ms to 10m/],
