@@ -32,7 +32,7 @@ import { advanceOnce, evolve, provesRunning } from '../../projections/evolve.ts'
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { effectiveStatusOf, observedStatusOf } from '../../projections/servers/effective-status.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
-import type { State } from '../../projections/state.ts';
+import type { MutableState, State } from '../../projections/state.ts';
 import { hasOnePrimary } from '../../projections/traffic-moves/traffic-moves.ts';
 import { notRunningAt } from '../not-running.ts';
 import { type PastStateOptions, type StateSource, stateAt } from '../past-state.ts';
@@ -210,6 +210,10 @@ export interface Fold {
   evolve(event: Event): readonly string[];
 }
 
+export function plainFold(state: MutableState): Fold {
+  return { advanceOnce: (until) => advanceOnce(state, until), evolve: (event) => evolve(state, event) };
+}
+
 /** Passes recorded events through a fold to a recorder. */
 export interface AvailabilityReplay {
   apply(event: Event): void;
@@ -248,10 +252,7 @@ export function replayAvailability(recorder: Recorder, state: State, fold: Fold)
 export async function recordBetween(source: StateSource, from: number, to: number, options: PastStateOptions): Promise<AvailabilityRecord> {
   const state = await stateAt(source, { at: from }, options);
   const recorder = createAvailabilityRecorder(state, from);
-  const { apply, passTime, settle } = replayAvailability(recorder, state, {
-    advanceOnce: (until) => advanceOnce(state, until),
-    evolve: (event) => evolve(state, event),
-  });
+  const { apply, passTime, settle } = replayAvailability(recorder, state, plainFold(state));
   reading: for await (const events of source.readEvents(state.position === 0 ? {} : { from: state.position + 1 })) {
     for (const event of events) {
       if (event.position <= state.position) continue;

@@ -1,5 +1,7 @@
 /** Applies events to a state, and records what they change as one block. It is a replay, so a running node and a rebuild share it. */
 import assert from 'node:assert/strict';
+import { runSteps } from '../../base/steps.ts';
+import { digestOfTexts } from '../../projections/answers/answer-text.ts';
 import type { Place } from '../../engine/backup/change-file-names.ts';
 import type { Event } from '../../events/event.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
@@ -7,7 +9,7 @@ import { advanceOnce, evolve } from '../../projections/evolve.ts';
 import { type AnswerView, answerViewOf, causeOf } from '../../projections/explain/timeline.ts';
 import { beginComparison, compareRecorded, type DigestComparison } from '../../projections/node/recorded-answers.ts';
 import type { MutableState, State } from '../../projections/state.ts';
-import { createAvailabilityRecorder, type Fold, type Recorder, replayAvailability } from '../availability/availability-record.ts';
+import { type AvailabilityReplay, createAvailabilityRecorder, type Fold, plainFold, type Recorder, replayAvailability } from '../availability/availability-record.ts';
 import { latencyEntryOf, requestOf, restartOf } from '../past-timeline.ts';
 import type { AnswerChange, AvailabilitySection, Block, BlockHead, LatencyChange, NodeChange, TimelineSection } from './change-block.ts';
 import { type ExplanationWriter, writeExplanations } from './stored-explanations.ts';
@@ -16,8 +18,8 @@ import { type ExplanationWriter, writeExplanations } from './stored-explanations
 export type AnswerViews = ReadonlyMap<string, AnswerView | null>;
 
 export interface BlockRecorder {
-  /** The current ones. */
-  readonly views: AnswerViews;
+  /** The current views, if the block has a timeline. */
+  readonly views: AnswerViews | undefined;
   /** The number of changes so far. */
   readonly size: number;
   apply(event: Event): void;
@@ -36,34 +38,65 @@ export interface BlockStart {
   readonly views?: AnswerViews | undefined;
 }
 
-export function recordBlock(state: MutableState, { from, previous, isFirstOfFile, views }: BlockStart): BlockRecorder {
+/** The one section of a draft: a block that a question derives for itself, and that is not stored. */
+export type DraftSection = 'timeline' | 'availability';
+
+export function recordBlock(state: MutableState, start: BlockStart, only?: DraftSection): BlockRecorder {
+  const { from, previous, isFirstOfFile, views } = start;
   assert(previous === undefined || previous.head.to.position === from.position, 'I11: a block begins where the previous one ends');
-  const timeline = followAnswers(state, from, views);
-  const explanations = writeExplanations(state, from.at, isFirstOfFile);
   const comparison = previous === undefined ? beginComparison(state) : continued(previous.head.comparison);
-  const recorder = createAvailabilityRecorder(state, from.at, previous?.availability().memory);
-  const knownGrades = new Set(isFirstOfFile ? [] : [...recorder.record.grades.values()].flat());
-  const { apply, passTime, settle } = replayAvailability(recorder, state, recordingFold(state, timeline, explanations, comparison));
+  const timeline = only === 'availability' ? undefined : followAnswers(state, from, views);
+  const explanations = only === undefined ? writeExplanations(state, from.at, isFirstOfFile) : undefined;
+  const fold = timeline === undefined ? plainFold(state) : recordingFold(state, timeline, explanations, comparison);
+  const availability = only === 'timeline' ? undefined : followGrades(state, start, fold);
   return {
-    views: timeline.views,
+    views: timeline?.views,
     get size() {
-      return timeline.changes.length + timeline.latencyChanges.length;
+      return timeline === undefined ? 0 : timeline.changes.length + timeline.latencyChanges.length;
     },
-    apply,
-    passTime,
+    apply: availability?.apply ?? fold.evolve,
+    passTime(until) {
+      if (availability !== undefined) availability.passTime(until);
+      else while (fold.advanceOnce(until) !== undefined);
+    },
     finish(head) {
-      settle(state.at);
+      const graded = availability?.finish();
       const { position, at, livedAt } = state;
       assert(position >= from.position, 'I11: a block does not end before it begins');
-      assertInOrder([...timeline.changes, state]);
-      const [availability, explained] = [availabilityOf(recorder, knownGrades), explanations.finish()];
-      const { unhealthy, changes, latencyChanges } = timeline;
-      return {
-        head: { ...head, from, to: { position, at }, livedAt, comparison },
-        timeline: () => ({ unhealthy, changes, ...(latencyChanges.length > 0 && { latencyChanges }) }),
-        availability: () => availability,
-        explanations: () => explained,
-      };
+      assertInOrder([...(timeline?.changes ?? []), state]);
+      return blockOf({ ...head, from, to: { position, at }, livedAt, comparison }, timeline && sectionOf(timeline), graded, explanations?.finish());
+    },
+  };
+}
+
+/** This is a function of its own, so that a draft does not keep its state in memory. */
+function blockOf(head: BlockHead, timeline?: TimelineSection, availability?: AvailabilitySection, explanations?: Buffer): Block {
+  const missing = () => assert.fail('a draft has only one section');
+  return {
+    head,
+    timeline: () => timeline ?? missing(),
+    availability: () => availability ?? missing(),
+    explanations: () => explanations ?? missing(),
+  };
+}
+
+function sectionOf({ unhealthy, changes, latencyChanges }: FollowedAnswers): TimelineSection {
+  return { unhealthy, changes, ...(latencyChanges.length > 0 && { latencyChanges }) };
+}
+
+function followGrades(
+  state: State,
+  { from, previous, isFirstOfFile }: BlockStart,
+  fold: Fold,
+): AvailabilityReplay & { finish(): AvailabilitySection } {
+  const recorder = createAvailabilityRecorder(state, from.at, previous?.availability().memory);
+  const knownGrades = new Set(isFirstOfFile ? [] : [...recorder.record.grades.values()].flat());
+  const replay = replayAvailability(recorder, state, fold);
+  return {
+    ...replay,
+    finish() {
+      replay.settle(state.at);
+      return availabilityOf(recorder, knownGrades);
     },
   };
 }
@@ -83,15 +116,16 @@ function continued({ periods, ...comparison }: DigestComparison): DigestComparis
 function recordingFold(
   state: MutableState,
   timeline: FollowedAnswers,
-  explanations: ExplanationWriter,
+  explanations: ExplanationWriter | undefined,
   comparison: DigestComparison,
 ): Fold {
+  const knownDigest = (): string => runSteps(digestOfTexts(state, (service) => timeline.views.get(service)?.text));
   function fire(until: number): ReturnType<Fold['advanceOnce']> {
-    explanations.beforeTimePasses(until);
+    explanations?.beforeTimePasses(until);
     const fired = advanceOnce(state, until);
     if (fired === undefined) return undefined;
     timeline.record(fired.services, { deadline: fired.deadline });
-    explanations.touch(fired.services);
+    explanations?.touch(fired.services);
     return fired;
   }
   return {
@@ -102,14 +136,14 @@ function recordingFold(
       const { livedAt, latencyGroups } = state;
       const changed = evolve(state, event);
       if (changed.length > 0) timeline.record(changed, { event });
-      explanations.touch(changed);
+      explanations?.touch(changed);
       const { position, at } = event;
       const request = requestOf(event);
       if (request !== undefined) timeline.changes.push({ position, at, entry: request });
       if (event.type === 'node.started' && livedAt > 0) timeline.changes.push({ position, at, entry: restartOf(event, livedAt) });
       const moved = latencyEntryOf(event, latencyGroups, state.latencyGroups);
       if (moved !== undefined) timeline.latencyChanges.push({ position, at, entry: moved });
-      compareRecorded(comparison, event, state);
+      compareRecorded(comparison, event, state, knownDigest);
       return expired.length === 0 ? changed : [...expired.flat(), ...changed];
     },
   };
@@ -146,13 +180,17 @@ function followAnswers(state: State, from: Place, known: AnswerViews | undefined
         const before = views.get(service) ?? null;
         const after = answerViewOf(state, service);
         // Entries of one time are in the order in which their services were last affected, also without a change.
-        if ((times.get(service) ?? from.at) !== at && JSON.stringify(before) === JSON.stringify(after)) continue;
+        if ((times.get(service) ?? from.at) !== at && isSameView(before, after)) continue;
         views.set(service, after);
         times.set(service, at);
         changes.push({ position, at, service, before, after, cause: causeOf(state, service, cause) });
       }
     },
   };
+}
+
+function isSameView(before: AnswerView | null, after: AnswerView | null): boolean {
+  return before?.text === after?.text && JSON.stringify(before) === JSON.stringify(after);
 }
 
 function availabilityOf({ record, memory }: Recorder, known: ReadonlySet<object>): AvailabilitySection {

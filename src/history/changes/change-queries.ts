@@ -1,8 +1,8 @@
 /**
- * Answers questions about the past from the stored changes, after it has recorded those that are missing.
+ * Answers questions about the past from the stored changes, after it has derived those that are missing.
  *
  *     the period begins                                    source
- *     within the log, and recording is not far behind it   stored changes
+ *     within the log, and recording is not far behind it   stored changes, and drafts for the time after them
  *     within the log otherwise, or the files fail          a replay of the events
  *     before the log                                       stored changes. If they lack a part, availability omits it; others are rejected
  */
@@ -15,6 +15,7 @@ import type { AvailabilityRecord } from '../availability/availability-record.ts'
 import type { HistoryQueries } from '../history-queries.ts';
 import { firstPositionSince, timeOf } from '../moments/find-position.ts';
 import type { Moment } from '../moments/moment.ts';
+import type { DraftSection } from './block-recorder.ts';
 import { type Block, indexOfBlockAt } from './change-block.ts';
 import { DamagedBlock, isIntact, type StoredBlock } from './change-files.ts';
 import { type ChangeSource, type ChangeStore, endOfRoutine } from './change-store.ts';
@@ -64,10 +65,9 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
     }
   }
 
-  function read<T>(period: Period, of: (blocks: readonly Block[]) => T): Promise<T | undefined> {
-    const blocksOf = isBeforeLog(period.from, period.to) ? blocksBeyondLog : blocksOfLog;
+  function read<T>(period: Period, only: DraftSection, of: (blocks: readonly Block[]) => T): Promise<T | undefined> {
     return guarded(period, async () => {
-      const blocks = await blocksOf(store, source, period);
+      const blocks = await (isBeforeLog(period.from, period.to) ? blocksBeyondLog(store, source, period) : blocksOfLog(store, source, period, only));
       return blocks && of(blocks);
     });
   }
@@ -78,14 +78,14 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
       const isInLog = (moment: Moment): boolean => 'at' in moment || moment.position >= log.oldest.position;
       if (!isInLog(from) || !isInLog(to)) return replayed.timeline(from, to, filter);
       const period = await periodOf(source, from, to);
-      const timeline = await read(period, (blocks) => storedTimeline(blocks, period, filter));
+      const timeline = await read(period, 'timeline', (blocks) => storedTimeline(blocks, period, filter));
       if (timeline === undefined) return replayed.timeline(from, to, filter);
       return isBeforeLog(from, to) ? { ...timeline, beyond_log: beyondLog } : timeline;
     },
     async availability(from, to) {
       const period = await periodOf(source, { at: from }, { at: to });
       if (!isBeforeLog(period.from, period.to))
-        return (await read(period, (blocks) => recordOf(blocks, from, to))) ?? replayed.availability(from, to);
+        return (await read(period, 'availability', (blocks) => recordOf(blocks, from, to))) ?? replayed.availability(from, to);
       const withoutLog = (error: NodeJS.ErrnoException): readonly UnbrokenSpan[] => {
         // Changes cannot be stored, so the time of the log is replayed.
         if (error.syscall === undefined || error.code === 'ENOENT') throw error;
@@ -106,7 +106,7 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
     async explain(moment, service, client) {
       if (!('at' in moment && isBeforeLog(moment, moment))) return replayed.explain(moment, service, client);
       const period = await periodOf(source, moment, moment);
-      const found = await read(period, (blocks) => ({
+      const found = await read(period, 'timeline', (blocks) => ({
         explanation: storedExplanation(fromFirstOfFile(blocks, moment), service, moment.at),
         timeline: storedTimeline(blocks, period, { service, entriesMax: 1 }),
       }));
@@ -142,24 +142,30 @@ async function periodOf({ log }: ChangeSource, from: Moment, to: Moment): Promis
   return { from, to, fromAt, toAt: Math.max(fromAt, await timeOf(log, to)) };
 }
 
-/** Undefined: a replay is faster, or the stored changes do not reach back far enough. */
-async function blocksOfLog(store: ChangeStore, source: ChangeSource, period: Period): Promise<readonly Block[] | undefined> {
+/** Undefined: a replay is faster, or the stored changes do not reach back far enough. Without `only`, the blocks have all sections. */
+async function blocksOfLog(store: ChangeStore, source: ChangeSource, period: Period, only?: DraftSection): Promise<readonly Block[] | undefined> {
   const { log, routine } = source;
   const until = period.toAt + digestDelayMsMax;
+  const needed = only === 'availability' ? period.toAt : until;
   const isComplete = (last: Block | undefined): boolean =>
-    last !== undefined && (last.head.livedAt > until || endOfRoutine(routine, log, last.head.to.position) === log.end.position);
+    last !== undefined && (last.head.livedAt > needed || endOfRoutine(routine, log, last.head.to.position) === log.end.position);
   if (log.end.position === 0 || period.toAt === Number.MAX_SAFE_INTEGER) return undefined;
-  let blocks = await store.withinLog(source);
+  let stored = await store.withinLog(source);
+  let blocks: readonly Block[] = only === 'timeline' ? [...stored, ...store.draftsAfter(log, stored.at(-1))] : stored;
   if (!isComplete(blocks.at(-1)) && (await isFarBehind(source, blocks.at(-1), period.fromAt))) return undefined;
   while (!isComplete(blocks.at(-1))) {
-    await store.recordNext(source, blocks.at(-1), until);
-    blocks = await store.withinLog(source);
+    const draft = only && (await store.draftNext(source, blocks.at(-1), needed, only));
+    if (draft === undefined) {
+      await store.recordNext(source, stored.at(-1), needed);
+      stored = await store.withinLog(source);
+    }
+    blocks = draft === undefined ? stored : [...blocks, draft];
   }
-  const [first, last] = [blocks[0], blocks.at(-1)] as [StoredBlock, StoredBlock];
+  const [first, last] = [blocks[0], blocks.at(-1)] as [Block, Block];
   if (first.head.from.position >= log.oldest.position && period.fromAt <= first.head.from.at) return undefined;
-  const isForeseen = 'at' in period.to && period.toAt >= log.end.at && last.head.livedAt <= until;
+  const isForeseen = 'at' in period.to && period.toAt >= log.end.at && last.head.livedAt <= needed;
   if (isForeseen && (routine.since > log.end.position || period.toAt > routine.until))
-    return [...blocks, await store.foresee(source, last, period.toAt)];
+    return [...blocks, await store.foresee(source, last, period.toAt, only)];
   return blocks.slice(0, blocks.findLastIndex(({ head }) => head.livedAt <= until) + 2);
 }
 
@@ -201,10 +207,11 @@ function recordOf(blocks: readonly Block[], from: number, to: number): Availabil
   return storedAvailability(fromFirstOfFile(blocks, { at: from }), from, to);
 }
 
-/** The blocks from the beginning of the file that contains a moment. Only the last one may not be stored. */
+/** The blocks from the beginning of the file that contains a moment. The last ones may be drafts. */
 function fromFirstOfFile(blocks: readonly Block[], moment: Moment): readonly StoredBlock[] {
   const stored = blocks as readonly StoredBlock[];
-  return stored.slice(stored.slice(0, indexOfBlockAt(blocks, moment) + 1).findLastIndex(({ start }) => start === 0));
+  const first = stored.slice(0, indexOfBlockAt(blocks, moment) + 1).findLastIndex(({ start }) => start === 0);
+  return stored.slice(Math.max(first, 0));
 }
 
 /** `name`: of the first file that lacks something. Default: retention may have deleted it. */

@@ -6,23 +6,29 @@
  *     is of another node                                                are recorded again      ignored
  *     is of another version, or its last event differs from the log     the same                used
  *
+ * A question reads the changes after the last block from drafts, which stay in memory and lack the explanations that take most of the
+ * time of a recording.
+ *
  * The oldest files are deleted when they are before the log and older than the retention, or when all have too many bytes.
  */
-import { beginsBefore } from '../../engine/backup/change-file-names.ts';
+import { beginsBefore, type Place } from '../../engine/backup/change-file-names.ts';
 import type { EventLog } from '../../engine/log/log.ts';
 import type { Files } from '../../platform/host/files.ts';
 import { advance } from '../../projections/evolve.ts';
 import { foldVersion } from '../../projections/fold-version.ts';
 import { initialState, type MutableState, type State } from '../../projections/state.ts';
 import { type PastStateOptions, stateAt } from '../past-state.ts';
-import { type AnswerViews, type BlockStart, recordBlock } from './block-recorder.ts';
+import { type AnswerViews, type BlockRecorder, type BlockStart, type DraftSection, recordBlock } from './block-recorder.ts';
 import type { Block, BlockHead } from './change-block.ts';
 import { type ChangeFile, hasHead, isIntact, openChangeFiles, type StoredBlock } from './change-files.ts';
 import { type Routine, skippedEventsMin } from './routine-spans.ts';
 
 /** Other questions wait while a block is recorded, so it takes a few seconds at most. */
 const blockEventsMax = 200_000;
-const blockChangesMax = 20_000;
+/** Each block visits all services once, so more services need larger blocks. */
+const blockChangesMax = ({ configuration }: State): number => Math.max(20_000, 2 * (configuration?.domains.size ?? 0));
+/** Drafts with more changes than this number of full blocks take too much memory, and are recorded instead. */
+const draftedBlocksMax = 10;
 /** A file ends at this share of the allowed bytes, and early enough to be an entry of a backup. */
 const fileShare = 1 / 8;
 const fileBytesMax = 64 * 2 ** 20;
@@ -48,8 +54,12 @@ export interface ChangeStore {
   beforeLog(log: EventLog, from: number, to: number): readonly StoredBlock[];
   /** Writes the block after `last`, the newest within the log. It ends once the node has run after `until`. Returns its last position. */
   recordNext(source: ChangeSource, last: StoredBlock | undefined, until: number): Promise<number>;
+  /** The drafts of the timeline that follow `last`, the newest block within the log. */
+  draftsAfter(log: EventLog, last: StoredBlock | undefined): readonly Block[];
+  /** Like `recordNext`, but returns a draft. `last` may be one too. Undefined: the caller must record the block. */
+  draftNext(source: ChangeSource, last: Block | undefined, until: number, only: DraftSection): Promise<Block | undefined>;
   /** The changes by deadlines after `last`, which ends with the log, up to a time. It is not written: earlier events may follow. */
-  foresee(source: ChangeSource, last: StoredBlock, until: number): Promise<Block>;
+  foresee(source: ChangeSource, last: Block, until: number, only?: DraftSection): Promise<Block>;
   /** Removes a block within the log, so that it is recorded again. */
   discard(block: StoredBlock): void;
   deleteOld(source: ChangeSource): void;
@@ -60,10 +70,12 @@ export function openChangeStore(files: Files, dataFolder: string, version: strin
   const changeFiles = openChangeFiles(files, dataFolder);
   /** The log does not change its past while it is open. */
   let verifiedHash: string | undefined;
-  /** At the end of the newest block, so that the next one needs no snapshot. */
-  let kept: MutableState | undefined;
-  let keptViews: { readonly position: number; readonly views: AnswerViews } | undefined;
-  const viewsAfter = ({ head }: Block): AnswerViews | undefined => (keptViews?.position === head.to.position ? keptViews.views : undefined);
+  /** What the newest block or draft ends with, so that the next one needs no snapshot. */
+  let kept: { readonly to: Place; state: MutableState | undefined; readonly views: AnswerViews | undefined } | undefined;
+  const keptAt = (to: Place): typeof kept => (kept?.to.position === to.position && kept.to.at === to.at ? kept : undefined);
+  let drafts: readonly Block[] = [];
+  /** While a recording catches up, each of its blocks would discard the drafts. */
+  let mustRecord = false;
 
   /** Also cuts the files after them. */
   function consecutiveBlocks({ log, bytesMax }: ChangeSource): readonly StoredBlock[] {
@@ -86,28 +98,48 @@ export function openChangeStore(files: Files, dataFolder: string, version: strin
     return blocks;
   }
 
-  async function stateAfter({ log, restore }: ChangeSource, position: number, at: number): Promise<MutableState> {
-    const near = kept !== undefined && kept.position <= position && position - kept.position < skippedEventsMin ? kept : undefined;
-    kept = undefined;
+  /** `to`: where the previous block ends. Nothing changes from there to `position`. */
+  async function stateAfter({ log, restore }: ChangeSource, to: Place, position: number): Promise<MutableState> {
+    const found = keptAt(to);
+    const near = position - to.position < skippedEventsMin ? found?.state : undefined;
+    if (found !== undefined) found.state = undefined;
     const start = near === undefined ? restore : async () => near;
     const state = near?.position === position ? near : await stateAt(log, { position }, { ...(start && { restore: start }) });
-    if (at > state.at) advance(state, at);
+    if (to.at > state.at) advance(state, to.at);
     return state;
   }
 
-  async function startAfter(source: ChangeSource, last: StoredBlock | undefined): Promise<BlockStart & { readonly state: MutableState }> {
+  async function startAfter(source: ChangeSource, last: Block | StoredBlock | undefined): Promise<BlockStart & { readonly state: MutableState }> {
     const { log, routine, bytesMax } = source;
     if (last !== undefined) {
       const { to, endsFile } = last.head;
-      const state = await stateAfter(source, endOfRoutine(routine, log, to.position), to.at);
-      const isFirstOfFile = endsFile || last.end >= Math.min(bytesMax * fileShare, fileBytesMax);
-      return { state, from: to, previous: last, isFirstOfFile, views: viewsAfter(last) };
+      const state = await stateAfter(source, to, endOfRoutine(routine, log, to.position));
+      const isFirstOfFile = endsFile || ('end' in last && last.end >= Math.min(bytesMax * fileShare, fileBytesMax));
+      return { state, from: to, previous: last, isFirstOfFile, views: keptAt(to)?.views };
     }
     const { position, at } = log.oldest;
     // The checkpoint with which a log begins is no change.
-    const state = (await beginsWithCheckpoint(log)) ? await stateAfter(source, position, at) : initialState();
+    const state = (await beginsWithCheckpoint(log)) ? await stateAfter(source, log.oldest, position) : initialState();
     const previous = store.beforeLog(log, at, at).findLast((block) => block.head.to.position === position - 1 && isIntact(block));
     return { state, from: { position: position - 1, at }, previous, isFirstOfFile: true };
+  }
+
+  async function derive(source: ChangeSource, last: Block | undefined, until: number, only?: DraftSection) {
+    const { log } = source;
+    const { state, ...start } = await startAfter(source, last);
+    const recorder = recordBlock(state, start, only);
+    const checkpoint = last?.head.endsFile ? state.position + 1 : 0;
+    // A draft that ended within a large batch would have to decode it again.
+    const endsFile = await applyEvents(source, state, recorder, { until, checkpoint, blocks: only === undefined ? 1 : draftedBlocksMax });
+    const hash = only === undefined ? await batchHashAt(log, state.position) : '';
+    const block = recorder.finish({ node: log.node, version, foldVersion, hash, endsFile });
+    // A checkpoint can replace the state without naming the affected services.
+    const end = { to: block.head.to, state, views: checkpoint === 0 ? recorder.views : undefined };
+    return { block, end, isFirstOfFile: start.isFirstOfFile };
+  }
+
+  function forget(): void {
+    [kept, drafts] = [undefined, []];
   }
 
   const store: ChangeStore = {
@@ -137,30 +169,40 @@ export function openChangeStore(files: Files, dataFolder: string, version: strin
       return blocks;
     },
     async recordNext(source, last, until) {
-      const { log } = source;
-      const { state, ...start } = await startAfter(source, last);
-      const recorder = recordBlock(state, start);
-      const endsFile = await applyEvents(source, state, recorder, { until, checkpoint: last?.head.endsFile ? state.position + 1 : 0 });
-      const hash = await batchHashAt(log, state.position);
-      changeFiles.append(recorder.finish({ node: log.node, version, foldVersion, hash, endsFile }), start.isFirstOfFile ? undefined : last);
-      [verifiedHash, kept] = [hash, state];
-      // A checkpoint can replace the state without naming the affected services.
-      keptViews = start.isFirstOfFile ? undefined : { position: state.position, views: recorder.views };
+      if (drafts.length > 0 || last === undefined) forget();
+      const { block, end, isFirstOfFile } = await derive(source, last, until);
+      const { position } = end.to;
+      changeFiles.append(block, isFirstOfFile ? undefined : last);
+      [verifiedHash, kept] = [block.head.hash, end];
+      mustRecord = endOfRoutine(source.routine, source.log, position) < source.log.end.position;
       store.deleteOld(source);
       // Callers repeat this call until the blocks reach far enough.
-      if (consecutiveBlocks(source).at(-1)?.head.to.position !== state.position) throw new Error('stored changes cannot be read back');
-      return state.position;
+      if (consecutiveBlocks(source).at(-1)?.head.to.position !== position) throw new Error('stored changes cannot be read back');
+      return position;
     },
-    async foresee(source, last, until) {
-      const { to } = last.head;
-      const state = await stateAfter(source, endOfRoutine(source.routine, source.log, to.position), to.at);
-      const recorder = recordBlock(state, { from: to, previous: last, isFirstOfFile: false, views: viewsAfter(last) });
+    draftsAfter(log, last) {
+      const from = drafts[0]?.head.from.position;
+      if (from !== undefined && from !== (last?.head.to.position ?? log.oldest.position - 1)) forget();
+      return drafts;
+    },
+    async draftNext(source, last, until, only) {
+      if (mustRecord) return undefined;
+      const { block, end } = await derive(source, last, until, only);
+      if (only === 'availability') return block;
+      [kept, drafts] = [end, [...drafts, block]];
+      const changes = drafts.reduce((sum, draft) => sum + draft.timeline().changes.length, 0);
+      mustRecord = changes >= draftedBlocksMax * blockChangesMax(end.state);
+      return block;
+    },
+    async foresee(source, last, until, only) {
+      const { state, ...start } = await startAfter(source, last);
+      const recorder = recordBlock(state, { ...start, isFirstOfFile: false }, only);
       recorder.passTime(until);
       return recorder.finish(last.head);
     },
     discard({ path, start }) {
       changeFiles.cut(path, start);
-      [kept, keptViews] = [undefined, undefined];
+      forget();
     },
     deleteOld(source) {
       for (const { path } of surplusOf(changeFiles.list(), source)) changeFiles.cut(path, 0);
@@ -175,12 +217,12 @@ export function endOfRoutine({ spans, since }: Routine, log: EventLog, position:
   return Math.min(to ?? position, log.end.position);
 }
 
-/** Applies the events of one block. Returns whether it ends before a checkpoint, other than that at the position `checkpoint`. */
+/** Applies the events of one block, which may have the changes of several `blocks`. Returns whether it ends before a checkpoint, other than that at the position `checkpoint`. */
 async function applyEvents(
   { log, routine }: ChangeSource,
   state: State,
-  recorder: ReturnType<typeof recordBlock>,
-  { until, checkpoint }: { readonly until: number; readonly checkpoint: number },
+  recorder: BlockRecorder,
+  { until, checkpoint, blocks }: Readonly<Record<'until' | 'checkpoint' | 'blocks', number>>,
 ): Promise<boolean> {
   const lastPosition = state.position + blockEventsMax;
   for await (const events of log.readEvents({ from: state.position + 1 })) {
@@ -191,7 +233,7 @@ async function applyEvents(
         return true;
       }
       recorder.apply(event);
-      if (recorder.size >= blockChangesMax) return false;
+      if (recorder.size >= blocks * blockChangesMax(state)) return false;
     }
     const isRoutineNext = endOfRoutine(routine, log, state.position) > state.position;
     if (isRoutineNext || state.livedAt > until || state.position >= lastPosition) break;

@@ -43,11 +43,19 @@ export function answersDigest(state: State, spell?: (text: string) => string): s
 }
 
 /** The same, one service per step. The state must not change before the last step. */
-export function* answersDigestInSteps(state: State, spell = (text: string) => text): Steps<string> {
+export function answersDigestInSteps(state: State, spell = (text: string) => text): Steps<string> {
+  return digestOfTexts(state, (service) => {
+    const answer = answerOf(state, service);
+    return answer && spell(answerText(answer));
+  });
+}
+
+/** The same for a caller that has the text of each answer. */
+export function* digestOfTexts(state: State, textOf: (service: string) => string | undefined): Steps<string> {
   const hash = createHash('sha256');
   for (const service of [...servicesOf(state.configuration)].sort()) {
-    const answer = answerOf(state, service);
-    if (answer !== undefined) hash.update(spell(answerText(answer))).update('\n');
+    const text = textOf(service);
+    if (text !== undefined) hash.update(`${text}\n`);
     yield;
   }
   return hash.digest('hex');

@@ -1,5 +1,7 @@
 /** Describes events and deadlines as sentences, for timelines and explanations. */
 
+import { memoize } from '../../base/memoize.ts';
+import type { Event } from '../../events/event.ts';
 import { assertNever } from '../../base/assert-never.ts';
 import { formatTime } from '../../base/format-time.ts';
 import { durationText } from '../../base/values/duration.ts';
@@ -26,7 +28,14 @@ import { describeMove } from './traffic-moves.ts';
 export type Concern = Pick<Server, 'service'> & Partial<Pick<Server, 'address' | 'port' | 'agent'>>;
 
 /** One sentence without a full stop; short enough for a line. Of the heartbeats of an event, it describes those that concern `about`. */
-export function describeEvent<T extends EventType>(event: EventOf<T>, about?: Concern): string {
+export function describeEvent(event: Event, about?: Concern): string {
+  return about === undefined || event.type === 'heartbeat.received' ? sentenceOf(event, about) : sharedSentenceOf(event);
+}
+
+/** An event that changes thousands of services is described for each of them, and its sentence may read all their names. */
+const sharedSentenceOf = memoize((event: Event) => sentenceOf(event, undefined));
+
+function sentenceOf<T extends EventType>(event: EventOf<T>, about: Concern | undefined): string {
   const by = event.actor === undefined ? '' : ` by ${event.actor.kind} ${event.actor.name}`;
   return sentences[event.type](event, by, about);
 }

@@ -41,15 +41,15 @@ export function beginComparison({ at, version }: State): DigestComparison {
   return { compared: 0, firstDifference: null, periods: [], earliest: at, version };
 }
 
-/** Implements the table above. `state`: after the event. */
-export function compareRecorded(comparison: DigestComparison, event: Event, state: State): void {
+/** Implements the table above. `state`: after the event. `knownDigest` is tried before all answers are computed. */
+export function compareRecorded(comparison: DigestComparison, event: Event, state: State, knownDigest?: () => string): void {
   comparison.earliest ||= event.at;
   if (event.type === 'node.started' && state.version !== comparison.version) endPeriod(comparison, event.at);
   comparison.version = state.version;
   if (event.type !== 'node.attested' || event.data.answers === redactedAnswers) return;
   const { position, at } = event;
   comparison.compared += 1;
-  if (hasAnswers(state, event.data.answers)) {
+  if (knownDigest?.() === event.data.answers || hasAnswers(state, event.data.answers)) {
     endPeriod(comparison, at);
     return;
   }

@@ -1,6 +1,6 @@
 /**
- * The past of an overwatch. Its thread records the changes of the log on disk: when a question needs them, every few minutes if there are
- * any, and before retention deletes their events. A failure only makes questions slower, and is tried again.
+ * The past of an overwatch. Its thread records the changes of the log on disk: every few minutes if there are any, and
+ * before retention deletes their events. A failure only makes questions slower, and is tried again.
  */
 import { bytesOf } from '../../../base/values/byte-size.ts';
 import { durationMs, minuteMs } from '../../../base/values/duration.ts';
