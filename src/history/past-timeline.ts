@@ -59,6 +59,7 @@ export async function timelineBetween(
   }
 
   function apply(events: readonly Event[]): boolean {
+    if ((events[0]?.at ?? 0) > state.at) trim();
     for (const event of events) {
       if (event.position <= state.position) continue;
       if (isAfter(event, to)) return false;
@@ -77,7 +78,6 @@ export async function timelineBetween(
       const moved = latencyEntryOf(event, latencyGroups, state.latencyGroups);
       if (moved !== undefined && isIncluded(moved.service)) others.push(moved);
     }
-    trim();
     return true;
   }
 
@@ -99,7 +99,7 @@ export interface TimelineDraft {
   readonly timeline: Timeline;
   /** Requests, restarts and moves of providers. */
   readonly others: (NodeEntry | LatencyEntry)[];
-  /** Drops the entries that can no longer be among the newest. */
+  /** Drops the entries that can no longer be among the newest. Call it only between two times, because the changes of one time are one entry. */
   trim(): void;
   finish(period: TimelinePeriod): PastTimeline;
 }
@@ -141,7 +141,6 @@ export function draftTimeline(entriesMax: number): TimelineDraft {
   };
 }
 
-/** An entry of the current time may still change, so the newest stay. */
 function dropOldest(entries: Set<TimelineEntry>, keep: number, groups: ChangeGroups): number {
   let dropped = 0;
   for (const entry of entries) {

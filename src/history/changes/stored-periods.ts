@@ -28,6 +28,7 @@ export function storedTimeline(all: readonly Block[], period: Period, { service,
   /** The services that have not changed in the period, if they may lack a healthy server. */
   const unchanged = new Map<string, AnswerView | null>();
   let notRunning: PastTimeline['not_running'];
+  let lastAt = 0;
 
   function recordAnswer({ service: name, before, after, at, cause }: AnswerChange): void {
     if (!timeline.services.has(name)) beginService(timeline, name, before, period.fromAt);
@@ -39,6 +40,9 @@ export function storedTimeline(all: readonly Block[], period: Period, { service,
     const { unhealthy, changes, latencyChanges } = block.timeline();
     if (block === blocks[0]) for (const { service: name, ...health } of unhealthy) unchanged.set(name, { ...unknownAnswer, ...health });
     const inOrder = latencyChanges ? [...changes, ...latencyChanges].sort((a, b) => a.position - b.position) : changes;
+    // A block can end between two changes of one time.
+    if ((inOrder[0]?.at ?? lastAt) > lastAt) trim();
+    lastAt = inOrder.at(-1)?.at ?? lastAt;
     for (const change of inOrder) {
       if (!isLater(change, period.from)) {
         if ('service' in change) unchanged.set(change.service, change.after);
@@ -47,7 +51,6 @@ export function storedTimeline(all: readonly Block[], period: Period, { service,
         if (isIncluded(change.service)) recordAnswer(change);
       } else if (!answersOnly && (change.entry.kind === 'restart' || isIncluded(change.entry.service))) others.push(change.entry);
     }
-    trim();
     if (block.head.livedAt > period.toAt) break;
   }
   for (const [name, view] of unchanged) if (isIncluded(name)) beginService(timeline, name, view, period.fromAt);

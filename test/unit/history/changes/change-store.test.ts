@@ -1,6 +1,6 @@
 /** Stored changes and their files: what is read, replaced, kept and deleted. `stored-changes.test.ts` compares them with a replay. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
@@ -13,7 +13,7 @@ import { type ChangeFile, openChangeFiles } from '../../../../src/history/change
 import { machine } from '../../../../src/platform/host/machine.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
 import { initialState } from '../../../../src/projections/state.ts';
-import { a, app, b, checked, configured, oneDomain, overridden, started, times } from '../../../support/given.ts';
+import { a, app, b, checked, configured, manyDomains, oneDomain, overridden, started, times } from '../../../support/given.ts';
 import { type RecordingNode, type RecordingOptions, recordingNode } from '../../../support/recording-node.ts';
 
 const dayMs = 86_400_000;
@@ -60,6 +60,50 @@ test('reads no events for a period that is recorded, however many routine result
   reads = 0;
   const timeline = await node.stored().timeline({ at: 2_000 }, { at: dayMs + 6_000 }, all);
   assert.deepEqual([timeline.entries.length, reads], [2, 0]);
+});
+
+test('answers from drafts, which the next question continues and the recording replaces', async (t) => {
+  const memory = openMemoryLog({ node: 'test' });
+  const reads: (number | undefined)[] = [];
+  const readEvents: EventLog['readEvents'] = (options) => {
+    reads.push(options?.from);
+    return memory.readEvents(options);
+  };
+  const node = await startedNode(t, { log: Object.create(memory, { readEvents: { value: readEvents } }) });
+  const period = [{ at: 0 }, { at: 5_000 }, all] as const;
+  await node.stored().timeline(...period);
+  const next = node.log.end.position + 1;
+  await node.append([overridden(b, 'up'), ...times(3, checked(a, 'failed'))], 2_000);
+  reads.length = 0;
+  const drafted = await node.stored().timeline(...period);
+  assert.deepEqual([drafted.services[0]?.changes, reads], [2, [next]]);
+  assert.equal(outagesIn([await node.stored().availability(1_000, 5_000)], { from: 1_000, to: 5_000 }).outages.length, 1);
+  assert.equal(existsSync(join(node.folder, 'changes')), false);
+  await node.record();
+  node.restart();
+  assert.deepEqual([await node.stored().timeline(...period), await node.replayed.timeline(...period)], [drafted, drafted]);
+});
+
+test('records for a question while the recording catches up, so that no draft is derived in vain', async (t) => {
+  const node = await startedNode(t);
+  await node.checkpoint();
+  await node.append(times(3, checked(a, 'failed')), 2_000);
+  await node.stored().recordChanges(node.log.end.position);
+  assert.equal(filesOf(node).length, 1);
+  await node.stored().timeline({ at: 0 }, { at: 5_000 }, all);
+  assert.equal(filesOf(node).length, 2);
+});
+
+test('counts the changes of one time once, also if a block ends between them', async (t) => {
+  const node = recordingNode();
+  t.after(node.remove);
+  for (const event of configured(manyDomains(4))) {
+    await node.append([event], 1_000);
+    await node.record();
+  }
+  const period = [{ at: 0 }, { at: 2_000 }, { entriesMax: 1 }] as const;
+  const timeline = await node.stored().timeline(...period);
+  assert.deepEqual([timeline.omitted, timeline], [3, await node.replayed.timeline(...period)]);
 });
 
 test('continues an outage across blocks, and keeps it without its events', async (t) => {
@@ -197,6 +241,7 @@ test('replaces the changes of events that the log no longer has, as after a repa
   const other = await startedNode(t, { folder: node.folder });
   await other.append([overridden(a, 'down', { reason: 'text-1' })], 2_000);
   const text = JSON.stringify(await other.stored().timeline({ at: 0 }, { at: 3_000 }, all));
+  await other.record();
   assert.deepEqual([text.includes('a secret'), text.includes('text-1'), filesOf(other).length], [false, true, 1]);
 });
 
