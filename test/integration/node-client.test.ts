@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
+import { PassThrough } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { z } from 'zod';
 import { createClient, type NodeClient } from '../../src/cli/client/client.ts';
@@ -157,6 +158,40 @@ for (const [name, answer, timeoutMs, complaint] of away) {
     assert.equal(error.remedy.includes('--timeout'), error.message.includes('no response'));
   });
 }
+
+const getPast = { ...getX, readsPast: true } as const;
+
+/** A client of a node that answers a question about the past after `delayMs`, and other requests at once. */
+async function readingNode(context: TestContext, delayMs: number, pastTimeoutMs: number, isTTY: boolean) {
+  const { endpoint } = await serving(context, (request, response) => {
+    const timer = setTimeout(() => response.end('{"ok":true}'), request.url === '/api/v1/version' ? 0 : delayMs);
+    response.on('close', () => clearTimeout(timer));
+  });
+  const stderr = Object.assign(new PassThrough(), { isTTY });
+  const client = createClient({ ...machineIo, stderr }, { endpoint, timeoutMs: 1_500, pastTimeoutMs });
+  return { client, written: () => String(stderr.read() ?? '') };
+}
+
+test('waits for the past beyond the timeout while the node runs, and shows that on a terminal only', async (context) => {
+  const [terminal, job] = await Promise.all([readingNode(context, 2_500, 60_000, true), readingNode(context, 2_500, 60_000, false)]);
+  assert.deepEqual(await Promise.all([terminal.client.call(getPast), job.client.call(getPast)]), [{ ok: true }, { ok: true }]);
+  const written = terminal.written();
+  assert.match(written, /is reading its log \(\d+ s of at most 1m\)/);
+  assert.deepEqual([written.endsWith('\r\x1b[2K'), job.written()], [true, '']);
+});
+
+test('does not blame the network for a question about the past that takes too long', async (context) => {
+  const { client } = await readingNode(context, 60_000, 1_500, false);
+  const { message, remedy } = await failure(client.call({ ...getX, query: z.object({ at: z.string() }) }, { query: { at: '5m' } }));
+  assert.match(message, /runs, but has not finished reading its log within/);
+  assert.equal(remedy, 'raise --timeout, or select a shorter period');
+});
+
+test('waits no longer for the past of a node that answers nothing', async (context) => {
+  const { endpoint } = await serving(context, () => {});
+  const { message } = await failure(createClient(machineIo, { endpoint, timeoutMs: 200, pastTimeoutMs: 600_000 }).call(getPast));
+  assert.match(message, /cannot connect to .*: no response within 200ms/);
+});
 
 test('names https:// if the node requires TLS', async (context) => {
   const [key, cert] = ['key', 'crt'].map((end) => readFileSync(`test/fixtures/tls/valid.${end}`));

@@ -31,6 +31,8 @@ export interface Operation {
   readonly rejectsBody?: true;
   /** The handler takes turns with others, so that only the encoding of its response counts as a long read. */
   readonly takesTurns?: true;
+  /** It may read the log for minutes, as may any request with `?at=`. The command line then waits while the node runs. */
+  readonly readsPast?: true;
   /** The handler needs the client's complete role, not only the required one. */
   readonly tellsRole?: true;
   /** The OpenAPI document lists no error responses. */

@@ -26,6 +26,7 @@ import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
 import type { Io } from '../io.ts';
 import { clientLimits } from './limits.ts';
+import { waitForPast } from './long-wait.ts';
 import { isClosedByNode, NodeError, tlsRequired, unreachable } from './node-error.ts';
 import { Mismatch, type Received, readResponse } from './read-response.ts';
 
@@ -40,6 +41,7 @@ export interface ApiRequest extends Omit<AnyRequest, 'params'> {
   readonly alsoStatuses?: readonly number[];
   /** Default: that of the client. */
   readonly timeoutMs?: number | undefined;
+  readonly readsPast?: true;
 }
 
 /** A regular response, before it is validated. */
@@ -84,13 +86,16 @@ export interface ClientOptions {
   /** The trusted certificates, in PEM. Default: those of the system. */
   readonly ca?: string | undefined;
   readonly timeoutMs: number;
+  /** For questions about the past, while the node answers other requests. Default: `timeoutMs`. */
+  readonly pastTimeoutMs?: number | undefined;
   /** Ends the requests that have no response yet. */
   readonly signal?: AbortSignal;
   /** For the compatibility mode. Default: false. */
   readonly skipsLaterGuards?: boolean;
 }
 
-export function createClient(io: Io, { endpoint, token, ca, timeoutMs, signal, skipsLaterGuards }: ClientOptions): NodeClient {
+export function createClient(io: Io, settings: ClientOptions): NodeClient {
+  const { endpoint, token, ca, timeoutMs, pastTimeoutMs = timeoutMs, skipsLaterGuards } = settings;
   const commonHeaders = {
     accept: 'application/json',
     [compatibilityHeader]: noCompatibility,
@@ -121,10 +126,10 @@ export function createClient(io: Io, { endpoint, token, ca, timeoutMs, signal, s
   }
 
   /** A rate-limited request was not executed, so it is retried until the timeout. */
-  async function exchange(options: ApiRequest): Promise<JsonResponse> {
+  async function exchange(options: ApiRequest, signal = settings.signal, limitMs?: number): Promise<JsonResponse> {
     const { method = 'GET', body, key, timeoutMs: withinMs = timeoutMs } = options;
     const headers = { ...commonHeaders, ...(key !== undefined && { 'idempotency-key': key }) };
-    const request = { method, headers, body, ca, timeoutMs: withinMs, signal, bytesMax: clientLimits.answerBytesMax };
+    const request = { method, headers, body, ca, timeoutMs: limitMs ?? withinMs, signal, bytesMax: clientLimits.answerBytesMax };
     const until = io.time.monotonic() + withinMs;
     for (;;) {
       const answer = await requestJson(io, urlOf(options), request).catch(async (error) => {
@@ -133,6 +138,12 @@ export function createClient(io: Io, { endpoint, token, ca, timeoutMs, signal, s
       if (answer.status !== tooManyRequests || io.time.monotonic() + clientLimits.retryAfterMs > until) return answer;
       await io.time.sleep(clientLimits.retryAfterMs);
     }
+  }
+
+  function askAboutPast(options: ApiRequest): Promise<JsonResponse> {
+    const probe = (signal: AbortSignal) => exchange(requestOf(getVersion), signal);
+    // The wait ends the request before its own limit does.
+    return waitForPast(io, { endpoint, timeoutMs, pastTimeoutMs, probe }, (signal) => exchange(options, signal, 2 * pastTimeoutMs));
   }
 
   return clientOf({
@@ -147,7 +158,7 @@ export function createClient(io: Io, { endpoint, token, ca, timeoutMs, signal, s
       throw rejection(endpoint, status, parsedBody(await readLimited(response, clientLimits.answerBytesMax)));
     },
     async send(options) {
-      const { status, headers, bytes } = await exchange(options);
+      const { status, headers, bytes } = await (options.readsPast ? askAboutPast(options) : exchange(options));
       if (bytes === undefined) throw notANode(endpoint, `response larger than ${clientLimits.answerBytesMax / 1024 / 1024} MiB`);
       const isAnswer = (status >= 200 && status < 300) || options.alsoStatuses?.includes(status);
       const body = parsedBody(bytes);
@@ -205,8 +216,9 @@ function otherNodeRemedy(endpoint: string, body: unknown): string {
   return `${found}. If this command is for ${other}, select one with --api or --context; otherwise upgrade the node`;
 }
 
-function requestOf({ method, path }: Operation, { params, ...request }: AnyRequest = {}): ApiRequest {
-  return { ...request, method, path: filledPath(path, params) };
+function requestOf({ method, path, readsPast }: Operation, { params, ...request }: AnyRequest = {}): ApiRequest {
+  const isOfPast = readsPast === true || request.query?.at !== undefined;
+  return { ...request, method, path: filledPath(path, params), ...(isOfPast && { readsPast: true }) };
 }
 
 function relayed(relay: Transport, { name, fingerprint }: RelayedPeer): Transport {

@@ -2,6 +2,8 @@
 export const clientLimits = {
   /** Default timeout for a node's response. */
   timeoutMsDefault: 10_000,
+  /** Default timeout for a question about the past, while the node answers other requests. */
+  pastTimeoutMsDefault: 300_000,
   timeoutMsMin: 10,
   timeoutMsMax: 600_000,
   /** Nodes of one context. */

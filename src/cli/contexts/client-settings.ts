@@ -6,6 +6,8 @@ export interface ClientSettings {
   /** The trusted certificates, in PEM. Omitted: those of the system. */
   readonly ca?: string;
   readonly timeoutMs: number;
+  /** For questions about the past. Omitted: the user has set a timeout, which applies to them too. */
+  readonly pastTimeoutMs?: number;
   /** The name of the context, if it has `follow_peers`. */
   readonly following?: string;
   /** The source of the node selection, for messages: `--api`, `context production`. */

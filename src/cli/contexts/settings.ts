@@ -46,7 +46,9 @@ export async function clientSettings(io: Io, flags: ClientFlags, environment: En
   return {
     endpoints,
     source,
-    timeoutMs,
+    ...(timeoutMs === undefined
+      ? { timeoutMs: clientLimits.timeoutMsDefault, pastTimeoutMs: clientLimits.pastTimeoutMsDefault }
+      : { timeoutMs }),
     ...(ca && { ca }),
     ...(context?.followsPeers && { following: context.name }),
     ...(token !== undefined && { token }),
@@ -147,9 +149,9 @@ async function selectToken(
     : (await io.time.waitFor(import('./settings-file.ts'))).readTokenFile(io, context.tokenFile);
 }
 
-function selectTimeout(flags: ClientFlags, environment: Environment, context: ContextSettings | undefined): number {
+function selectTimeout(flags: ClientFlags, environment: Environment, context: ContextSettings | undefined): number | undefined {
   const text = flags.timeout ?? (environment.OPENGSLB_TIMEOUT || context?.timeout);
-  if (text === undefined) return clientLimits.timeoutMsDefault;
+  if (text === undefined) return undefined;
   // A number without a unit means seconds, as in the original's client.
   const written = /^\d{1,6}$/.test(text) ? `${text}s` : canonicalDuration(text);
   const ms = durationPattern.test(written) ? durationMs(written) : Number.NaN;

@@ -20,6 +20,7 @@ export const getOutages = operation({
   path: '/outages',
   summary: 'Get outages, one for each cause',
   access: 'viewer',
+  readsPast: true,
   takesTurns: true,
   query: periodQuery,
   responses: { 200: outagesSchema.extend(withTime) },
@@ -30,6 +31,7 @@ export const getAvailability = operation({
   path: '/availability',
   summary: 'Get when services had healthy servers',
   access: 'viewer',
+  readsPast: true,
   takesTurns: true,
   query: periodQuery.extend({
     services: z

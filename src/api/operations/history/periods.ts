@@ -17,6 +17,7 @@ export const getDifferences = operation({
   path: '/diff',
   summary: 'Get what differs between two moments',
   access: 'viewer',
+  readsPast: true,
   takesTurns: true,
   query: z.strictObject({ ...rangeQuery, limit: pageLimit.describe('Maximum length of each list.') }),
   responses: { 200: differencesSchema.extend({ generated_at: isoTime }) },
@@ -27,6 +28,7 @@ export const getTimeline = operation({
   path: '/timeline',
   summary: 'Get changed answers with their causes, and requests of people and tools',
   access: 'viewer',
+  readsPast: true,
   takesTurns: true,
   query: z.strictObject({
     ...rangeQuery,

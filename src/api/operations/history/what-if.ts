@@ -26,6 +26,7 @@ export const compareWhatIf = operation({
   path: '/what-if',
   summary: 'Compare past answers with those under other settings',
   access: 'viewer',
+  readsPast: true,
   takesTurns: true,
   body: whatIfBody,
   responses: { 200: whatIfSchema.extend({ generated_at: isoTime }) },

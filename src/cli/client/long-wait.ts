@@ -1,0 +1,67 @@
+/**
+ * Waits for a question about the past, which can take a large node longer than other requests. Meanwhile the client requests the version
+ * of the node, so that a node at work is not mistaken for one that cannot be reached:
+ *
+ *     the node answers those requests   the question ends
+ *     no                                after the timeout, as any other request does
+ *     yes                               after the timeout for the past, with an error that says that the node runs
+ */
+import { durationText } from '../../base/values/duration.ts';
+import { timeoutError } from '../../platform/http-request.ts';
+import type { Io } from '../io.ts';
+import { progress } from '../terminal/progress.ts';
+import { NodeError } from './node-error.ts';
+
+const probeEveryMsMax = 2_000;
+const tickMsMax = 250;
+
+export interface LongWait {
+  readonly endpoint: string;
+  readonly timeoutMs: number;
+  readonly pastTimeoutMs: number;
+  /** Resolves if the node sends any response. */
+  readonly probe: (signal: AbortSignal) => Promise<unknown>;
+}
+
+export async function waitForPast<T>(io: Io, wait: LongWait, ask: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const { endpoint, timeoutMs, pastTimeoutMs } = wait;
+  const [ending, line, startedAt] = [new AbortController(), progress(io), io.time.monotonic()];
+  const probeEveryMs = Math.min(timeoutMs / 4, probeEveryMsMax);
+  let probeAt = startedAt + probeEveryMs;
+  let heardAt: number | undefined;
+
+  async function probe(): Promise<void> {
+    probeAt = Number.POSITIVE_INFINITY;
+    const hasAnswered = await wait.probe(ending.signal).then(
+      () => true,
+      () => false,
+    );
+    if (hasAnswered) heardAt = io.time.monotonic();
+    probeAt = io.time.monotonic() + probeEveryMs;
+  }
+
+  function tick(): void {
+    const now = io.time.monotonic();
+    const doing = heardAt === undefined ? `waiting for ${endpoint}` : `${endpoint} is reading its log`;
+    line.show(() => `${doing} (${Math.floor((now - startedAt) / 1_000)} s of at most ${durationText(pastTimeoutMs)})`);
+    if (now - (heardAt ?? startedAt) >= timeoutMs) ending.abort(timeoutError());
+    else if (now - startedAt >= pastTimeoutMs) ending.abort(stillReading(wait));
+    else if (now >= probeAt) void probe();
+  }
+
+  const timer = io.time.setInterval(tick, Math.min(probeEveryMs, tickMsMax));
+  try {
+    return await ask(ending.signal);
+  } catch (error) {
+    throw ending.signal.reason instanceof NodeError ? ending.signal.reason : error;
+  } finally {
+    io.time.clear(timer);
+    line.clear();
+    ending.abort();
+  }
+}
+
+function stillReading({ endpoint, pastTimeoutMs }: LongWait): NodeError {
+  const message = `${endpoint} runs, but has not finished reading its log within ${durationText(pastTimeoutMs)}`;
+  return new NodeError('unreachable', endpoint, message, 'raise --timeout, or select a shorter period');
+}
