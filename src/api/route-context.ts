@@ -13,6 +13,7 @@ import type { HostWithLogs } from '../engine/log/log-storage.ts';
 import type { NewEvent } from '../events/event.ts';
 import type { LiveAvailability } from '../history/availability/live-availability.ts';
 import type { HistoryQueries } from '../history/history-queries.ts';
+import type { SnapshotPlace } from '../history/history-request.ts';
 import type { PastStateOptions } from '../history/past-state.ts';
 import type { Agents } from '../inputs/agents/agents.ts';
 import type { Reload } from '../inputs/configuration/reload/reload.ts';
@@ -53,6 +54,8 @@ export interface RouteContext {
   readonly log: EventLog;
   /** Finds the nearest snapshot, for states of the past; undefined: there are none. */
   readonly restore?: PastStateOptions['restore'] | undefined;
+  /** Where a worker thread finds those snapshots. */
+  readonly snapshots?: SnapshotPlace | undefined;
   /** Limits reads of the log. */
   readonly scans: LogScans;
   readonly logger: Logger;

@@ -51,6 +51,7 @@ export function serveApi(
       openSnapshotFolder(node.host.files, snapshots.folder, snapshots.key, () => {}),
       world.log,
     ),
+    snapshots,
     dashboard: builtDashboard,
     access: () => access,
   });

@@ -2,7 +2,7 @@
  * The effects of events: changed answers and changed server statuses. They are derived by comparing the affected services
  * before and after an event is applied, and are not stored in the log. The most recent changes are derived once for all
  * streams when the engine applies an event. The list is bounded; a stream that is further behind replays the log from the
- * nearest snapshot into a separate state. Each change follows its event:
+ * nearest snapshot into a separate state (`past-changes.ts`). Each change follows its event:
  *
  *     event 7 ── changes by event 7 ── deadlines that passed, and their changes ── event 8 ── ...
  *                └────────────────── all at position 7 ─────────────────────┘
@@ -10,7 +10,7 @@
  * The recent changes of many services are derived from a copy of their state, in slices, after DNS has published them. Later
  * changes queue behind them, so the list is the same as if all were derived at once.
  */
-import type { Steps } from '../../base/steps.ts';
+import { runSteps, type Steps } from '../../base/steps.ts';
 import type { Listener } from '../../engine/engine.ts';
 import { createCheckpointJoiner } from '../../engine/log/joined-checkpoints.ts';
 import type { Event } from '../../events/event.ts';
@@ -203,7 +203,11 @@ export function createRecentChanges(
 
 export interface PastChanges {
   /** Continues after this state instead of the beginning of the log, and changes it. */
-  resume(state: MutableState): Steps<void>;
+  resume(state: MutableState): void;
+  /** Applies the next event without deriving its changes. */
+  skip(event: Event): void;
+  /** Notes the answers with which later ones are compared. Call it before `apply` if that follows `resume` or `skip`. */
+  begin(): Steps<void>;
   /** Applies the next event. Returns the changes of deadlines before it, then its own. */
   apply(event: Event): { readonly before: ChangeFrame[]; readonly after: ChangeFrame[] };
 }
@@ -216,19 +220,28 @@ export function createPastChanges(): PastChanges {
     [...new Set(services)].flatMap((service) =>
       framesOf(views, service, viewOf(service, state), { position: state.position, at: state.at, by }),
     );
+  const isBeginning = ({ type }: Event): boolean => state.position === 0 && (type === 'log.checkpoint' || type === 'log.checkpoint_part');
+  function skip(event: Event): void {
+    for (const each of isBeginning(event) ? beginning.add([event]) : [event]) evolve(state, each);
+  }
+  function* begin(): Steps<void> {
+    views.clear();
+    for (const service of allServices(state)) {
+      views.set(service, viewOf(service, state));
+      yield;
+    }
+  }
   return {
-    *resume(restored) {
+    resume(restored) {
       state = restored;
-      for (const service of allServices(state)) {
-        views.set(service, viewOf(service, state));
-        yield;
-      }
     },
+    skip,
+    begin,
     apply(event) {
-      if (state.position === 0 && (event.type === 'log.checkpoint' || event.type === 'log.checkpoint_part')) {
+      if (isBeginning(event)) {
         // The state at the start of the log is the baseline and not reported as a change.
-        for (const each of beginning.add([event])) evolve(state, each);
-        for (const service of allServices(state)) views.set(service, viewOf(service, state));
+        skip(event);
+        runSteps(begin());
         return { before: [], after: [] };
       }
       const before: ChangeFrame[] = [];

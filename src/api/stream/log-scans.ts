@@ -57,7 +57,14 @@ export function createLogScans(time: Time): LogScans {
       try {
         const texts = scan(slices.join().pause);
         const first = await texts.next();
-        return Readable.from(beginningWith(first.value ?? '', texts)).on('close', end);
+        const content = Readable.from(beginningWith(first.value ?? '', texts)).on('close', () => {
+          end();
+          // A scan may have a thread, which must also end if no text was read.
+          texts.return(undefined).catch(() => undefined);
+        });
+        if (!socket.destroyed) return content;
+        content.destroy();
+        throw clientDisconnected();
       } catch (error) {
         end();
         throw error;

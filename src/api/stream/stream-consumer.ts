@@ -12,11 +12,14 @@ import type { Socket } from 'node:net';
 import type { WebSocket } from '@fastify/websocket';
 import type { Translation } from '../../base/compatibility/translation.ts';
 import { type EventLog, LogError } from '../../engine/log/log.ts';
-import type { PastStateOptions } from '../../history/past-state.ts';
+import type { Event } from '../../events/event.ts';
+import type { Pause } from '../../history/threads/reading-thread.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { apiLimits } from '../http/limits.ts';
-import type { PastChanges, RecentChanges } from './changes.ts';
+import type { RecentChanges } from './changes.ts';
 import type { LogTail, Subscriber } from './log-tail.ts';
+import type { LongRead } from './long-reads.ts';
+import { followPast } from './past-changes.ts';
 import { createStreamCursor, type StreamCursor } from './stream-cursor.ts';
 import type { StreamQuery } from './stream-query.ts';
 import { createStreamSender, keepAlive, type StreamSender } from './stream-socket.ts';
@@ -35,8 +38,8 @@ export interface StreamSource {
   readonly log: EventLog;
   /** Undefined if the node derives no changes. */
   readonly recent: RecentChanges | undefined;
-  /** Undefined: past changes are derived from the beginning of the log. */
-  readonly restore: PastStateOptions['restore'] | undefined;
+  /** Opens the read that derives the past changes of one stream. */
+  readonly openRead: (pause: Pause) => LongRead;
   readonly tail: LogTail;
   readonly slices: TimeSlices;
   readonly clock: Clock;
@@ -88,7 +91,7 @@ export function serveStream(
     isOpen: () => isOpen,
     onGap: (missing, position) => close(missing === 'changes' ? closeCodes.tooSlow : closeCodes.belowRetention, String(position)),
   });
-  const reader = createReader(source, { cursor, sender, hasChanges: query.changes, isOpen: () => isOpen, close });
+  const reader = createReader(source, { cursor, sender, query, isOpen: () => isOpen, close });
   const stopPings = keepAlive(socket, clock, sendBookmark, end);
   socket.on('close', () => {
     if (isOpen) end();
@@ -99,7 +102,7 @@ export function serveStream(
 interface Stream extends Pick<StreamConsumer, 'close'> {
   readonly cursor: StreamCursor;
   readonly sender: StreamSender;
-  readonly hasChanges: boolean;
+  readonly query: StreamQuery;
   readonly isOpen: () => boolean;
 }
 
@@ -110,6 +113,23 @@ function createReader(source: StreamSource, stream: Stream): { start(): Promise<
   const turns = slices.join();
   const fail = (error: unknown) => closeOnError(source, stream, error);
   let endWait: (() => void) | undefined;
+  let past = cursor.isReplaying() ? openPast(source, stream, turns.pause) : undefined;
+
+  function endReplay(): void {
+    past?.end();
+    past = undefined;
+  }
+
+  async function pace(): Promise<void> {
+    if (sender.unsentBytes() > apiLimits.streamPacedBytes) await sender.drained();
+    await turns.pause();
+  }
+
+  async function take(event: Event): Promise<void> {
+    if (past === undefined || event.position !== cursor.next()) return cursor.take(event, undefined);
+    for (const _ of cursor.takePast(event, await past.changesOf(event.position))) await pace();
+    if (!cursor.isReplaying()) endReplay();
+  }
 
   async function changesDerived(): Promise<void> {
     while (cursor.awaitsChanges()) await new Promise<void>((resolve) => (endWait = resolve));
@@ -120,7 +140,7 @@ function createReader(source: StreamSource, stream: Stream): { start(): Promise<
       return cursor.next();
     },
     receive(event, line) {
-      if (cursor.awaitsChanges()) {
+      if (cursor.awaitsChanges() || cursor.isReplaying()) {
         tail.leave(member);
         changesDerived().then(catchUp).catch(fail);
         return;
@@ -133,24 +153,23 @@ function createReader(source: StreamSource, stream: Stream): { start(): Promise<
   };
 
   async function catchUp(): Promise<void> {
-    const fold = cursor.beginFold();
-    if (fold !== undefined) await replayToStart(source, stream, fold, turns);
-    while (isOpen() && !tail.join(member)) {
+    // The tail cannot wait for the changes of a replay.
+    const needsReplay = () => cursor.isReplaying() && cursor.next() <= log.synced.position;
+    while (isOpen() && (needsReplay() || !tail.join(member))) {
       await turns.pause();
       for await (const { events } of log.read({ from: cursor.next() })) {
         for (const event of events) {
           if (cursor.awaitsChanges()) await changesDerived();
           if (!isOpen()) return;
-          cursor.take(event, undefined);
-          if (sender.unsentBytes() > apiLimits.streamPacedBytes) await sender.drained();
-          await turns.pause();
+          await take(event);
+          await pace();
         }
       }
     }
   }
 
   function onChange(): void {
-    if (!isOpen() || cursor.isFolding()) return;
+    if (!isOpen() || cursor.isReplaying()) return;
     cursor.sendPreceding();
     // Only after the last change of an event, because the client continues behind it.
     if (cursor.awaitsChanges()) return;
@@ -158,34 +177,28 @@ function createReader(source: StreamSource, stream: Stream): { start(): Promise<
     endWait?.();
   }
 
-  const stopListening = stream.hasChanges ? recent?.subscribe(onChange, cursor.changeIndex) : undefined;
+  const stopListening = stream.query.changes ? recent?.subscribe(onChange, cursor.changeIndex) : undefined;
   return {
     start: () => catchUp().catch(fail),
     stop() {
       tail.leave(member);
       stopListening?.();
+      endReplay();
       endWait?.();
     },
   };
 }
 
-/** Folds the events before the start of the stream, for its past changes. */
-async function replayToStart(
-  { log, restore }: StreamSource,
-  { cursor, isOpen }: Stream,
-  fold: PastChanges,
-  turns: ReturnType<TimeSlices['join']>,
-): Promise<void> {
-  await turns.pause();
-  const restored = await restore?.({ position: cursor.next() - 1 });
-  for (const _ of restored === undefined ? [] : fold.resume(restored)) await turns.pause();
-  for await (const { events } of log.read(restored && { from: restored.position + 1 })) {
-    for (const event of events) {
-      if (!isOpen() || event.position >= cursor.next()) return;
-      fold.apply(event);
-      await turns.pause();
-    }
-  }
+function openPast({ openRead }: StreamSource, { cursor, query, isOpen }: Stream, pause: Pause): ReturnType<typeof followPast> {
+  const read = openRead(() => (isOpen() ? pause() : Promise.reject(new Error('the stream was closed'))));
+  const past = followPast(read.changes, { from: cursor.next(), service: query.service });
+  return {
+    ...past,
+    end() {
+      past.end();
+      read.close();
+    },
+  };
 }
 
 function closeIfSlow({ cursor, sender, isOpen, close }: Stream): void {

@@ -1,10 +1,13 @@
 /**
  * The position of one event stream. It sends each event once, in order, with the changes that it caused. These come from the recent changes
- * of the node; for older events, from a fold of its own, until that reaches the recent ones.
+ * of the node; for older events, from a replay (`past-changes.ts`), until that reaches the recent ones.
  */
+
+import type { Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
-import { type ChangeFrame, createPastChanges, follows, type PastChanges, type RecentChanges } from './changes.ts';
+import { follows, type RecentChanges } from './changes.ts';
+import type { EventChanges } from './past-changes.ts';
 import { matchesQuery, type StreamQuery } from './stream-query.ts';
 
 export interface CursorOptions {
@@ -23,29 +26,24 @@ export interface StreamCursor {
   next(): number;
   /** The index of its next change among the recent ones; undefined: it takes none from there. */
   changeIndex(): number | undefined;
-  /** Whether its changes come from a fold of its own. */
-  isFolding(): boolean;
-  /** Returns the fold, which needs all earlier events; undefined: the stream needs none. */
-  beginFold(): PastChanges | undefined;
+  /** Whether its changes come from a replay, so that its events go to `takePast`. */
+  isReplaying(): boolean;
   /** Whether the next event must wait for changes that precede it. */
   awaitsChanges(): boolean;
   /** Sends the recent changes that precede the next event. */
   sendPreceding(): void;
   /** An event and its changes are sent together, so that the resume position is always after both. */
   take(event: Event, line: Buffer | undefined): void;
+  /** The same with the changes of a replay. Each step sends one message, because an event can change all services. */
+  takePast(event: Event, changes: EventChanges): Steps<void>;
 }
 
 export function createStreamCursor({ first, query, recent, send, isOpen, onGap }: CursorOptions): StreamCursor {
   let next = first;
-  let fold: PastChanges | undefined;
   /** The index of this stream in the recent changes. */
   let changeIndex = query.changes ? recent?.indexAfter(next - 1) : undefined;
   /** The changes of this event, and earlier ones, are not taken from there. */
   let recentAfter = next - 1;
-
-  function sendChanges(frames: readonly ChangeFrame[]): void {
-    for (const { service, text } of frames) if (query.service === undefined || query.service === service) send(text);
-  }
 
   /** Sends the recent changes up to those that follow event `position`. */
   function sendRecent(position: number): void {
@@ -55,49 +53,51 @@ export function createStreamCursor({ first, query, recent, send, isOpen, onGap }
       return;
     }
     for (let frame = recent.at(changeIndex); frame !== undefined && frame.position <= position; frame = recent.at(changeIndex)) {
-      if (follows(frame, recentAfter)) sendChanges([frame]);
+      if (follows(frame, recentAfter) && (query.service ?? frame.service) === frame.service) send(frame.text);
       changeIndex += 1;
     }
   }
 
-  /** Ends the fold if the recent changes begin early enough. */
+  /** Ends the replay if the recent changes begin early enough. */
   function switchToRecent(position: number): void {
     changeIndex = recent?.indexAfter(position);
     if (changeIndex === undefined) return;
-    fold = undefined;
     recentAfter = position;
     sendRecent(position);
   }
 
+  function isNext({ position }: Event): boolean {
+    if (isOpen() && position > next) onGap('events', position);
+    return isOpen() && position === next;
+  }
+
   function take(event: Event, line: Buffer | undefined): void {
-    if (!isOpen() || event.position < next) return;
-    if (event.position > next) {
-      onGap('events', event.position);
-      return;
-    }
-    const past = fold?.apply(event);
-    if (past === undefined) sendRecent(event.position - 1);
-    else sendChanges(past.before);
+    if (!isNext(event)) return;
+    sendRecent(event.position - 1);
     if (!isOpen()) return;
     if (matchesQuery(event, query)) send(line ?? eventToLine(event));
     next = event.position + 1;
-    if (past === undefined) sendRecent(event.position);
-    else {
-      sendChanges(past.after);
-      switchToRecent(event.position);
+    sendRecent(event.position);
+  }
+
+  function* takePast(event: Event, { before, after }: EventChanges): Steps<void> {
+    if (!isNext(event)) return;
+    for (const text of [...before, ...(matchesQuery(event, query) ? [eventToLine(event)] : []), ...after]) {
+      send(text);
+      yield;
+      if (!isOpen()) return;
     }
+    next = event.position + 1;
+    switchToRecent(event.position);
   }
 
   return {
     next: () => next,
     changeIndex: () => changeIndex,
-    isFolding: () => fold !== undefined,
-    beginFold() {
-      if (query.changes && changeIndex === undefined) fold = createPastChanges();
-      return fold;
-    },
+    isReplaying: () => query.changes && changeIndex === undefined,
     awaitsChanges: () => isOpen() && changeIndex !== undefined && recent?.isDerivingBefore(next) === true,
     sendPreceding: () => sendRecent(next - 1),
     take,
+    takePast,
   };
 }

@@ -12,6 +12,7 @@
 import assert from 'node:assert/strict';
 import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
+import type { Steps } from '../../base/steps.ts';
 import type { EventDefinition } from '../../events/define-event.ts';
 import { createDecoder, createEncoder, elementsMax, listTooLong, TooLargeError } from '../../events/encoded-value.ts';
 import {
@@ -28,7 +29,9 @@ import { createLineReader, type LineReader } from '../../events/ndjson.ts';
 import { type QuickCheck, quickCheck } from '../../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, type Layout, openCatalogue, type Versions } from '../../events/versions.ts';
 import { batchFormat, hashOf } from './hash-chain.ts';
+import { decodeInSteps } from './large-values.ts';
 import { type Batch, broken, noHash, type StoredBatch, tooNew, unknownLayout } from './log.ts';
+import { groupEvents } from './packed-records.ts';
 
 /** Larger than any realistic configuration; a batch is completely held in memory. */
 const batchBytesMax = 64 * 1024 * 1024;
@@ -64,6 +67,8 @@ export interface BatchCodec {
   encodeNew(contents: Contents<NewEvent>, first: number, node: string): { readonly bytes: Uint8Array; readonly batch: Batch };
   /** Decodes events at their original versions. */
   decodeStored(bytes: Uint8Array, first: number, node: string, hash?: Uint8Array): StoredBatch;
+  /** Like `decodeStored`, in steps of a few milliseconds. With `upcast`, the events have their newest versions. */
+  decodeLarge(bytes: Uint8Array, first: number, node: string, hash: Uint8Array, upcast: boolean): Steps<StoredBatch>;
 }
 
 function createBatchCodec(versions: Versions): BatchCodec {
@@ -123,23 +128,22 @@ function createBatchCodec(versions: Versions): BatchCodec {
     return rowOf(event, earlierLayoutOf(version, event.data) ?? version);
   }
 
+  function eventOf(row: unknown, position: number, at: number, node: string, upcast: boolean): Envelope {
+    if (!Array.isArray(row) || row.length < eventHead) throw broken(`position ${position}`, 'an event is not a list');
+    const version = versionOf(row, versions, position);
+    const stored = readFields(row, version, position);
+    const data = upcast ? (earlierLayoutOf(version, stored) ?? version).upcast(stored) : stored;
+    const v = upcast ? version.newest : version.v;
+    return row[2] === null
+      ? { position, at, node, type: version.type, v, data }
+      : { position, at, node, type: version.type, v, ...readExtras(row[2], position), data };
+  }
+
   function decode(bytes: Uint8Array, first: number, node: string, upcast: boolean): Contents<Envelope> {
     const batch = readBatch(decoder, bytes, first);
     const at = batch[2] as number;
     const events = new Array<Envelope>(batch.length - batchHead);
-    for (let index = 0; index < events.length; index++) {
-      const position = first + index;
-      const row = batch[index + batchHead];
-      if (!Array.isArray(row) || row.length < eventHead) throw broken(`position ${position}`, 'an event is not a list');
-      const version = versionOf(row, versions, position);
-      const stored = readFields(row, version, position);
-      const data = upcast ? (earlierLayoutOf(version, stored) ?? version).upcast(stored) : stored;
-      const v = upcast ? version.newest : version.v;
-      events[index] =
-        row[2] === null
-          ? { position, at, node, type: version.type, v, data }
-          : { position, at, node, type: version.type, v, ...readExtras(row[2], position), data };
-    }
+    for (let index = 0; index < events.length; index++) events[index] = eventOf(batch[index + batchHead], first + index, at, node, upcast);
     return { previousHash: batch[1] as Uint8Array, at, events };
   }
 
@@ -182,6 +186,14 @@ function createBatchCodec(versions: Versions): BatchCodec {
       const { previousHash, at, events } = decode(bytes, first, node, false);
       // The decoder's binaries are views of its input, which would stay in memory with them.
       return { first, last: first + events.length - 1, at, previousHash: new Uint8Array(previousHash), hash, events };
+    },
+    *decodeLarge(bytes, first, node, hash, upcast) {
+      const batch = yield* readLargeBatch(decoder, bytes, first);
+      const at = batch[2] as number;
+      const events: Envelope[] = [];
+      for (const row of batch.slice(batchHead))
+        if (events.push(eventOf(row, first + events.length, at, node, upcast)) % groupEvents === 0) yield;
+      return { first, last: first + events.length - 1, at, previousHash: new Uint8Array(batch[1] as Uint8Array), hash, events };
     },
   };
 }
@@ -250,15 +262,35 @@ function extrasOf({ actor: by, request: of, cause }: Pick<Envelope, 'actor' | 'r
 
 /** Decodes a batch as an array, after checking the values before its events. */
 function readBatch(decoder: Decoder, bytes: Uint8Array, first: number): readonly unknown[] {
-  const location = `position ${first}`;
-  if (bytes.length > batchBytesMax)
-    throw broken(location, `the batch has ${bytes.length} bytes, more than the maximum of ${batchBytesMax}`);
+  checkSize(bytes, first);
   let batch: unknown;
   try {
     batch = decoder.decode(bytes);
   } catch (cause) {
-    throw broken(location, 'the batch is not MessagePack', cause);
+    throw notMessagePack(first, cause);
   }
+  return checkedBatch(batch, first);
+}
+
+function* readLargeBatch(decoder: Decoder, bytes: Uint8Array, first: number): Steps<readonly unknown[]> {
+  checkSize(bytes, first);
+  let batch: unknown;
+  try {
+    batch = yield* decodeInSteps(decoder, bytes);
+  } catch (cause) {
+    throw notMessagePack(first, cause);
+  }
+  return checkedBatch(batch, first);
+}
+
+const notMessagePack = (first: number, cause: unknown): Error => broken(`position ${first}`, 'the batch is not MessagePack', cause);
+
+function checkSize({ length }: Uint8Array, first: number): void {
+  if (length > batchBytesMax) throw broken(`position ${first}`, `the batch has ${length} bytes, more than the maximum of ${batchBytesMax}`);
+}
+
+function checkedBatch(batch: unknown, first: number): readonly unknown[] {
+  const location = `position ${first}`;
   if (!Array.isArray(batch) || !isWhole(batch[0])) throw broken(location, 'the batch does not begin with its format');
   if (batch[0] > batchFormat) throw tooNew(location, `format ${batch[0]}`);
   if (batch[0] !== batchFormat) throw broken(location, `unknown format ${batch[0]}`);

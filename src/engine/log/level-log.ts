@@ -4,8 +4,10 @@
  * `synced` (the last synced end). A directory that does not match its metadata is rejected when it is opened; nothing is repaired. A separate
  * file also records the synced position (`level-integrity.ts`).
  */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ClassicLevel } from 'classic-level';
 import { runSteps } from '../../base/steps.ts';
 import { type Codec, codec as ownCodec } from './batch-codec.ts';
@@ -71,7 +73,7 @@ export type LevelStore = Pick<ChainedLogOptions, 'store' | 'node' | 'codec' | 'e
 
 /** Opens or creates the log. Errors have a `LogErrorCode`. */
 export async function openLevelLog(options: LevelLogOptions): Promise<EventLog> {
-  return openChainedLog(await openLevelStore(options));
+  return openChainedLog({ ...(await openLevelStore(options)), pause: nextTurn });
 }
 
 /** Opens only the store. */

@@ -75,6 +75,13 @@ export function lastPositionOf(item: Event | ResultRun): number {
   return item.type === 'results' ? item.position + item.count - 1 : item.position;
 }
 
+/** Events of one time, from `position` to `last`. */
+export interface TimeSpan {
+  readonly position: number;
+  readonly last: number;
+  readonly at: number;
+}
+
 /** A source of events: a log, or an exported file. */
 export interface EventSource {
   /** The node that recorded the events. */
@@ -108,6 +115,8 @@ export interface EventLog extends Required<EventSource> {
   read(options?: { readonly from?: number }): AsyncIterable<Batch>;
   /** Like `read`, but with the events as they were written. */
   readStored(options?: { readonly from?: number }): AsyncIterable<StoredBatch>;
+  /** The times of the events in groups, from the batch that contains a position on. It does not decode a batch, which may be large. */
+  readTimes(from: number): AsyncIterable<readonly TimeSpan[]>;
   stored(): StoredLog;
   /** The last batch written, synced or not. */
   readonly end: LogEnd;

@@ -1,10 +1,9 @@
 /** Finds the position of a moment in a log. Timestamps never decrease (I2), so bisection finds it with a few reads. */
 import { formatTime } from '../../base/format-time.ts';
-import { deletedEvents, type EventLog, lastPositionOf, type ResultRun } from '../../engine/log/log.ts';
-import type { Event } from '../../events/event.ts';
+import { deletedEvents, type EventLog, type TimeSpan } from '../../engine/log/log.ts';
 import type { Moment } from './moment.ts';
 
-type Log = Pick<EventLog, 'readRuns' | 'synced' | 'oldest'>;
+type Log = Pick<EventLog, 'readTimes' | 'synced' | 'oldest'>;
 
 /** The position of the first event at `time` or later; behind the end of the log if there is none. */
 export async function firstPositionSince(log: Log, time: number): Promise<number> {
@@ -14,21 +13,21 @@ export async function firstPositionSince(log: Log, time: number): Promise<number
     const group = await groupAt(log, middle);
     const index = group.findIndex(({ at }) => at >= time);
     const last = group.at(-1);
-    if (last !== undefined && index === -1) low = lastPositionOf(last) + 1;
-    else if (index > 0) return Math.min(high, (group[index] as Event | ResultRun).position);
+    if (last !== undefined && index === -1) low = last.last + 1;
+    else if (index > 0) return Math.min(high, (group[index] as TimeSpan).position);
     else high = Math.max(low, group[0]?.position ?? middle);
   }
   return Math.min(low, high);
 }
 
-/** From the batch that contains the position on. With runs, because the batches of a block take several times longer. */
-async function groupAt(log: Pick<EventLog, 'readRuns'>, position: number): Promise<readonly (Event | ResultRun)[]> {
-  for await (const group of log.readRuns({ from: position })) return group;
+/** From the batch that contains the position on. */
+async function groupAt(log: Pick<EventLog, 'readTimes'>, position: number): Promise<readonly TimeSpan[]> {
+  for await (const group of log.readTimes(position)) return group;
   return [];
 }
 
 /** Rejects with `log-dropped` if the event at this position was deleted. */
-export async function timeOf(log: Pick<EventLog, 'readRuns'>, moment: Moment): Promise<number> {
+export async function timeOf(log: Pick<EventLog, 'readTimes'>, moment: Moment): Promise<number> {
   return 'at' in moment ? moment.at : ((await groupAt(log, moment.position))[0]?.at ?? Number.POSITIVE_INFINITY);
 }
 

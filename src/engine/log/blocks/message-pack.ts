@@ -6,10 +6,10 @@ export const nil = 0xc0;
 /** Bytes of the length, count or value that follows a first byte from 0xc0 to 0xdf. Extensions have their type in addition. */
 const followingBytes = [0, 0, 0, 0, 1, 2, 4, 1, 2, 4, 4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 2, 3, 5, 9, 17, 1, 2, 4, 2, 4, 2, 4] as const;
 
-/** Where `count` values end that begin at `begin`. */
-export function endOfValues(bytes: Uint8Array, begin: number, count: number): number {
+/** Where `count` values end that begin at `begin`. The search stops early, at a place from `limit` on, if they reach that far. */
+export function endOfValues(bytes: Uint8Array, begin: number, count: number, limit = Number.POSITIVE_INFINITY): number {
   let at = begin;
-  for (let left = count; left > 0; left -= 1) {
+  for (let left = count; left > 0 && at < limit; left -= 1) {
     if (at >= bytes.length) throw new RangeError('a batch ends within a value');
     const head = bytes[at++] as number;
     if (head < 0x80 || head >= 0xe0) continue;

@@ -1,17 +1,30 @@
-/** Reads the synced batches of a log, and checks the hash chain and the order of times on every read. */
+/** Reads the synced batches of a log, and checks the hash chain and the order of times on every read. A large batch is decoded in steps. */
 import type { Event } from '../../../events/event.ts';
 import type { Codec } from '../batch-codec.ts';
 import type { BatchStore } from '../batch-store.ts';
 import { isBlock } from '../blocks/block-layout.ts';
+import { wholeNumberAt } from '../blocks/message-pack.ts';
 import { createRunDecoder } from '../blocks/result-runs.ts';
 import { verifiedBlocks, verifiedLinks } from '../blocks/verified-links.ts';
-import type { Link } from '../hash-chain.ts';
+import { type Link, timeOffsetOf } from '../hash-chain.ts';
 import { joinCheckpoints } from '../joined-checkpoints.ts';
-import { type Batch, closedLog, deletedEvents, type EventLog, notInLog, type ResultRun, timeAfter } from '../log.ts';
+import { bytesInStep } from '../large-values.ts';
+import {
+  type Batch,
+  closedLog,
+  deletedEvents,
+  type EventLog,
+  lastPositionOf,
+  notInLog,
+  type ResultRun,
+  type StoredBatch,
+  type TimeSpan,
+  timeAfter,
+} from '../log.ts';
 import { groupEvents } from '../packed-records.ts';
 import type { LogBounds } from './log-bounds.ts';
 
-export interface BatchReader extends Pick<EventLog, 'read' | 'readStored' | 'readEvents' | 'readRuns' | 'size'> {
+export interface BatchReader extends Pick<EventLog, 'read' | 'readStored' | 'readEvents' | 'readRuns' | 'readTimes' | 'size'> {
   /** Running and later reads throw `log-closed`. */
   close(): void;
   isClosed(): boolean;
@@ -21,15 +34,37 @@ export interface BatchReaderOptions {
   readonly store: Pick<BatchStore, 'read' | 'size'>;
   readonly node: string;
   readonly codec: Codec;
+  /** Awaited between the steps of a large batch. Default: it is decoded at once. */
+  readonly pause?: (() => Promise<void>) | undefined;
+  /** The reader serves one question, so it keeps the last large batch for the next read. */
+  readonly isOfQuestion?: boolean | undefined;
 }
+
+const isLarge = ({ bytes }: Link): boolean => bytes.length > 4 * bytesInStep && !isBlock(bytes);
 
 type Place = Pick<Event, 'position' | 'at'>;
 /** A batch or a block. */
 type Span<E extends Place = Place> = { readonly events: readonly E[] };
-type Decode<B> = (bytes: Uint8Array, first: number, node: string, hash: Uint8Array) => B;
 
-export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, { store, node, codec }: BatchReaderOptions): BatchReader {
+export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, options: BatchReaderOptions): BatchReader {
+  const { store, node, codec, pause, isOfQuestion } = options;
   let closed = false;
+  let kept: { readonly batch: StoredBatch; readonly upcast: boolean } | undefined;
+
+  async function decodeLarge({ bytes, first, hash }: Link, upcast: boolean): Promise<StoredBatch> {
+    if (kept?.batch.first === first && kept.upcast === upcast) return kept.batch;
+    const steps = codec.decodeLarge(bytes, first, node, Buffer.from(hash), upcast);
+    let step = steps.next();
+    for (; !step.done; step = steps.next()) if (pause !== undefined) await pause();
+    assertOpen();
+    if (isOfQuestion) kept = { batch: step.value, upcast };
+    return step.value;
+  }
+
+  async function largeBatch(link: Link): Promise<Batch> {
+    const { first, last, at, hash, events } = await decodeLarge(link, true);
+    return { first, last, at, hash, events: events as readonly Event[] };
+  }
 
   function assertOpen(): void {
     if (closed) throw closedLog();
@@ -39,6 +74,7 @@ export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, {
   async function* groupsOf<B extends Span>(
     verify: typeof verifiedLinks,
     decode: (link: Link) => B,
+    ofLarge: (link: Link) => Promise<B>,
     requested: number | undefined,
   ): AsyncGenerator<Iterable<B>> {
     assertOpen();
@@ -49,16 +85,23 @@ export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, {
     const upTo = bounds.synced();
     if (from > upTo.position) return;
     let at = 0;
+    function inOrder(span: B): B {
+      at = timeAfter(span.events, at);
+      return span;
+    }
     function* decoded(links: readonly Link[]): Generator<B> {
-      for (const link of links) {
-        const span = decode(link);
-        at = timeAfter(span.events, at);
-        yield span;
-      }
+      for (const link of links) yield inOrder(decode(link));
     }
     try {
       for await (const links of verify(store.read(from), from, upTo, beginning)) {
-        yield decoded(links);
+        let begin = 0;
+        for (const [index, link] of links.entries()) {
+          if (!isLarge(link)) continue;
+          yield decoded(links.slice(begin, index));
+          yield [inOrder(await ofLarge(link))];
+          begin = index + 1;
+        }
+        yield decoded(links.slice(begin));
         assertOpen();
       }
     } catch (error) {
@@ -68,9 +111,14 @@ export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, {
     }
   }
 
-  async function* readAs<B extends Span>(decode: Decode<B>, from: number | undefined): AsyncGenerator<B> {
+  async function* readAs<B extends Span>(
+    decode: (bytes: Uint8Array, first: number, node: string, hash: Uint8Array) => B,
+    ofLarge: (link: Link) => Promise<B>,
+    from: number | undefined,
+  ): AsyncGenerator<B> {
     // A copy of the hash, because a view would keep the whole record in memory.
-    for await (const batches of groupsOf(verifiedLinks, ({ bytes, first, hash }) => decode(bytes, first, node, Buffer.from(hash)), from)) {
+    const ofSmall = ({ bytes, first, hash }: Link): B => decode(bytes, first, node, Buffer.from(hash));
+    for await (const batches of groupsOf(verifiedLinks, ofSmall, ofLarge, from)) {
       for (const batch of batches) {
         yield batch;
         assertOpen();
@@ -97,15 +145,27 @@ export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, {
   function readRuns(from: number | undefined): AsyncGenerator<readonly (Event | ResultRun)[]> {
     const runsOf = createRunDecoder(codec, node, from ?? 1);
     const decode = (link: Link): Span<Event | ResultRun> => (isBlock(link.bytes) ? { events: runsOf(link) } : decodeBatch(link));
-    return inGroups(groupsOf(verifiedBlocks, decode, from));
+    return inGroups(groupsOf(verifiedBlocks, decode, largeBatch, from));
+  }
+
+  function readTimes(from: number): AsyncGenerator<readonly TimeSpan[]> {
+    const runsOf = createRunDecoder(codec, node, from);
+    const spanOf = (item: Event | ResultRun): TimeSpan => ({ position: item.position, last: lastPositionOf(item), at: item.at });
+    function decode(link: Link): Span<TimeSpan> {
+      const { bytes, first, last } = link;
+      if (isBlock(bytes)) return { events: runsOf(link).map(spanOf) };
+      return { events: [{ position: first, last, at: wholeNumberAt(bytes, timeOffsetOf(bytes) as number) ?? decodeBatch(link).at }] };
+    }
+    return inGroups(groupsOf(verifiedBlocks, decode, async (link) => decode(link), from));
   }
 
   return {
-    read: ({ from } = {}) => readAs(codec.decodeBatch, from),
-    readStored: ({ from } = {}) => readAs(codec.decodeStored, from),
+    read: ({ from } = {}) => readAs(codec.decodeBatch, largeBatch, from),
+    readStored: ({ from } = {}) => readAs(codec.decodeStored, (link) => decodeLarge(link, false), from),
     readEvents: ({ from } = {}) =>
-      joinCheckpoints(inGroups(groupsOf(verifiedLinks, decodeBatch, from)), { isBeginning: from === undefined }),
+      joinCheckpoints(inGroups(groupsOf(verifiedLinks, decodeBatch, largeBatch, from)), { isBeginning: from === undefined }),
     readRuns: ({ from } = {}) => joinCheckpoints(readRuns(from), { isBeginning: from === undefined }),
+    readTimes,
     async size(from = bounds.start().position) {
       assertOpen();
       return store.size(from);

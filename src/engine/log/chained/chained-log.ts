@@ -9,13 +9,13 @@ import { wholeChain } from '../hash-chain.ts';
 import type { EventLog, LogEnd, LogError } from '../log.ts';
 import { createAppendSignal } from './append-signal.ts';
 import { createAppender } from './appender.ts';
-import { createBatchReader } from './batch-reader.ts';
+import { type BatchReaderOptions, createBatchReader } from './batch-reader.ts';
 import { createDeleter } from './deleter.ts';
 import { followLog } from './follow-log.ts';
 import { type Beginning, createLogBounds } from './log-bounds.ts';
 import { createWriteQueue } from './write-queue.ts';
 
-export interface ChainedLogOptions {
+export interface ChainedLogOptions extends Pick<BatchReaderOptions, 'pause' | 'isOfQuestion'> {
   readonly store: BatchStore;
   readonly node: string;
   readonly codec: Codec;
@@ -40,7 +40,7 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
   const bounds = createLogBounds(options.start ?? { ...wholeChain, at: 0 }, options.end, appendSignal.notify);
   const writes = createWriteQueue(options.failure);
   const appender = createAppender(bounds, writes, { store, node, codec, bufferBytesMax });
-  const reader = createBatchReader(bounds, { store, node, codec });
+  const reader = createBatchReader(bounds, options);
   const deleter = createDeleter({ store, bounds, writes, appender, reader });
   let closing: Promise<void> | undefined;
 
@@ -82,6 +82,7 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
     },
     readEvents: reader.readEvents,
     readRuns: reader.readRuns,
+    readTimes: reader.readTimes,
     read: reader.read,
     readStored: reader.readStored,
     stored: () => ({ node, start: bounds.start(), end: bounds.synced(), read: store.read }),

@@ -18,6 +18,7 @@ import { streamPath } from '../../../api/http/upgrades.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { scanOwnerOf } from '../../../api/stream/log-scans.ts';
 import { createLogTail } from '../../../api/stream/log-tail.ts';
+import { openLongRead } from '../../../api/stream/long-reads.ts';
 import {
   accessChanged,
   closeCodes,
@@ -34,10 +35,12 @@ import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
 /** RFC 6455 section 5.5: a control frame has at most 125 bytes, of which the code takes two. */
 const closeReasonBytesMax = 123;
 
-export function streamRoutes(api: Api, { log, scans, logger, access, clock, recentChanges, restore, compatibility }: RouteContext): void {
+export function streamRoutes(api: Api, context: RouteContext): void {
+  const { log, scans, logger, access, clock, recentChanges, compatibility } = context;
   const { slices } = scans;
   const onError = (error: unknown) => logger.error({ err: error }, 'event stream failed');
-  const source: StreamSource = { log, recent: recentChanges, restore, tail: createLogTail(log, slices), slices, clock, onError };
+  const openRead: StreamSource['openRead'] = (pause) => openLongRead(context, pause);
+  const source: StreamSource = { log, recent: recentChanges, openRead, tail: createLogTail(log, slices), slices, clock, onError };
   const open = new Set<StreamConsumer>();
   /** Of each stream: its client, and the function that ends its scan of the log. */
   const admitted = new Map<Socket, { readonly client: string; readonly endScan: () => void }>();

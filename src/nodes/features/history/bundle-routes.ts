@@ -7,18 +7,28 @@ import { inOrder, readMoment } from '../../../api/moment-parameter.ts';
 import { downloadBundle } from '../../../api/operations/history/bundle.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
-import { BundleError, bundleText } from '../../../history/write-bundle.ts';
+import { type LongRead, openLongRead } from '../../../api/stream/long-reads.ts';
+import type { Pause } from '../../../history/threads/reading-thread.ts';
+import { BundleError } from '../../../history/write-bundle.ts';
 import { gzipStream } from '../../../platform/gzip-streams.ts';
 
 export function bundleRoutes(api: Api, context: OverwatchContext): void {
-  const { log, scans, restore, version } = context;
+  const { scans, version } = context;
+  async function* textOf(question: Parameters<LongRead['bundle']>[0], pause: Pause): AsyncGenerator<string> {
+    const read = openLongRead(context, pause);
+    try {
+      yield* read.bundle(question);
+    } finally {
+      read.close();
+    }
+  }
+
   serve(api, downloadBundle, async (request, reply) => {
     const { from, to, redact } = request.query;
     const last = readMoment(to ?? 'now', context, 'end');
     const first = from === undefined ? undefined : inOrder(readMoment(from, context), last)[0];
-    const options = { from: first, to: last, redact, version, ...(restore !== undefined && { restore }) };
     const content = await scans
-      .stream(identityOf(request), request.socket, (pause) => bundleText(context.host.randomness, log, { ...options, pause }))
+      .stream(identityOf(request), request.socket, (pause) => textOf({ from: first, to: last, redact, version }, pause))
       .catch((error: unknown) => {
         throw error instanceof BundleError ? new ApiError('request-invalid', error.message, error.remedy) : error;
       });

@@ -1,0 +1,84 @@
+/** The changes of a stream that starts before those in memory. They are derived by replaying the log from the nearest snapshot. */
+import type { EventLog } from '../../engine/log/log.ts';
+import type { PastStateOptions } from '../../history/past-state.ts';
+import { type ChangeFrame, createPastChanges } from './changes.ts';
+
+export interface PastQuestion {
+  /** The position of the first event. */
+  readonly from: number;
+  /** Undefined: the changes of all services. */
+  readonly service: string | undefined;
+}
+
+/** The serialized changes by the deadlines before an event, and those by the event. */
+export type EventChanges = Readonly<Record<'before' | 'after', readonly string[]>>;
+
+export interface PastPart {
+  /** The position of its last event. */
+  readonly last: number;
+  /** By position. Events without changes are omitted. */
+  readonly changes: ReadonlyMap<number, EventChanges>;
+}
+
+/** A part ends after this number of events and changes. */
+const partSize = 1_000;
+
+type PastReader = (log: EventLog, question: PastQuestion, options: PastStateOptions) => AsyncGenerator<PastPart>;
+
+/** A later call continues with the state of the previous one, so it must not begin before the end of that one. */
+export function createPastReader(): PastReader {
+  const fold = createPastChanges();
+  let applied = 0;
+  let hasBegun = false;
+  return async function* (log, { from, service }, { restore, pause }) {
+    const textsOf = (frames: readonly ChangeFrame[]) =>
+      frames.flatMap((frame) => ((service ?? frame.service) === frame.service ? frame.text : []));
+    const restored = applied === 0 ? await restore?.({ position: from - 1 }) : undefined;
+    if (restored !== undefined) fold.resume(restored);
+    applied = restored?.position ?? applied;
+    let [changes, size] = [new Map<number, EventChanges>(), 0];
+    for await (const { events } of log.read(applied === 0 ? {} : { from: applied + 1 })) {
+      for (const event of events) {
+        await pause?.();
+        applied = event.position;
+        if (applied < from) {
+          fold.skip(event);
+          hasBegun = false;
+          continue;
+        }
+        for (const _ of hasBegun ? [] : fold.begin()) await pause?.();
+        hasBegun = true;
+        const frames = fold.apply(event);
+        const [before, after] = [textsOf(frames.before), textsOf(frames.after)];
+        if (before.length + after.length > 0) changes.set(applied, { before, after });
+        size += 1 + before.length + after.length;
+        if (size < partSize) continue;
+        yield { last: applied, changes };
+        [changes, size] = [new Map(), 0];
+      }
+    }
+    yield { last: applied, changes };
+  };
+}
+
+/** Returns a function that is called with consecutive positions, from that of the question on. */
+export function followPast(
+  read: (question: PastQuestion) => AsyncGenerator<PastPart>,
+  question: PastQuestion,
+): { changesOf(position: number): Promise<EventChanges>; end(): void } {
+  let parts: AsyncGenerator<PastPart> | undefined;
+  let part: PastPart = { last: question.from - 1, changes: new Map() };
+  return {
+    async changesOf(position) {
+      while (part.last < position) {
+        parts ??= read({ ...question, from: position });
+        const next = await parts.next();
+        // The log has grown since that read began.
+        if (next.done) parts = undefined;
+        else part = next.value;
+      }
+      return part.changes.get(position) ?? { before: [], after: [] };
+    },
+    end: () => void parts?.return(undefined).catch(() => undefined),
+  };
+}

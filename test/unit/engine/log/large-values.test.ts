@@ -1,0 +1,28 @@
+/** A large value is decoded in steps, to the same result as at once. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
+import { bytesInStep, decodeInSteps } from '../../../../src/engine/log/large-values.ts';
+import { createDecoder, createEncoder } from '../../../../src/events/encoded-value.ts';
+
+const listOf = <T>(length: number, element: (index: number) => T): T[] => Array.from({ length }, (_, index) => element(index));
+const value = {
+  long: listOf(70_000, (index) => index - 9),
+  nested: [{ rows: listOf(9_000, (index) => ({ name: `näme ${index}`, share: index / 7, none: null, empty: [] })) }, true],
+  text: 'x'.repeat(2 * bytesInStep),
+  wide: Object.fromEntries(listOf(20_000, (index) => [`key ${index}`, Uint8Array.of(index & 255)])),
+};
+const bytes = createEncoder().encode(value);
+
+test('decodes lists and maps of every size in steps', () => {
+  assert.deepEqual(runSteps(decodeInSteps(createDecoder(), bytes)), value);
+  assert([...decodeInSteps(createDecoder(), bytes)].length >= bytes.length / bytesInStep - 3);
+});
+
+test('rejects what the library rejects', () => {
+  const withPrototype = createEncoder().encode(JSON.parse(`{"__proto__": ${JSON.stringify(value.long)}}`));
+  for (const invalid of [bytes.subarray(0, -1), bytes.subarray(0, 100_000), Buffer.concat([bytes, Buffer.of(0)]), withPrototype]) {
+    assert.throws(() => createDecoder().decode(invalid));
+    assert.throws(() => runSteps(decodeInSteps(createDecoder(), invalid)));
+  }
+});
