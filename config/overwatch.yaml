@@ -199,6 +199,8 @@ metrics:
   address: 127.0.0.1:9090
   # DNS is served also if another program has taken the port.
   required: false
+  # With thousands of names, `summary` keeps a scrape small.
+  detail: full
 
 logging:
   level: info

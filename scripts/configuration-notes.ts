@@ -94,6 +94,7 @@ export const ownSettings: readonly string[] = [
   'overwatch.dnssec.parents',
   'overwatch.delegation',
   'metrics.required',
+  'metrics.detail',
   'guards.prove_checks',
   'guards.protect_zones',
   'guards.protect_changes',

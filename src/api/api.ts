@@ -85,7 +85,7 @@ export function createApi(options: ApiOptions): Api {
   const tokens = { intent: () => engine.state.intent, now: () => clock.now(), caughtUp: sharing?.caughtUp, isUnconfirmed };
   authenticateRequests(options.host, api, access, clock, logger, tokens, options.issuerKeys);
   encodeLongLists(options.host.time, api, hasOldWords(options.compatibility) ? oldResponseTo : () => undefined);
-  limitReadTime(options.host.time, api);
+  limitReadTime(options.host.time, api, sharing?.isPublished);
   handleErrors(options.host.time, api, logger);
   limitCloseTime(api, clock);
   acceptOldParameters(api);

@@ -23,7 +23,7 @@ import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Causes } from '../projections/causes/causes.ts';
 import type { QueryMix } from '../projections/clients/query-mix.ts';
-import type { Rankings } from '../projections/problems/rankings.ts';
+import type { KeptViews } from '../projections/kept-views.ts';
 import type { PublishedCopies } from '../projections/waits/published-copies.ts';
 import type { AccessSettings, Identity } from './http/authentication.ts';
 import type { Api } from './http/server.ts';
@@ -96,7 +96,7 @@ export interface OverwatchContext extends RouteContext {
   /** Of the current state, compared with what peers reach. */
   readonly causes: () => Promise<Causes>;
   /** Of the current state. */
-  readonly rankings: Rankings;
+  readonly views: KeptViews;
   readonly availability: Pick<LiveAvailability, 'recordsSince'>;
   /** What publishers have given to other systems. Undefined: nothing. */
   readonly publishedCopies?: (() => Promise<PublishedCopies>) | undefined;

@@ -15,8 +15,8 @@ import { OpenFile } from './views/open-file.tsx';
 const tokenKey = 'opengslb-token';
 /** Element of a report that contains its bundle, in Base64. */
 const bundleType = 'application/x-opengslb-bundle';
-/** From a change to the requests for it. */
-const refreshMs = 250;
+/** From the note of a change, which the node delays by 100 ms, to the requests for it. */
+const refreshMs = 150;
 /** The same while changes go on, as when a region fails: after so many refreshes within this time. */
 const busy = { refreshes: 4, withinMs: 6_000, refreshMs: 1_000 };
 /** Without changes: times of checks and heartbeats go on. */

@@ -5,6 +5,7 @@
 
 import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
+import { memoize } from '../base/memoize.ts';
 import { runSteps } from '../base/steps.ts';
 import { agentStatusOf } from '../projections/agents/agent-status.ts';
 import { isOnlyTemplate } from '../projections/agents/cluster-terms.ts';
@@ -12,18 +13,11 @@ import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts'
 import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
 import { type Causes, causesOf } from '../projections/causes/causes.ts';
 import { namesMax } from '../projections/causes/kinds.ts';
-import { servicesOf } from '../projections/configuration/configuration.ts';
 import { suspendedChanges } from '../projections/configuration/runtime-changes.ts';
 import { isSelected } from '../projections/explain/candidates.ts';
+import { createKeptViews, type KeptViews } from '../projections/kept-views.ts';
 import { originOfOverride } from '../projections/overrides/override-origin.ts';
-import {
-  allProblemsOf,
-  createRankings,
-  type Ranking,
-  type Rankings,
-  withPeerResults,
-  worstFirst,
-} from '../projections/problems/rankings.ts';
+import { allProblemsOf, type Ranking, type Rankings, rankingOf, rankingsOf, withPeerResults } from '../projections/problems/rankings.ts';
 import { causeDetails, serviceCodes } from '../projections/problems/service-rules.ts';
 import { severities } from '../projections/problems/severities.ts';
 import type { State } from '../projections/state.ts';
@@ -52,7 +46,7 @@ export interface OverviewOptions extends ServiceFilter {
   /** Omitted: they are computed without asking peers, as for the past. */
   readonly causes?: Causes;
   /** Of this state. Omitted: they are computed. */
-  readonly rankings?: Rankings;
+  readonly views?: KeptViews;
 }
 
 export function overviewOf(state: State, options: OverviewOptions = {}): Overview {
@@ -65,43 +59,39 @@ export function lazyOverviewOf(
   state: State,
   options: OverviewOptions,
 ): Omit<Overview, 'services'> & { readonly services: Generator<Overview['services'][number], void> } {
-  const { service, servicesMax = 1_000, causes: known, rankings = createRankings(state), ...filter } = options;
+  const { service, servicesMax = 1_000, causes: known, views = createKeptViews(state), ...filter } = options;
   const { configuration: active, position, at } = state;
-  const names = service === undefined ? [...servicesOf(active)] : [active?.aliases.get(service) ?? service];
-  const judged = known ?? runSteps(causesOf(state, {}));
+  const only = service === undefined ? undefined : (active?.aliases.get(service) ?? service);
+  const judged = known ?? runSteps(causesOf(state, {}, views));
   const { causes: all, keysOfNames, reachedNames } = judged;
-  const found = names.flatMap((name) => rankings.of(name) ?? []).map((ranking) => withPeerResults(ranking, reachedNames));
-  found.sort(worstFirst);
+  const { impaired: found, services, templates } = rankingsFor(views, only, reachedNames);
   const worst = (severity: (typeof severities)[number]) => found.filter(({ rank }) => rank === severities.indexOf(severity)).length;
-  const causes = service === undefined ? all : all.filter(({ key }) => keysOfNames.get(names[0] as string)?.has(key));
+  const causes = only === undefined ? all : all.filter(({ key }) => keysOfNames.get(only)?.has(key));
   const onlyDrained = found.filter(({ name, isOnlyDrained }) => isOnlyDrained && !keysOfNames.has(name)).length;
-  const templates = found.filter(({ name }) => isOnlyTemplate(state, name)).length;
   const { search, status, region, offset = 0 } = filter;
-  const wanted = search?.trim().toLowerCase() ?? '';
-  const matching = found.filter(
-    ({ name, rank }) =>
-      name.includes(wanted) &&
-      (status === undefined || (status === 'problem' ? rank <= severities.indexOf('warning') : status === (severities[rank] ?? 'fine'))) &&
-      (region === undefined || active?.domains.get(name)?.regions.includes(region)),
-  );
+  const isFiltered = (search ?? status ?? region) !== undefined;
+  const matching = matchingNames(views, found, only, filter, isFiltered ? Number.POSITIVE_INFINITY : offset + servicesMax);
   return {
     position,
     at: formatTime(at),
     configuration: active === undefined ? null : { digest: active.digest, position: active.position, since: formatTime(active.at) },
     regions: [...(active?.regions.keys() ?? [])],
     ...([...(active?.regions.values() ?? [])].some(({ capacity }) => capacity !== undefined) && { has_capacity: true as const }),
-    totals: { services: found.length, critical: worst('critical'), warning: worst('warning'), notice: worst('notice') },
+    totals: { services, critical: worst('critical'), warning: worst('warning'), notice: worst('notice') },
     ...(onlyDrained > 0 && { only_drained: onlyDrained }),
     ...(templates > 0 && { only_settings: templates }),
     causes: causes
       .slice(0, servicesMax)
       .map(causeDetails(state, found, keysOfNames))
       .map(encodeDetailedCause),
-    cause_totals: { causes: causes.length, services: names.filter((name) => keysOfNames.has(name)).length },
+    cause_totals: {
+      causes: causes.length,
+      services: [...keysOfNames.keys()].filter((name) => (only === undefined ? active?.domains.has(name) : name === only)).length,
+    },
     ...encodeOtherProblems(state, found, { ...judged, causes }),
     suspended_changes: encodeSuspended(state),
     ...encodeSuspendedRecords(state),
-    ...((search ?? status ?? region) !== undefined && { matching: matching.length }),
+    ...(isFiltered && { matching: matching.length }),
     services: encodeServices(state, matching.slice(offset, offset + servicesMax), judged),
     agents: Array.from(state.trust.values(), (pin) => {
       const heardAt = state.liveness.get(pin.agent)?.heardAt;
@@ -118,6 +108,43 @@ export function lazyOverviewOf(
   };
 }
 
+/** `only`: undefined for all services. */
+function rankingsFor(views: KeptViews, only: string | undefined, reachedNames: ReadonlySet<string>): Omit<Rankings, 'errors'> {
+  if (only === undefined) {
+    const rankings = rankingsOf(views, reachedNames);
+    if (rankings.errors.length > 0) throw rankings.errors[0];
+    return rankings;
+  }
+  const own = [views.of(rankingOf, only) ?? []].flat().map((ranking) => withPeerResults(ranking, reachedNames));
+  const templates = own.filter(({ name }) => isOnlyTemplate(views.state, name)).length;
+  return { impaired: own.filter(({ rank }) => rank < severities.length), services: own.length, templates };
+}
+
+const sortedNames = memoize((domains: ReadonlyMap<string, unknown>): readonly string[] => [...domains.keys()].sort());
+
+/** The worst first, and then those without a problem by name, until there are `needed` ones. */
+function matchingNames(
+  views: KeptViews,
+  impaired: readonly Ranking[],
+  only: string | undefined,
+  { search, status, region }: ServiceFilter,
+  needed: number,
+): readonly string[] {
+  const domains = views.state.configuration?.domains;
+  const wanted = search?.trim().toLowerCase() ?? '';
+  const matches = (name: string) => name.includes(wanted) && (region === undefined || domains?.get(name)?.regions.includes(region));
+  const hasStatus = (rank: number) =>
+    status === undefined || (status === 'problem' ? rank <= severities.indexOf('warning') : status === severities[rank]);
+  const names = impaired.filter(({ name, rank }) => hasStatus(rank) && matches(name)).map(({ name }) => name);
+  if (domains === undefined || names.length >= needed || (status ?? 'fine') !== 'fine') return names;
+  const listed = new Set(impaired.map(({ name }) => name));
+  for (const name of only === undefined ? sortedNames(domains) : [only].filter((each) => domains.has(each))) {
+    if (names.length >= needed) break;
+    if (!listed.has(name) && matches(name)) names.push(name);
+  }
+  return names;
+}
+
 function encodeOtherProblems(state: State, rankings: readonly Ranking[], causes: Causes): Pick<Overview, 'other_problems'> {
   const codeOf = serviceCodes(causes);
   const groups = severities.flatMap((severity, wanted) => {
@@ -130,8 +157,8 @@ function encodeOtherProblems(state: State, rankings: readonly Ranking[], causes:
   return groups.length === 0 ? {} : { other_problems: groups };
 }
 
-function* encodeServices(state: State, listed: readonly Ranking[], causes: Causes): Generator<Overview['services'][number], void> {
-  for (const { name } of listed) {
+function* encodeServices(state: State, listed: readonly string[], causes: Causes): Generator<Overview['services'][number], void> {
+  for (const name of listed) {
     const answer = answerOf(state, name);
     if (answer !== undefined) yield encodeService(state, answer, causes);
   }

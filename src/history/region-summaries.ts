@@ -20,7 +20,9 @@ import type { Steps } from '../base/steps.ts';
 import { isoTime } from '../base/values/scalars.ts';
 import { healthStatuses } from '../base/values/vocabulary.ts';
 import type { Causes } from '../projections/causes/causes.ts';
+import { createKeptViews, type KeptViews } from '../projections/kept-views.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../projections/servers/effective-status.ts';
+import { plainStatusesOf } from '../projections/servers/plain-statuses.ts';
 import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 import { allServices, drainOn, keptShare, type RegionDrain } from '../projections/traffic-moves/traffic-moves.ts';
@@ -69,9 +71,11 @@ export const regionSummariesSchema = z.strictObject({
 export type RegionSummaries = z.output<typeof regionSummariesSchema>;
 export type RegionSummary = z.output<typeof regionSchema>;
 
+type Hosts = Map<string, { readonly servers: Counts; agent: string | undefined; worst: EffectiveStatus }>;
+
 interface Tally {
   readonly servers: Counts;
-  readonly hosts: Map<string, { readonly servers: Counts; agent: string | undefined; worst: EffectiveStatus }>;
+  hosts: number;
   /** Of the draining servers, those that have failed in their cluster. */
   unready: number;
   names: number;
@@ -80,17 +84,25 @@ interface Tally {
 }
 
 const noServers = (): Counts => ({ healthy: 0, unhealthy: 0, draining: 0, stale: 0, unknown: 0 });
-const emptyTally = (): Tally => ({ servers: noServers(), hosts: new Map(), unready: 0, names: 0, weight: 0, healthyWeight: 0 });
+const emptyTally = (): Tally => ({ servers: noServers(), hosts: 0, unready: 0, names: 0, weight: 0, healthyWeight: 0 });
 const worseFirst = (a: EffectiveStatus, b: EffectiveStatus) => worstFirst.indexOf(a.status) - worstFirst.indexOf(b.status);
 
-export function* regionSummariesOf(state: State, { causes, keysOfRegions }: Causes, withHosts: boolean): Steps<RegionSummaries> {
-  const tallies = yield* talliesOf(state);
+/** `views`: of this state. */
+export function* regionSummariesOf(
+  state: State,
+  { causes, keysOfRegions }: Causes,
+  withHosts: boolean,
+  views: KeptViews = createKeptViews(state),
+): Steps<RegionSummaries> {
+  const hosts = withHosts ? yield* hostsOf(state) : undefined;
+  yield* views.complete(plainStatusesOf);
+  const tallies = views.ofAll(talliesOf);
   const regions = Array.from(state.configuration?.regions.values() ?? [], ({ name, weight, capacity }): RegionSummary => {
     const tally = tallies.get(name) ?? emptyTally();
     const drain = drainOn(state, name, allServices);
     const kept = keptShare(drain, state.at);
     const own = causes.filter(({ key }) => keysOfRegions.get(name)?.has(key));
-    const status = tally.hosts.size === 0 ? 'empty' : statusOf(tally, drain, kept);
+    const status = tally.hosts === 0 ? 'empty' : statusOf(tally, drain, kept);
     return {
       name,
       status: status === 'down' && own.some(({ event }) => event === 'overwatch_blind') ? 'unknown' : status,
@@ -101,34 +113,48 @@ export function* regionSummariesOf(state: State, { causes, keysOfRegions }: Caus
       healthy_share: tally.weight === 0 ? 0 : tally.healthyWeight / tally.weight,
       weight: weight ?? null,
       capacity: capacity ?? null,
-      host_count: tally.hosts.size,
-      hosts: withHosts ? encodeHosts(tally) : [],
+      host_count: tally.hosts,
+      hosts: encodeHosts(hosts?.get(name) ?? new Map()),
     };
   });
   return { at: formatTime(state.at), regions };
 }
 
-function* talliesOf(state: State): Steps<ReadonlyMap<string, Tally>> {
-  const tallies = new Map<string, Tally>();
+function talliesOf(views: KeptViews): ReadonlyMap<string, Tally> {
+  const tallies = new Map<string, Tally & { readonly addresses: Set<string>; lastName: string }>();
+  const create = () => ({ ...emptyTally(), addresses: new Set<string>(), lastName: '' });
+  for (const { name, regions } of views.state.configuration?.domains.values() ?? []) {
+    for (const { server, status, isUnready } of views.of(plainStatusesOf, name)) {
+      if (!regions.includes(server.region)) continue;
+      const tally = getOrCreate(tallies, server.region, create);
+      tally.hosts = tally.addresses.add(server.address).size;
+      tally.servers[status] += 1;
+      if (isUnready && server.weight > 0) tally.unready += 1;
+      tally.weight += server.weight;
+      if (status === 'healthy') tally.healthyWeight += server.weight;
+      if (tally.lastName !== name) tally.names += 1;
+      tally.lastName = name;
+    }
+  }
+  return tallies;
+}
+
+/** By region, then by address. They are not kept, because each check may change a reason. */
+function* hostsOf(state: State): Steps<ReadonlyMap<string, Hosts>> {
+  const byRegion = new Map<string, Hosts>();
   for (const { name, regions } of state.configuration?.domains.values() ?? []) {
-    const used = new Set<Tally>();
     for (const server of serversOf(state.registry, name)) {
       if (!regions.includes(server.region)) continue;
       const health = effectiveStatusOf(state, server);
-      const tally = getOrCreate(tallies, server.region, emptyTally);
-      const host = getOrCreate(tally.hosts, server.address, () => ({ servers: noServers(), agent: server.agent, worst: health }));
-      for (const { servers } of [tally, host]) servers[health.status] += 1;
+      const hosts = getOrCreate(byRegion, server.region, (): Hosts => new Map());
+      const host = getOrCreate(hosts, server.address, () => ({ servers: noServers(), agent: server.agent, worst: health }));
+      host.servers[health.status] += 1;
       if ((worseFirst(health, host.worst) || health.since - host.worst.since) < 0) host.worst = health;
       host.agent ??= server.agent;
-      if (health.unready && server.weight > 0) tally.unready += 1;
-      tally.weight += server.weight;
-      if (health.status === 'healthy') tally.healthyWeight += server.weight;
-      used.add(tally);
     }
-    for (const tally of used) tally.names += 1;
     yield;
   }
-  return tallies;
+  return byRegion;
 }
 
 /** Implements the table above. `kept`: the share of its clients that the drain leaves it. */
@@ -143,7 +169,7 @@ function statusOf({ servers, unready }: Tally, drain: RegionDrain | undefined, k
   return unknown === 0 ? 'drained' : 'unknown';
 }
 
-function encodeHosts({ hosts }: Tally): RegionSummary['hosts'] {
+function encodeHosts(hosts: Hosts): RegionSummary['hosts'] {
   return [...hosts]
     .sort(([, a], [, b]) => worseFirst(a.worst, b.worst))
     .slice(0, hostsMax)

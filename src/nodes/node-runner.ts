@@ -20,7 +20,7 @@ import { redactSecrets } from '../inputs/configuration/secrets.ts';
 import { createTrialChecks } from '../inputs/health/servers/trial-checks.ts';
 import { limitRetainedMemory } from '../native/free-memory.ts';
 import { serveMetrics } from '../outputs/metrics/listen.ts';
-import { createMetrics } from '../outputs/metrics/metrics.ts';
+import { createMetrics, type Metrics, type MetricsOptions } from '../outputs/metrics/metrics.ts';
 import { systemClock } from '../platform/clock.ts';
 import { type Closer, closeAll } from '../platform/close-all.ts';
 import type { Logger } from '../platform/logger.ts';
@@ -147,7 +147,7 @@ async function openNode(
 
   // For a monitor node, the mode only has other defaults.
   const compatibility = configuration.mode === 'overwatch' ? configuration.compatibility : undefined;
-  const metrics = configuration.metrics.enabled ? createMetrics(host, { engine, log, version, lostLines, compatibility }) : undefined;
+  const metrics = metricsIfEnabled(host, configuration.metrics, { engine, log, version, lostLines, compatibility });
   const routes: Routes[] = [];
   const conditions: Record<keyof Readiness, (() => boolean)[]> = { dns: [], health: [] };
   const preparers: Parameters<Node['beforeReload']>[0][] = [];
@@ -170,6 +170,7 @@ async function openNode(
     onChange: (listener) => void listeners.push(listener),
     routes: (register) => void routes.push(register),
     metrics: (register) => metrics?.add(register),
+    scrapeBytes: () => metrics?.scrapeBytes() ?? 0,
     readiness: (name, isReady) => void conditions[name].push(isReady),
     guardReload: (guard) => void guards.push(guard),
     beforeReload: (prepare) => void preparers.push(prepare),
@@ -249,4 +250,8 @@ async function openNode(
     },
     reportReady: (status) => supervisor.ready(status),
   };
+}
+
+function metricsIfEnabled(host: NodeHost, { enabled, detail }: Configuration['metrics'], options: MetricsOptions): Metrics | undefined {
+  return enabled ? createMetrics(host, { ...options, detail }) : undefined;
 }

@@ -27,6 +27,8 @@ export interface Node extends Runtime {
   routes(register: Routes): void;
   /** Not called if metrics are disabled. */
   metrics(register: RegisterMetrics): void;
+  /** The size of the last scrape of the metrics; 0: none. */
+  scrapeBytes(): number;
   /** Asked before a reload without force; never at a start. */
   guardReload(guard: ReloadGuard): void;
   /** The node is ready while all its conditions hold. */

@@ -135,7 +135,7 @@ describe('problems', withBrowser, () => {
       await show({});
       await assertOnFirstScreen(page, 'answers with healthy servers');
       assert.equal(await toneOf(page), 'fine');
-      assert.doesNotMatch(await exposition.render(), /^opengslb_problems\{.*\} [^0]/m);
+      assert.doesNotMatch((await exposition.render()).join(''), /^opengslb_problems\{.*\} [^0]/m);
       assert.doesNotMatch((await runProgram('status', '--api', url)).stdout, /^(?:critical|warning|notice) /m);
     });
 
@@ -164,7 +164,10 @@ describe('problems', withBrowser, () => {
         await assertOnFirstScreen(page, row);
         assert.equal(await toneOf(page), isCritical ? 'critical' : { warning: 'warning', notice: 'fine' }[severity]);
 
-        assert.match(await exposition.render(), new RegExp(`^opengslb_problems\\{code="${code}",severity="${severity}"\\} 1$`, 'm'));
+        assert.match(
+          (await exposition.render()).join(''),
+          new RegExp(`^opengslb_problems\\{code="${code}",severity="${severity}"\\} 1$`, 'm'),
+        );
       });
     }
   });

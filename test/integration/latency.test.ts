@@ -90,7 +90,7 @@ test('learns the distance of each client network within 5 ms', { skip: whyNoRout
     }
   }
 
-  const exposed = (await metrics.render()).split('\n');
+  const exposed = (await metrics.render()).join('').split('\n');
   const metric = (name: string) => Number(exposed.find((line) => line.startsWith(`opengslb_agent_latency_${name} `))?.split(' ')[1]);
   const samplesOf = (latencies: readonly { samples: number }[]) => latencies.reduce((sum, { samples }) => sum + samples, 0);
   const all = samplesOf([...learned.values()]);

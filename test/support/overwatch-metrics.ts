@@ -18,6 +18,7 @@ import type { Metrics, MetricsOptions } from '../../src/outputs/metrics/metrics.
 import { createMetrics } from '../../src/outputs/metrics/metrics.ts';
 import type { Clock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';
+import { createKeptViews } from '../../src/projections/kept-views.ts';
 
 /** Of a node without keys or peers. */
 export const noKeys = {
@@ -44,11 +45,13 @@ interface Parts extends MetricsOptions {
 export function overwatchMetrics({ clock, dns, agents, keys = noKeys, discardedResults = () => 0, ...options }: Parts): Metrics {
   const { state } = options.engine;
   const metrics = createMetrics(machine, options);
+  const views = createKeptViews(state);
+  metrics.add(() => ({ onChange: views.follow }));
   metrics.add((exposition) => logHeadMetrics(exposition, () => undefined));
   metrics.add((exposition) => dns && dnsMetrics(exposition, dns, state));
   metrics.add((exposition) => checkMetrics(exposition, state, discardedResults));
   metrics.add((exposition) => delayMetric(exposition, () => [{ cause: 'busy', delayMs: 2_500, subject: '' }]));
-  metrics.add((exposition) => serverHealthMetrics(machine.time, exposition, state));
+  metrics.add((exposition) => serverHealthMetrics(machine.time, exposition, views));
   metrics.add((exposition) => overrideMetrics(exposition, state));
   metrics.add((exposition) => trafficMoveMetrics(exposition, state));
   metrics.add((exposition) => agentMetrics(exposition, { state, clock, agents }));

@@ -122,6 +122,12 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'ENDPOINT: restored: no peer has confirmed its data',
     row: 'No peer has confirmed the restored data',
   },
+  'metrics-large': {
+    facts: { scrapeBytes: 21_262_374 },
+    severity: 'notice',
+    line: 'ENDPOINT: a scrape of the metrics has 21 MB; "metrics.detail: summary" merges the series of names and servers',
+    row: 'The metrics are large',
+  },
   'configuration-rejected': {
     facts: { isReloadRejected: true },
     line: 'ENDPOINT: the last reload was rejected',

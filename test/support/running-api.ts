@@ -89,6 +89,7 @@ import { machine } from '../../src/platform/host/machine.ts';
 import { causesOf } from '../../src/projections/causes/causes.ts';
 import type { QueryMix } from '../../src/projections/clients/query-mix.ts';
 import { tokenRulesIn } from '../../src/projections/intent/token-rules.ts';
+import { createKeptViews } from '../../src/projections/kept-views.ts';
 import { applying, order } from './given.ts';
 import { noKeys } from './overwatch-metrics.ts';
 
@@ -184,7 +185,9 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const geography = createGeography(engine.state);
   geography.databases = options.databases;
   const history = monitors && followUptime(machine, { log, folder, clock, warn: () => {} });
-  const causes = async () => runSteps(causesOf(engine.state, {}));
+  const views = createKeptViews(engine.state);
+  listeners.unshift(views.follow);
+  const causes = async () => runSteps(causesOf(engine.state, {}, views));
   const availability = followAvailability(machine.time, {
     state: engine.state,
     clock,
@@ -198,12 +201,11 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     host: machineNodeHost,
     engine,
     world: { clock, log },
-    onChange: (listener: Listener) => listeners.push(listener),
     logger,
     onReload() {},
     metrics() {},
   };
-  const { rankings, list } = setupProblems(node, { unready: () => unreadyReasons(readiness()) }, causes);
+  const { list } = setupProblems(node, { unready: () => unreadyReasons(readiness()) }, { views, causes });
   const { problems = { list } } = options;
   // Unconfirmed, so that it sends no queries.
   const isConfirmed = () => false;
@@ -238,7 +240,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       recentQueries,
       causes,
       availability,
-      rankings,
+      views,
       problems,
       dnsNames: { problems: new Map() },
       gossip: agents?.gossip,

@@ -58,6 +58,10 @@ export const apiLimits = {
   scansPerClientMax: 16,
   /** Length of their time slices. Each delays all new connections, because Node accepts one in each turn of the event loop. */
   scanSliceMs: 1,
+  /** How long reads wait while DNS publishes a change. */
+  readWaitMsMax: 2_000,
+  /** Between two messages of a stream with `touched`. */
+  streamTouchedMs: 100,
   /** Open event streams, in total and per client. Each may buffer `streamUnsentBytesMax`. */
   streamsMax: 64,
   streamsPerClientMax: 16,

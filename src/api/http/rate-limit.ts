@@ -17,6 +17,8 @@ export interface RateLimiter {
   charge(address: string, cost: number): number;
 }
 
+const publishedPollMs = 20;
+
 interface Bucket {
   readonly left: number;
   readonly at: number;
@@ -60,13 +62,31 @@ function tooMany(address: string): ApiError {
   );
 }
 
+/**
+ * A change of many answers makes every open dashboard ask at once, so reads wait until DNS has published it. Once a publication has lasted
+ * for the limit, they no longer wait for it.
+ */
+function waitForPublication(time: Time, isPublished: () => boolean): () => Promise<void> {
+  let until: number | undefined;
+  return async () => {
+    while (!isPublished()) {
+      until ??= time.monotonic() + apiLimits.readWaitMsMax;
+      if (time.monotonic() >= until) return;
+      await time.sleep(publishedPollMs);
+    }
+    until = undefined;
+  };
+}
+
 /** Must be registered after authorization, so that only authorized reads wait. */
-export function limitReadTime(time: Time, api: Api): void {
+export function limitReadTime(time: Time, api: Api, isPublished: () => boolean = () => true): void {
+  const published = waitForPublication(time, isPublished);
   const activeMs = () => time.active();
   const begunAt = new WeakMap<FastifyRequest, number>();
   let freeAt = 0;
   api.addHook('onRequest', async (request) => {
     if (request.routeOptions.config.access !== 'viewer') return;
+    await published();
     while (time.monotonic() < freeAt) {
       await time.sleep(Math.max(0, freeAt - time.monotonic()));
       if (request.socket.destroyed) throw clientDisconnected();

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { familiesSchema, nodata, serviceDescription, tier } from '../../history/shapes/answers.ts';
-import { flag } from './fields.ts';
+import { flag, pageLimit } from './fields.ts';
 import { operation } from './operation.ts';
 
 const count = z.int().nonnegative();
@@ -28,6 +28,20 @@ export const listServices = operation({
   path: '/services',
   summary: 'List services with their active tier and candidates',
   access: 'viewer',
-  query: z.strictObject({ answers: flag.describe('Adds `families` to each service.') }),
-  responses: { 200: z.strictObject({ services: z.array(serviceSchema), generated_at: isoTime }) },
+  query: z.strictObject({
+    answers: flag.describe('Adds `families` to each service.'),
+    names: z
+      .string()
+      .transform((text) => text.split(','))
+      .optional()
+      .describe('Only these, separated by commas. A name that is no service is left out.'),
+    limit: pageLimit.unwrap().optional().describe('Only the first ones. Default: all.'),
+  }),
+  responses: {
+    200: z.strictObject({
+      services: z.array(serviceSchema),
+      total: count.optional().describe('With `names` or `limit`: the number of all services.'),
+      generated_at: isoTime,
+    }),
+  },
 });

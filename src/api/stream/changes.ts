@@ -57,6 +57,8 @@ export interface RecentChanges {
    * Returns a function that unsubscribes.
    */
   subscribe(notify: () => void, needed: () => number | undefined): () => void;
+  /** Calls `notify` whenever answers may have changed, while the engine applies events. It derives nothing. Returns a function that ends it. */
+  onTouch(notify: (position: number) => void): () => void;
 }
 
 /** Whether a change is later than event `position` and its changes. */
@@ -88,6 +90,7 @@ export function createRecentChanges(
 ): RecentChanges {
   let known: Views | undefined;
   const listeners = new Map<() => void, () => number | undefined>();
+  const touchListeners = new Set<(position: number) => void>();
   let frames: ChangeFrame[] = [];
   let characters = 0;
   let dropped = 0;
@@ -174,7 +177,9 @@ export function createRecentChanges(
 
   return {
     listener({ cause, services }, now) {
-      if (known !== undefined && services.length > 0) derive(known, services, now, 'event' in cause ? 'event' : 'deadline');
+      if (services.length === 0) return;
+      for (const notify of touchListeners) notify(now.position);
+      if (known !== undefined) derive(known, services, now, 'event' in cause ? 'event' : 'deadline');
     },
     get oldest() {
       return dropped;
@@ -197,6 +202,10 @@ export function createRecentChanges(
     subscribe(notify, needed) {
       listeners.set(notify, needed);
       return () => listeners.delete(notify);
+    },
+    onTouch(notify) {
+      touchListeners.add(notify);
+      return () => touchListeners.delete(notify);
     },
   };
 }

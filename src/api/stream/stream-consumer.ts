@@ -75,6 +75,7 @@ export function serveStream(
   function end(): void {
     isOpen = false;
     stopPings();
+    stopTouches?.();
     reader.stop();
   }
 
@@ -93,10 +94,31 @@ export function serveStream(
   });
   const reader = createReader(source, { cursor, sender, query, isOpen: () => isOpen, close });
   const stopPings = keepAlive(socket, clock, sendBookmark, end);
+  const stopTouches = query.touched ? sendTouches(source, sender) : undefined;
   socket.on('close', () => {
     if (isOpen) end();
   });
   return { caughtUp: reader.start(), close };
+}
+
+/** One message stands for all changes before it, so none is added while earlier ones are unread. Returns a function that ends them. */
+function sendTouches({ recent, clock }: StreamSource, sender: StreamSender): () => void {
+  let touched = 0;
+  let cancel: (() => void) | undefined;
+  const schedule = () => clock.schedule(clock.now() + apiLimits.streamTouchedMs, send);
+  function send(): void {
+    const isSlow = sender.unsentBytes() > apiLimits.streamPacedBytes;
+    cancel = isSlow ? schedule() : undefined;
+    if (!isSlow) sender.send(JSON.stringify({ touched }));
+  }
+  const stop = recent?.onTouch((position) => {
+    touched = position;
+    cancel ??= schedule();
+  });
+  return () => {
+    stop?.();
+    cancel?.();
+  };
 }
 
 interface Stream extends Pick<StreamConsumer, 'close'> {

@@ -10,6 +10,11 @@ const eventTypes = catalogue.map(({ type }) => type) as [EventType, ...EventType
 
 const fromExpected = 'expected a position from 1 on';
 
+const flag = z
+  .enum(['true', 'false'], 'expected true or false')
+  .default('false')
+  .transform((text) => text === 'true');
+
 const query = z.strictObject({
   from: z
     .string(fromExpected)
@@ -18,10 +23,8 @@ const query = z.strictObject({
     .optional(),
   type: z.enum(eventTypes, 'expected the type of an event').optional(),
   service: serviceName.optional(),
-  changes: z
-    .enum(['true', 'false'], 'expected true or false')
-    .default('false')
-    .transform((text) => text === 'true'),
+  changes: flag,
+  touched: flag,
 });
 
 /** `from`: the first requested position; undefined: only new events. */

@@ -61,7 +61,29 @@ export interface NodeStatus {
   readonly delays: readonly ShownDelay[];
 }
 
-export async function fetchStatus(client: NodeClient): Promise<NodeStatus> {
+export interface SomeServices {
+  readonly services: readonly ServiceSummary[];
+  /** The number of all services. */
+  readonly total: number;
+}
+
+/** An earlier release does not know the parameters, and lists all. */
+export async function fetchSomeServices(
+  client: NodeClient,
+  query: { readonly limit: number } | { readonly names: string },
+): Promise<SomeServices> {
+  const { services, total = services.length } = await client.call(listServices, { query }).catch((error: unknown) => {
+    if (!(error instanceof NodeError) || error.reason !== 'request-invalid') throw error;
+    return client.call(listServices);
+  });
+  return { services, total };
+}
+
+/** `listed`: the services that the status is to have. Default: all. */
+export async function fetchStatus(
+  client: NodeClient,
+  listed: Promise<readonly ServiceSummary[]> = fetchServices(client),
+): Promise<NodeStatus> {
   const [
     { version, event_time_offset_seconds: eventTimeOffset },
     { ready, message },
@@ -80,7 +102,7 @@ export async function fetchStatus(client: NodeClient): Promise<NodeStatus> {
     fetchReadyState(client),
     fetchDnssec(client),
     fetchEvents(client, { from: -1, limit: 1 }).catch(unlessDiskFails),
-    fetchServices(client),
+    listed,
     fetchOverrides(client),
     fetchAgents(client),
     fetchVantagePoints(client),

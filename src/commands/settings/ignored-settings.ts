@@ -17,6 +17,12 @@ export function* ignoredSettings(configuration: Configuration): Iterable<Configu
   yield* ignoredLatencies(configuration);
   yield* ignoredTailscale(configuration);
   yield* ignoredPeers(configuration);
+  yield* ignoredDetail(configuration);
+}
+
+function* ignoredDetail({ mode, metrics }: Configuration): Iterable<ConfigurationProblem> {
+  if (metrics.detail === 'summary' && (mode === 'agent' || mode === 'monitor'))
+    yield warning(['metrics', 'detail'], 'no effect: only an overwatch has series that are merged', 'remove it');
 }
 
 function* ignoredPeers({ overwatch }: Configuration): Iterable<ConfigurationProblem> {

@@ -130,7 +130,7 @@ function errorOf(status: number, text: string): RequestError {
 }
 
 /**
- * Connects again after each interruption. The type of event is rare, so that the stream contains little else than changes. A monitor node
+ * Connects again after each interruption. The type of event is rare, so that the stream contains little else than the notes that answers may have changed. A monitor node
  * has no answers that change: its page is refreshed from time to time.
  */
 function followChanges(
@@ -140,7 +140,7 @@ function followChanges(
   onConnection: (isOpen: boolean) => void,
 ): () => void {
   const protocols = ['opengslb.events', ...(token === undefined ? [] : [`opengslb.token.${base64url(token)}`])];
-  const url = `${location.origin.replace(/^http/, 'ws')}${prefix}/events/stream?changes=${mode === 'overwatch'}&type=configuration.applied`;
+  const url = `${location.origin.replace(/^http/, 'ws')}${prefix}/events/stream?touched=${mode === 'overwatch'}&type=configuration.applied`;
   let delay = retryMs.first;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let socket: WebSocket | undefined;

@@ -79,6 +79,11 @@ export const configuration = z.strictObject({
       address: listenAddress.default('127.0.0.1:9090'),
       /** Whether the node refuses to start if it cannot listen there. `false`: it logs an error. Default: true. */
       required: z.boolean().optional(),
+      /**
+       * Of an overwatch. `full`: series for each name and server. `summary`: their sums, and series only for up to 100 names that lack healthy
+       * addresses or have overrides. Default: `full`, with a notice in `status` when a scrape exceeds 5 MB.
+       */
+      detail: z.enum(['full', 'summary']).optional(),
     })
     .prefault({}),
   /** Event log on disk. */

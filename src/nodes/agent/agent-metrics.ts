@@ -10,6 +10,7 @@ import {
   createLabelledCounter,
   disabledExposition,
   type Exposition,
+  type Scrape,
 } from '../../outputs/metrics/exposition.ts';
 import { gossipMetrics } from '../../outputs/metrics/gossip.ts';
 import { processMetrics, reloadCounter } from '../../outputs/metrics/node.ts';
@@ -48,7 +49,7 @@ export interface AgentReadings {
 
 export interface AgentMetrics extends AgentCounters {
   /** All metrics in the text format of Prometheus. */
-  render(): Promise<string>;
+  render(): Promise<Scrape>;
   readonly contentType: string;
 }
 

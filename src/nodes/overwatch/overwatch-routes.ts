@@ -42,7 +42,7 @@ interface OverwatchSources
     | 'redactionKey'
     | 'sharedSecrets'
     | 'causes'
-    | 'rankings'
+    | 'views'
     | 'availability'
     | 'publishedCopies'
   > {

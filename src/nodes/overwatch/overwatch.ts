@@ -39,6 +39,7 @@ import { setupReadiness } from '../features/readiness/setup.ts';
 import { setupRecovery } from '../features/recovery/setup.ts';
 import { setupTraffic } from '../features/traffic/setup.ts';
 import { setupTrafficMoves } from '../features/traffic-moves/setup.ts';
+import { setupViews } from '../features/views/setup.ts';
 import type { NodeHost } from '../node-host.ts';
 import type { NodeOptions, RunningNode } from '../node-runner.ts';
 import { runNode } from '../node-runner.ts';
@@ -63,6 +64,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const changes = prepareChanges();
     const data = { folder, nodeId, firstNeeded: exports.firstNeeded, beforeDeletion: changes.beforeDeletion };
     const { node, readiness, configure, serve, reportReady } = await runner.open(data);
+    const views = setupViews(node);
     const recovery = setupRecovery(node);
     const isUnconfirmed = (): boolean => needsConfirmation(recovery.status());
     setupTraefik(node, traefik);
@@ -77,7 +79,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     await peers.hasPeerTime;
     const answers = await setupAnswers(node, { countries, dnssec, recovery, incomplete: peers.joining.incomplete, workers });
     setupAudit(node);
-    const checks = setupChecks(node);
+    const checks = setupChecks(node, views);
     const { agents, facts: agentFacts } = await setupAgents(node, peers, isUnconfirmed);
     const gossip = agents?.gossip;
     const connections = setupConnections(node, agents);
@@ -89,7 +91,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const primaryFacts = setupPrimaries(node, peers, isUnconfirmed);
     const reportFacts = setupPeerReports(node, peers, agents);
     const takeClusterReports = setupClusterReports(node, peers);
-    const causes = followCauses(node, peers.channel);
+    const causes = followCauses(node, views, peers.channel);
     // Its webhooks are among the facts of the problems, which it reads only after the start.
     const notifications = setupNotifications(node, peers, {
       causes,
@@ -119,6 +121,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const facts: OverwatchFacts = {
       unready: () => unreadyReasons(readiness()),
       dataStatus: recovery.status,
+      scrapeBytes: () => (configuration.metrics.detail === undefined ? node.scrapeBytes() : 0),
       databaseErrors: () => countries.geography.problems,
       failedLookups: () => dnsNames.problems,
       joining: peers.joining.problem,
@@ -138,7 +141,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
       ...publishers.facts,
       ...issuers.facts,
     };
-    const problems = setupProblems(node, facts, causes);
+    const problems = setupProblems(node, facts, { views, causes });
     if (configuration.api.enabled) {
       const { overwatchRoutes } = await host.time.waitFor(import('./overwatch-routes.ts'));
       const { setupAvailability } = await host.time.waitFor(import('../features/availability/setup.ts'));
@@ -149,7 +152,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
           dnsNames,
           gossip,
           causes,
-          rankings: problems.rankings,
+          views,
           problems: { list: problems.list, comparePeers: drift.comparePeers },
           availability: setupAvailability(node, causes),
           history,

@@ -8,6 +8,7 @@ import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
+import { type Detail, merged } from './detail.ts';
 
 export interface MetricOptions {
   /** Without the prefix; ends with its unit, and a counter with `_total`. */
@@ -32,6 +33,9 @@ export interface HistogramOptions extends MetricOptions {
 /** A metric value, with its label values in the order of the label names. */
 export type Sample = readonly [value: number, ...labels: readonly string[]];
 
+/** The text of all metrics. Each part has whole lines. */
+export type Scrape = readonly Buffer[];
+
 export interface Exposition {
   /** `read` returns the counts since the start, each series once; omitted series are no longer exposed. */
   counter(options: CounterOptions, read: () => Iterable<Sample>): void;
@@ -40,7 +44,9 @@ export interface Exposition {
   /** A histogram whose buckets are counted elsewhere. */
   countedHistogram(options: HistogramOptions, read: () => Iterable<CountedBuckets>): void;
   readonly contentType: string;
-  render(): Promise<string>;
+  /** Features apply it to their series: `detail.ts`. */
+  readonly detail: Detail;
+  render(): Promise<Scrape>;
 }
 
 export interface CountedBuckets {
@@ -58,6 +64,7 @@ export interface HistogramSeries {
 }
 
 const prefix = 'opengslb_';
+const partCharacters = 60_000;
 
 const require = createRequire(import.meta.url);
 
@@ -70,23 +77,24 @@ export const disabledExposition: Exposition = {
   histogram: () => ({ withLabels: () => ignore, remove: ignore }),
   countedHistogram: ignore,
   contentType: 'text/plain',
-  render: async () => '',
+  detail: 'full',
+  render: async () => [],
 };
 
 /** Includes the library's process metrics, `process_*` and `nodejs_*`. */
-export function createExposition(host: Host): Exposition {
+export function createExposition(host: Host, detail: Detail = 'full'): Exposition {
   const { collectDefaultMetrics, Registry } = require('prom-client') as typeof import('prom-client');
   const register = new Registry();
   if (host.system.isMeasurable) collectDefaultMetrics({ register });
   /** Each returns the text of one metric. */
-  const writers: (() => Promise<string>)[] = [];
+  const writers: (() => Promise<Scrape>)[] = [];
   const countedHistogram: Exposition['countedHistogram'] = (options, read) => {
-    writers.push(() => runInSlices(host.time, histogramText(options, read())));
+    writers.push(() => runInSlices(host.time, histogramText(options, read()), 1));
   };
 
   return {
-    counter: (options, read) => writers.push(() => runInSlices(host.time, textOf('counter', options, read()))),
-    gauge: (options, read) => writers.push(async () => runInSlices(host.time, textOf('gauge', options, await read()))),
+    counter: (options, read) => writers.push(() => runInSlices(host.time, textOf('counter', options, read()), 1)),
+    gauge: (options, read) => writers.push(async () => runInSlices(host.time, textOf('gauge', options, await read()), 1)),
     histogram(options) {
       const { buckets } = options;
       const series = new Map<string, { readonly labels: readonly string[]; readonly counts: number[]; sum: number }>();
@@ -111,67 +119,78 @@ export function createExposition(host: Host): Exposition {
     },
     countedHistogram,
     contentType: register.contentType,
+    detail,
     async render() {
-      const texts = [await register.metrics()];
+      const texts: Scrape[] = [[Buffer.from(await register.metrics())]];
       for (const write of writers) texts.push(await write());
-      return texts.join('\n');
+      return texts.flat();
     },
   };
 }
 
-const headOf = (type: string, { name, help }: MetricOptions) => `# HELP ${prefix}${name} ${help}\n# TYPE ${prefix}${name} ${type}\n`;
+const headOf = (type: string, { name, help }: MetricOptions) => `\n# HELP ${prefix}${name} ${help}\n# TYPE ${prefix}${name} ${type}\n`;
 
-function lineOf(name: string, labels: readonly string[], [value, ...values]: Sample): string {
-  const pairs = labels.map((label, index) => `${label}="${escaped(values[index] ?? '')}"`);
-  return `${prefix}${name}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${value}\n`;
+/** Returns a function for the labels of a series, without braces. `values` begin at the index `from`. */
+function labelWriter(labels: readonly string[], from: number): (values: readonly unknown[]) => string {
+  const openings = labels.map((label, index) => `${index === 0 ? '' : '",'}${label}="`);
+  return (values) => {
+    let text = '';
+    for (let index = 0; index < openings.length; index += 1) text += openings[index] + escaped((values[from + index] as string) ?? '');
+    return text === '' ? text : `${text}"`;
+  };
 }
 
-/** Joins lines while they are added. With `+=`, V8 would keep all their pieces, and copy them in one turn when the response is sent. */
-function createText(): { add(line: string): void; whole(): string } {
-  const parts: string[] = [];
-  const lines: string[] = [];
+/** Encodes lines while they are added, so that no turn copies the whole text. `add` returns whether it has completed a part. */
+function createText(head: string): { add(lines: string): boolean; parts(): Scrape } {
+  const parts: Buffer[] = [];
+  let rest = head;
   return {
-    add(line) {
-      if (lines.push(line) === 1_000) parts.push(lines.splice(0).join(''));
+    add(lines) {
+      rest += lines;
+      if (rest.length < partCharacters) return false;
+      parts.push(Buffer.from(rest));
+      rest = '';
+      return true;
     },
-    whole: () => parts.join('') + lines.join(''),
+    parts: () => [...parts, Buffer.from(rest)],
   };
 }
 
-/** Writes one series per step. */
-function* histogramText(options: HistogramOptions, all: Iterable<CountedBuckets>): Steps<string> {
+/** Writes one part per step. */
+function* histogramText(options: HistogramOptions, all: Iterable<CountedBuckets>): Steps<Scrape> {
   const { name, labels = [], buckets } = options;
-  const [bounds, bucketLabels] = [
-    [...buckets.map(String), '+Inf'],
-    ['le', ...labels],
-  ];
-  const text = createText();
+  const openings = [...buckets, '+Inf'].map((bound) => [prefix, name, '_bucket{le="', bound, labels.length === 0 ? '"' : '",'].join(''));
+  const labelsOf = labelWriter(labels, 0);
+  const text = createText(headOf('histogram', options));
   for (const { labels: values, counts, sum } of all) {
-    let below = 0;
-    for (const [index, bound] of bounds.entries()) {
+    const own = labelsOf(values);
+    let [below, lines, ending] = [0, '', ''];
+    for (let index = 0; index < openings.length; index += 1) {
       below += counts[index] ?? 0;
-      text.add(lineOf(`${name}_bucket`, bucketLabels, [below, bound, ...values]));
+      if (index === 0 || counts[index]) ending = [own, '} ', below, '\n'].join('');
+      lines += openings[index] + ending;
     }
-    text.add(lineOf(`${name}_sum`, labels, [sum, ...values]) + lineOf(`${name}_count`, labels, [below, ...values]));
-    yield;
+    const braced = own === '' ? '' : `{${own}}`;
+    if (text.add(`${lines}${prefix}${name}_sum${braced} ${sum}\n${prefix}${name}_count${braced} ${below}\n`)) yield;
   }
-  return headOf('histogram', options) + text.whole();
+  return text.parts();
 }
 
-/** Writes one line per step. */
-function* textOf(type: string, options: CounterOptions, samples: Iterable<Sample>): Steps<string> {
+/** Writes one part per step. */
+function* textOf(type: string, options: CounterOptions, samples: Iterable<Sample>): Steps<Scrape> {
   const { name, labels = [], known = [] } = options;
-  const uncounted = new Set(known);
-  const text = createText();
-  for (const sample of samples) {
-    text.add(lineOf(name, labels, sample));
-    uncounted.delete(sample[1] ?? '');
-    yield;
-  }
-  for (const value of uncounted) text.add(lineOf(name, labels, [0, value]));
-  const lines = text.whole();
+  const [opening, closing] = labels.length === 0 ? [[prefix, name].join(''), ' '] : [[prefix, name, '{'].join(''), '} '];
+  const labelsOf = labelWriter(labels, 1);
+  const text = createText(headOf(type, options));
+  const write = (sample: Sample) => text.add(`${opening}${labelsOf(sample)}${closing}${sample[0]}\n`);
   // Without labels there is one series, even if nothing was counted.
-  return headOf(type, options) + (lines === '' && labels.length === 0 ? `${prefix}${name} 0\n` : lines);
+  const uncounted = new Set(labels.length === 0 ? [''] : known);
+  for (const sample of samples) {
+    if (uncounted.size > 0) uncounted.delete(sample[1] ?? '');
+    if (write(sample)) yield;
+  }
+  for (const value of uncounted) write([0, value]);
+  return text.parts();
 }
 
 function escaped(label: string): string {
@@ -182,7 +201,7 @@ function escaped(label: string): string {
 export interface LabelledCounter {
   add(...labels: readonly string[]): void;
   addMany(count: number, ...labels: readonly string[]): void;
-  /** Deletes all counts that are no longer needed. */
+  /** Deletes all counts that are no longer needed. Those of merged names always are. */
   retain(isWanted: (labels: readonly string[]) => boolean): void;
   samples(): Sample[];
 }
@@ -197,7 +216,7 @@ export function createLabelledCounter(): LabelledCounter {
     add: (...labels) => addMany(1, ...labels),
     addMany,
     retain(isWanted) {
-      for (const [key, { labels }] of counts) if (!isWanted(labels)) counts.delete(key);
+      for (const [key, { labels }] of counts) if (labels[0] !== merged && !isWanted(labels)) counts.delete(key);
     },
     samples: () => [...counts.values()].map(({ labels, count }) => [count, ...labels]),
   };

@@ -77,8 +77,10 @@ async function answer(
     response.writeHead(failure === undefined ? 200 : 503, plain).end(failure ?? 'OK');
   } else {
     try {
-      const text = await metrics.render();
-      response.writeHead(200, { 'content-type': metrics.contentType }).end(text);
+      const parts = await metrics.render();
+      response.writeHead(200, { 'content-type': metrics.contentType });
+      for (const part of parts) response.write(part);
+      response.end();
     } catch {
       response.writeHead(500, plain).end('Cannot collect metrics.\n');
     }

@@ -9,7 +9,8 @@ import type { Event } from '../../events/event.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import type { State } from '../../projections/state.ts';
-import type { Exposition } from './exposition.ts';
+import type { Detail } from './detail.ts';
+import type { Exposition, Scrape } from './exposition.ts';
 import { createExposition } from './exposition.ts';
 import type { NodeMetricsOptions } from './node.ts';
 import { nodeMetrics, processMetrics } from './node.ts';
@@ -18,6 +19,8 @@ import { withOldMetrics } from './old-metrics.ts';
 export interface MetricsOptions extends NodeMetricsOptions {
   /** The release whose metrics are exposed too. Undefined: none. */
   readonly compatibility?: OldRelease | undefined;
+  /** Default: `full`. */
+  readonly detail?: Detail | undefined;
   /** Log lines dropped since the start. Default: 0. */
   readonly lostLines?: (() => number) | undefined;
 }
@@ -42,25 +45,31 @@ export interface Metrics {
   readonly listener: Listener;
   countReload(applied: boolean): void;
   /** All metrics in the Prometheus format. Concurrent scrapes share one result. */
-  render(): Promise<string>;
+  render(): Promise<Scrape>;
+  /** The size of the last scrape; 0: none yet. */
+  scrapeBytes(): number;
   readonly contentType: string;
 }
 
 const removingTypes: ReadonlySet<Event['type']> = new Set(['server.deregistered', 'server.updated', 'agent.revoked', 'agent.forgotten']);
 
 export function createMetrics(host: Host, options: MetricsOptions): Metrics {
-  const exposition = hasOldWords(options.compatibility) ? withOldMetrics(createExposition(host)) : createExposition(host);
+  const current = createExposition(host, options.detail);
+  const exposition = hasOldWords(options.compatibility) ? withOldMetrics(current) : current;
   processMetrics(exposition, options.lostLines);
   const node = nodeMetrics(exposition, options);
   const features: MetricHooks[] = [{ onEvent: node.count }];
   let needsCleanup = false;
-  let rendering: Promise<string> | undefined;
+  let rendering: Promise<Scrape> | undefined;
+  let scrapeBytes = 0;
 
-  async function render(): Promise<string> {
+  async function render(): Promise<Scrape> {
     if (needsCleanup) for (const feature of features) feature.forget?.(options.engine.state);
     needsCleanup = false;
     await Promise.all(features.map((feature) => feature.beforeScrape?.()));
-    return exposition.render();
+    const parts = await exposition.render();
+    scrapeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+    return parts;
   }
 
   return {
@@ -82,6 +91,7 @@ export function createMetrics(host: Host, options: MetricsOptions): Metrics {
       });
       return rendering;
     },
+    scrapeBytes: () => scrapeBytes,
     contentType: exposition.contentType,
   };
 }

@@ -14,6 +14,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
+import { createKeptViews, type KeptViews } from '../kept-views.ts';
 import { counted } from '../problems/words.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
@@ -88,8 +89,9 @@ interface Group {
   readonly members: [FailedServer, ...FailedServer[]];
 }
 
-export function* causesOf(state: State, view: OwnView): Steps<Causes> {
-  const failures = yield* failuresOf(state, view.peerResults);
+/** `views`: of this state. */
+export function* causesOf(state: State, view: OwnView, views: KeptViews = createKeptViews(state)): Steps<Causes> {
+  const failures = yield* failuresOf(views, view.peerResults);
   const factorsOf = commonFactors(state, failures, view);
   const groups = new Map<string, Group>();
   const keysOfNames = new Map<string, Set<string>>();

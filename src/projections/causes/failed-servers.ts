@@ -26,10 +26,12 @@ import { type Family, familyOf } from '../answers/address-family.ts';
 import { answerOf, isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { activeFallbackOf, regionsWithoutHealthyServer, unavailableRegionsOf } from '../answers/client-answers.ts';
+import { servicesOf } from '../configuration/configuration.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { outsideFailureOf } from '../health/outside-checks.ts';
+import type { KeptViews } from '../kept-views.ts';
 import { decidingOverride } from '../overrides/overrides.ts';
 import { agentDrainStatusOf, type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -44,7 +46,7 @@ export type Effect = 'no_healthy_server' | 'held_dead' | 'held_failing' | 'blind
 export interface FailedServer {
   readonly server: Server;
   /** Without overrides and drains. */
-  readonly status: EffectiveStatus;
+  readonly status: Pick<EffectiveStatus, 'decidedBy' | 'since'>;
   /** That of its last failed check; the reason of the status if no check decides. */
   readonly error: string;
   /** Whether it is no cause, because an operator or an agent took it out. */
@@ -66,7 +68,7 @@ export interface Tally {
 
 export interface Failures {
   readonly failed: readonly FailedServer[];
-  /** By the names of `groupsOf`. */
+  /** By the names of `groupsOf`. Hosts and their ports have one only if a server of the host fails. */
   readonly tallies: ReadonlyMap<string, Readonly<Tally>>;
   /** The servers about which the results of peers decide whether clients are affected. */
   readonly doubted: readonly Server[];
@@ -92,30 +94,78 @@ export function isManual({ decidedBy, unready }: EffectiveStatus): boolean {
   return decidedBy.endsWith('override') || (decidedBy.endsWith('drain') && !unready) || decidedBy === 'cordon';
 }
 
-interface MutableFailures extends Failures {
-  readonly failed: FailedServer[];
-  readonly tallies: Map<string, Tally>;
-  readonly doubted: Server[];
-  readonly reachedNames: Set<string>;
+/** How a server counts in the tallies. */
+interface CountedServer {
+  readonly server: Server;
+  readonly family: Family;
+  readonly kind: keyof Tally;
+  readonly isReached: boolean;
 }
 
-interface FailingServer extends Pick<FailedServer, 'server' | 'status' | 'evidence'> {
+interface ServiceFailures {
+  readonly counted: CountedServer[];
+  readonly failed: FailedServer[];
+  readonly doubted: Server[];
+  isReached: boolean;
+}
+
+interface FailingServer extends Pick<FailedServer, 'server' | 'evidence'> {
+  readonly status: EffectiveStatus;
   readonly effective: EffectiveStatus;
 }
 
-/** Computes the answers only of names with a failed server. */
-export function* failuresOf(state: State, peers: PeerResults | undefined): Steps<Failures> {
-  const failures: MutableFailures = { failed: [], tallies: new Map(), doubted: [], reachedNames: new Set() };
-  for (const domain of state.configuration?.domains.values() ?? []) {
-    const { failing, hasReserve } = tallyServers(state, domain, peers, failures);
-    if (failing.length > 0) addFailed(state, domain, failing, hasReserve, failures);
-    yield;
+export function* failuresOf(views: KeptViews, peers: PeerResults | undefined): Steps<Failures> {
+  const all: ServiceFailures[] = [];
+  const reachedNames = new Set<string>();
+  yield* views.complete(serviceFailuresOf);
+  for (const service of servicesOf(views.state.configuration)) {
+    let own = views.of(serviceFailuresOf, service);
+    if (peers !== undefined && own !== undefined && own.failed.length + own.doubted.length > 0)
+      yield void (own = serviceFailuresOf(views.state, service, peers));
+    if (own === undefined) continue;
+    all.push(own);
+    if (own.isReached) reachedNames.add(service);
   }
-  return failures;
+  const failed = all.flatMap((own) => own.failed);
+  return { failed, tallies: yield* talliesOf(all, failed), doubted: all.flatMap((own) => own.doubted), reachedNames };
+}
+
+/** Computes the answer only of a name with a failed server. Undefined: there is no such service. */
+export function serviceFailuresOf(state: State, service: string, peers?: PeerResults): ServiceFailures | undefined {
+  const domain = state.configuration?.domains.get(service);
+  if (domain === undefined) return undefined;
+  const failures: ServiceFailures = { counted: [], failed: [], doubted: [], isReached: false };
+  const { failing, hasReserve } = countServers(state, domain, peers, failures);
+  if (failing.length > 0) addFailed(state, domain, failing, hasReserve, failures);
+  // Copies have no room to grow, which would be most of the memory.
+  return { ...failures, counted: [...failures.counted], failed: [...failures.failed] };
+}
+
+/** Looks the groups up by their parts, because building the names of all groups would take longer than the rest of the causes. */
+function* talliesOf(all: readonly ServiceFailures[], failed: readonly FailedServer[]): Steps<ReadonlyMap<string, Tally>> {
+  const tallies = new Map<string, Tally>();
+  const named = (group: string) => getOrCreate(tallies, group, noServers);
+  const families = new Map<Family, Tally>();
+  const regions = new Map<string, { readonly tally: Tally; readonly ports: Map<number, Tally> }>();
+  const failedAddresses = new Set(failed.map(({ server }) => server.address));
+  for (const [index, { counted }] of all.entries()) {
+    for (const { server, family, kind, isReached } of counted) {
+      const shown = isReached ? 'healthy' : kind;
+      getOrCreate(families, family, () => named(groupsOf(server).family))[kind] += 1;
+      const region = getOrCreate(regions, server.region, () => ({ tally: named(groupsOf(server).region), ports: new Map() }));
+      region.tally[shown] += 1;
+      getOrCreate(region.ports, server.port, () => named(groupsOf(server).port))[shown] += 1;
+      if (!failedAddresses.has(server.address)) continue;
+      const { host, endpoint } = groupsOf(server);
+      for (const group of [host, endpoint]) named(group)[shown] += 1;
+    }
+    if (index % 100 === 99) yield;
+  }
+  return tallies;
 }
 
 /** `hasReserve`: whether a server that was taken out works. */
-function tallyServers(state: State, domain: Domain, peers: PeerResults | undefined, { tallies, doubted }: MutableFailures) {
+function countServers(state: State, domain: Domain, peers: PeerResults | undefined, { counted, doubted }: ServiceFailures) {
   const failing: FailingServer[] = [];
   const isFrozen = state.holds.has(domain.name);
   let hasReserve = false;
@@ -130,8 +180,7 @@ function tallyServers(state: State, domain: Domain, peers: PeerResults | undefin
     const isHeld = own === 'failed' && isFrozen && effective.failing === true;
     if (isHeld) doubted.push(server);
     const kind = isHeld && evidence !== 'dead' && evidence !== 'fails-elsewhere' ? 'healthy' : own;
-    for (const [name, group] of Object.entries(groupsOf(server)))
-      getOrCreate(tallies, group, noServers)[evidence === 'reached' && name !== 'family' ? 'healthy' : kind] += 1;
+    counted.push({ server, family: familyOf(server.address), kind, isReached: evidence === 'reached' });
     if (kind === 'failed') failing.push({ server, effective, status, evidence });
     hasReserve ||= kind === 'healthy' && isDecided && effective.status !== 'healthy';
   }
@@ -144,7 +193,7 @@ function hiddenStatusOf(state: State, server: Server): EffectiveStatus {
   return drain?.unready ? drain : observedStatusOf(state, server);
 }
 
-function addFailed(state: State, domain: Domain, failing: readonly FailingServer[], hasReserve: boolean, failures: MutableFailures): void {
+function addFailed(state: State, domain: Domain, failing: readonly FailingServer[], hasReserve: boolean, failures: ServiceFailures): void {
   let effectOf: ((failing: FailingServer) => Effect) | undefined;
   for (const each of failing) {
     const { server, effective, status, evidence } = each;
@@ -157,7 +206,17 @@ function addFailed(state: State, domain: Domain, failing: readonly FailingServer
     const isDrained = isOut || effective.leaving === true;
     const health = status.decidedBy === 'validation' ? healthOf(state.health, server.service, server.address, server.port) : undefined;
     const error = (outsideFailureOf(state, server) === undefined ? health?.lastError : undefined) ?? status.reason;
-    failures.failed.push({ server, status, error, isPlanned, failedInUse, isDrained, effect: isPlanned ? 'none' : effect, evidence });
+    const { decidedBy, since } = status;
+    failures.failed.push({
+      server,
+      status: { decidedBy, since },
+      error,
+      isPlanned,
+      failedInUse,
+      isDrained,
+      effect: isPlanned ? 'none' : effect,
+      evidence,
+    });
   }
 }
 
@@ -186,7 +245,7 @@ function effectsIn(
   state: State,
   domain: Domain,
   failing: readonly FailingServer[],
-  failures: MutableFailures,
+  failures: ServiceFailures,
 ): (failing: FailingServer) => Effect {
   const answer = answerOf(state, domain.name);
   if (answer === undefined) return () => 'none';
@@ -197,7 +256,7 @@ function effectsIn(
   const isDoubted = isCritical || (!isFrozen && received.length > 0 && received.every(isFailing));
   if (isDoubted) for (const { server } of failing) failures.doubted.push(server);
   const isReached = isDoubted && reachesAllClients(answer, received, failing);
-  if (isReached) failures.reachedNames.add(domain.name);
+  failures.isReached = isReached;
   const addresses = new Set(received.map(({ address }) => address));
   return ({ server, effective, evidence }) => {
     if (isFrozen && effective.failing) {

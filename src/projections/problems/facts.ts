@@ -14,6 +14,8 @@ export interface Facts {
   readonly isLogWritable: boolean;
   /** The size of the log, and the time since its oldest event; null: it still has its first event. */
   readonly logReach: { readonly bytes: number; readonly ms: number } | null;
+  /** The size of the last scrape of the metrics; 0: there was none, or the node started with `metrics.detail`. */
+  readonly scrapeBytes: number;
   /** Whether the last reload was. */
   readonly isReloadRejected: boolean;
   /** How far event timestamps are ahead of the system clock. */

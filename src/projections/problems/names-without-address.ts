@@ -12,20 +12,22 @@ import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import { primaryWaitOf } from '../answers/primary-wait.ts';
 import type { Cause, Causes } from '../causes/causes.ts';
 import { servicesOf } from '../configuration/configuration.ts';
+import type { KeptViews } from '../kept-views.ts';
 import type { State } from '../state.ts';
-import type { Rankings } from './rankings.ts';
+import { rankingOf } from './rankings.ts';
 import { answerProblems } from './service-problems.ts';
 import { serviceCodes } from './service-rules.ts';
 
 export type NameWithoutAddress = Omit<Cause, 'error' | 'drained'>;
 
-export function* namesWithoutAddress(state: State, rankings: Rankings, causes: Causes): Steps<readonly NameWithoutAddress[]> {
+export function* namesWithoutAddress(views: KeptViews, causes: Causes): Steps<readonly NameWithoutAddress[]> {
+  const { state } = views;
   const codeOf = serviceCodes(causes);
   const ofStaleAgents = new Set(namesOfStaleAgents(state));
   const found: NameWithoutAddress[] = [];
   for (const name of servicesOf(state.configuration)) {
     yield;
-    const ranking = rankings.of(name);
+    const ranking = views.of(rankingOf, name);
     if (ranking?.hasNoAddress !== true || codeOf(ranking) === 'service-affected') continue;
     const answer = answerOf(state, name) as ServiceAnswer;
     const servers = answer.candidates.flatMap((candidate) => candidate.servers);

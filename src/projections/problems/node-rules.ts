@@ -13,6 +13,8 @@ export function shortcomingsText({ unready = [], isLogWritable = true, databaseE
 }
 
 /** `status` joins the first three in one line, which is the sentence of `shortcomingsText`. */
+const largeScrapeBytes = 5_000_000;
+
 export const nodeRules = {
   'node-not-ready': {
     meaning: 'DNS does not answer, the first keys or check results are missing, or a monitor node does not reach its lease store',
@@ -130,6 +132,17 @@ export const nodeRules = {
       const text =
         'no database has autonomous systems, so measured latencies count for wider prefixes, but not for the resolvers of providers';
       return [{ subject: thisNode, title: 'The providers of clients are unknown', text }];
+    },
+  },
+  'metrics-large': {
+    meaning: 'The last scrape of the metrics had more than 5 MB, and `metrics.detail` is not set',
+    severities: ['notice'],
+    remedy: 'Set metrics.detail to summary, or to full to keep the series of each name. Then restart the node.',
+    runbook: 'metrics.md#many-names',
+    find({ scrapeBytes = 0 }) {
+      if (scrapeBytes <= largeScrapeBytes) return [];
+      const text = `a scrape of the metrics has ${Math.round(scrapeBytes / 1e6)} MB; "metrics.detail: summary" merges the series of names and servers`;
+      return [{ subject: thisNode, title: 'The metrics are large', text }];
     },
   },
   'configuration-rejected': {

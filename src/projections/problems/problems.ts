@@ -4,10 +4,9 @@
  */
 
 import type { Steps } from '../../base/steps.ts';
-import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import { type Causes, causesOf, noCauses } from '../causes/causes.ts';
-import { servicesOf } from '../configuration/configuration.ts';
 import { emptiedNames } from '../drift/emptied-names.ts';
+import { createKeptViews, type KeptViews } from '../kept-views.ts';
 import type { State } from '../state.ts';
 import { clusterRules } from './cluster-rules.ts';
 import { delegationRules } from './delegation-rules.ts';
@@ -17,7 +16,7 @@ import type { Facts, Fault } from './facts.ts';
 import { faultRules, nodeRules } from './node-rules.ts';
 import { peerRules } from './peer-rules.ts';
 import { proxyRules } from './proxy-rules.ts';
-import { createRankings, type Ranking, type Rankings, withPeerResults, worstFirst } from './rankings.ts';
+import { rankingOf, rankingsOf } from './rankings.ts';
 import type { Description, Evidence, Rule } from './rule.ts';
 import { serviceRules } from './service-rules.ts';
 import { type Severity, severities } from './severities.ts';
@@ -68,7 +67,7 @@ export interface Problems {
 /** What a running node keeps between requests. Omitted: it is computed, and causes without asking peers. */
 export interface Kept {
   readonly causes?: Causes | undefined;
-  readonly rankings?: Rankings | undefined;
+  readonly views?: KeptViews | undefined;
 }
 
 /**
@@ -76,22 +75,22 @@ export interface Kept {
  * that a fault in one rule hides no outage.
  */
 export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, kept: Kept = {}): Steps<Problems> {
-  const { rankings = createRankings(state) } = kept;
+  const { views = createKeptViews(state) } = kept;
   const faults = [...(facts.faults ?? [])];
-  const causes = kept.causes ?? (yield* attemptSteps(faults, 'causes', causesOf(state, {}))) ?? noCauses;
-  const emptied = (yield* attemptSteps(faults, 'service-emptied', emptiedNames(state))) ?? [];
-  yield* attemptSteps([], 'services', rankings.complete());
+  const causes = kept.causes ?? (yield* attemptSteps(faults, 'causes', causesOf(state, {}, views))) ?? noCauses;
+  yield* attemptSteps([], 'services', views.complete(rankingOf));
+  const emptied = mayHaveEmptiedName(views) ? ((yield* attemptSteps(faults, 'service-emptied', emptiedNames(state))) ?? []) : [];
+  yield* attemptSteps([], 'services', views.complete(rankingOf));
   // No more steps: the state may change between two, and the rankings must be those of the answers that are described.
-  const impaired: Ranking[] = [];
-  let services = 0;
-  for (const name of servicesOf(state.configuration)) {
-    const ranking = attempt(faults, 'services', () => rankings.of(name));
-    if (ranking === undefined) continue;
-    if (!isOnlyTemplate(state, name)) services += 1;
-    if (ranking.rank < severities.length) impaired.push(withPeerResults(ranking, causes.reachedNames));
-  }
-  if (limit > 0) impaired.sort(worstFirst);
-  return { ...applyRules({ ...facts, state, causes, impaired, emptied, faults }, faults, limit), services, faults };
+  const { impaired, services, templates, errors } = rankingsOf(views, causes.reachedNames);
+  if (errors.length > 0) faults.push({ part: 'services', error: errors[0] });
+  return { ...applyRules({ ...facts, state, causes, impaired, emptied, faults }, faults, limit), services: services - templates, faults };
+}
+
+/** The search for emptied names reads all shared changes, and finds only names without a healthy server. */
+function mayHaveEmptiedName(views: KeptViews): boolean {
+  const { impaired, errors } = rankingsOf(views, noCauses.reachedNames);
+  return errors.length > 0 || impaired.some(({ rank, tiers }) => rank === 0 || !tiers.includes('healthy'));
 }
 
 function applyRules(evidence: Evidence, faults: Fault[], limit: number): Pick<Problems, 'problems' | 'counts'> {

@@ -1,14 +1,15 @@
 /**
  * How bad the problems of each service are. The overview needs that of all services to count and order them, but few of their answers.
- * A node keeps the rankings until a service changes, so that a request computes only the answers that it lists.
+ * A node keeps the rankings (`kept-views.ts`), so that a request computes only the answers that it lists.
  */
 
-import type { Steps } from '../../base/steps.ts';
 import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
+import type { Tier } from '../answers/candidate-tiers.ts';
 import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { primaryWaitOf } from '../answers/primary-wait.ts';
 import { servicesOf } from '../configuration/configuration.ts';
+import type { KeptViews } from '../kept-views.ts';
 import type { State } from '../state.ts';
 import { clusterNameProblems } from './cluster-name-problems.ts';
 import { failingProblems } from './failing-answers.ts';
@@ -22,15 +23,18 @@ export interface Ranking {
   readonly isOnlyDrained: boolean;
   /** For all clients, or those of a region. */
   readonly hasNoAddress: boolean;
+  /** Of its addresses, which the metrics count; undefined: an address is in none. */
+  readonly tiers: readonly (Tier | undefined)[];
 }
 
 export interface Rankings {
-  /** Undefined: there is no such service. */
-  of(name: string): Ranking | undefined;
-  /** Computes those that are missing, so that `of` takes no time. */
-  complete(): Steps<void>;
-  /** For services whose answers may have changed. */
-  forget(names: readonly string[]): void;
+  /** Of the services that have a problem, the worst first. */
+  readonly impaired: readonly Ranking[];
+  /** The numbers of the services that have a ranking, and of those among them that only supply settings to clusters. */
+  readonly services: number;
+  readonly templates: number;
+  /** Thrown for the services without a ranking. */
+  readonly errors: readonly unknown[];
 }
 
 const reachedProblem: ServiceProblem = {
@@ -51,47 +55,47 @@ export function allProblemsOf(state: State, answer: ServiceAnswer, reachedNames?
   return problems.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
-/** Rankings are kept by the state alone, so the results of peers apply afterwards. */
+/** Rankings are kept by the state alone, so the results of peers apply afterwards. `reachedNames`: those of the causes. */
+export function rankingsOf(views: KeptViews, reachedNames: ReadonlySet<string>): Rankings {
+  const own = views.ofAll(ownRankingsOf);
+  if (reachedNames.size === 0) return own;
+  const reached = [...reachedNames].flatMap((name) => views.of(rankingOf, name) ?? []).map((each) => withPeerResults(each, reachedNames));
+  return { ...own, impaired: [...own.impaired.filter(({ name }) => !reachedNames.has(name)), ...reached].sort(worstFirst) };
+}
+
 export function withPeerResults(ranking: Ranking, reachedNames: ReadonlySet<string>): Ranking {
   return reachedNames.has(ranking.name) ? { ...ranking, rank: rankOf(reachedProblem), isOnlyDrained: false } : ranking;
 }
 
 const rankOf = (problem: ServiceProblem | undefined) => (problem === undefined ? severities.length : severities.indexOf(problem.severity));
 
-export function createRankings(state: State): Rankings {
-  const known = new Map<string, Ranking>();
-  let { configuration } = state;
-  function of(name: string): Ranking | undefined {
-    if (configuration !== state.configuration) known.clear();
-    configuration = state.configuration;
-    const ranking = known.get(name) ?? rankingOf(state, name);
-    if (ranking !== undefined) known.set(name, ranking);
-    return ranking;
+function ownRankingsOf(views: KeptViews): Rankings {
+  const own = { impaired: [] as Ranking[], services: 0, templates: 0, errors: [] as unknown[] };
+  for (const name of servicesOf(views.state.configuration)) {
+    try {
+      const ranking = views.of(rankingOf, name) as Ranking;
+      if (ranking.rank < severities.length) own.impaired.push(ranking);
+      if (isOnlyTemplate(views.state, name)) own.templates += 1;
+      own.services += 1;
+    } catch (error) {
+      own.errors.push(error);
+    }
   }
-  return {
-    of,
-    *complete() {
-      for (const name of servicesOf(state.configuration)) {
-        if (configuration === state.configuration && known.has(name)) continue;
-        of(name);
-        yield;
-      }
-    },
-    forget(names) {
-      for (const name of names) known.delete(name);
-    },
-  };
+  own.impaired.sort(worstFirst);
+  return own;
 }
 
-function rankingOf(state: State, name: string): Ranking | undefined {
+/** Undefined: there is no such service. */
+export function rankingOf(state: State, name: string): Ranking | undefined {
   const answer = answerOf(state, name);
   if (answer === undefined) return undefined;
   const problems = allProblemsOf(state, answer);
   const isEmpty = () => shownFamilies(answer).every(([, { tier }]) => tier === undefined) || unavailableRegionsOf(answer).length > 0;
   const hasNoAddress = problems.length > 0 && answer.behind === undefined && activeFallbackOf(answer) === undefined && isEmpty();
-  return { name, rank: rankOf(problems[0]), isOnlyDrained: onlyRepeatDrains(problems), hasNoAddress };
+  const tiers = answer.candidates.map(({ tier }) => tier);
+  return { name, rank: rankOf(problems[0]), isOnlyDrained: onlyRepeatDrains(problems), hasNoAddress, tiers };
 }
 
-export function worstFirst(a: Ranking, b: Ranking): number {
+function worstFirst(a: Ranking, b: Ranking): number {
   return a.rank - b.rank || Number(a.isOnlyDrained) - Number(b.isOnlyDrained) || (a.name < b.name ? -1 : 1);
 }

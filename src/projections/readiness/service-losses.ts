@@ -50,15 +50,18 @@ export interface ServiceLosses {
 /** Undefined: the service does not exist. */
 export type LossesOf = (service: string) => ServiceLosses | undefined;
 
-/** Computes a service again only after its answer or the configuration may have changed. */
+/** Computes a service again only after its answer, the configuration file or a region may have changed. */
 export function cachedLosses(state: State): LossesOf {
   const known = new Map<string, { readonly at: number; readonly losses: ServiceLosses }>();
   const shared = new Map<string, ServiceLosses>();
-  let configuration: State['configuration'];
+  let settings: readonly unknown[] = [];
   return (service) => {
+    const { file, domains } = state.configuration ?? {};
+    if (!domains?.has(service)) return undefined;
+    const { regions } = state.runtimeChanges;
     // Results that no service has any more would stay forever.
-    if (configuration !== state.configuration || shared.size > 2 * known.size + 1_000) {
-      configuration = state.configuration;
+    if (settings[0] !== file || settings[1] !== regions || Math.max(known.size, shared.size) > 2 * domains.size + 1_000) {
+      settings = [file, regions];
       known.clear();
       shared.clear();
     }

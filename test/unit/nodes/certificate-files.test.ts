@@ -79,7 +79,7 @@ for (const [setting, settings] of Object.entries(settingsOf)) {
 
 test('the metric of the API ends with the renewal, but not with a damaged file', async (context) => {
   const { exposition, write } = nodeWith(context, tls, endingIn(13));
-  const count = async () => /code="certificate-expiring",severity="warning"\} (\d)/.exec(await exposition.render())?.[1];
+  const count = async () => /code="certificate-expiring",severity="warning"\} (\d)/.exec((await exposition.render()).join(''))?.[1];
   write('damaged');
   assert.equal(await count(), '1');
   write(endingIn(90));

@@ -10,7 +10,8 @@ import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-
 import { activeMonitors } from '../../client/monitors.ts';
 import { fetchMoves, type Moves } from '../../client/moves.ts';
 import { fetchReadyState, fetchVersion } from '../../client/node-api.ts';
-import { fetchStatus, type NodeStatus } from '../../client/node-status.ts';
+import { NodeError } from '../../client/node-error.ts';
+import { fetchSomeServices, fetchStatus, type NodeStatus, type SomeServices } from '../../client/node-status.ts';
 import { causesOfNodes, criticalCount, linesOf, warningCount, withoutDrained } from '../../client/problems/causes.ts';
 import { fetchMonitorProblems, problemsOfMonitors } from '../../client/problems/monitor-problems.ts';
 import { problemsOfOlderOverwatch } from '../../client/problems/older-node-problems.ts';
@@ -42,6 +43,9 @@ interface StatusFlags extends NodeFlags {
 interface NodeView extends NodeProblems {
   readonly status: NodeStatus;
   readonly moves: Moves;
+  readonly client: NodeClient;
+  /** The number of all services. Without `--json`, `status` may have only the first ones. */
+  readonly total: number;
 }
 
 export function statusCommand(io: Io): Command {
@@ -70,8 +74,14 @@ async function showStatus(io: Io, flags: StatusFlags): Promise<void> {
 /** Exit code 3 before 1: without all nodes, the status of the services is incomplete. */
 async function statusOfNodes(io: Io, clients: readonly NodeClient[], flags: StatusFlags): Promise<void> {
   const outcomes = await requestEach(clients, async (client): Promise<NodeView> => {
-    const [status, listed, moves] = await Promise.all([fetchStatus(client), fetchListedProblems(client), fetchMoves(client)]);
-    return { ...(listed ?? (await problemsOfOlderOverwatch(io.time, client, status))), status, moves };
+    const some = flags.json ? undefined : fetchSomeServices(client, { limit: servicesShown });
+    const ofStatus = fetchStatus(
+      client,
+      some?.then(({ services }) => services),
+    );
+    const [status, listed, moves] = await Promise.all([ofStatus, fetchListedProblems(client), fetchMoves(client)]);
+    const total = (await some)?.total ?? status.services.length;
+    return { ...(listed ?? (await problemsOfOlderOverwatch(io.time, client, status))), status, moves, client, total };
   });
   const [first, ...others] = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
@@ -98,7 +108,8 @@ async function statusOfNodes(io: Io, clients: readonly NodeClient[], flags: Stat
       nodes: shown,
     });
   } else {
-    io.stdout.write(statusText(nodes, first.moves, problems, clients.length - unavailable.length, clients.length, flags));
+    const services = await servicesFor(first, withoutDrained(problems, nodes));
+    io.stdout.write(statusText(nodes, services, problems, clients.length - unavailable.length, clients.length, flags));
     // Scripts of 0.2.0 read standard output, and have no compatibility mode.
     for (const line of laterLines(
       io,
@@ -154,17 +165,30 @@ function nodeProblem(outcome: NodeOutcome<Pick<NodeStatus, 'ready'> & { readonly
 /** Longer lists are for `--json`: the status fits on a screen. */
 const servicesShown = 20;
 
+/** Those that `serviceRows` may show. If the node fails between its responses, its problems are shown without them. */
+async function servicesFor({ client, status, total }: NodeView, problems: readonly SeenProblem[]): Promise<SomeServices> {
+  if (status.services.length === total) return { services: status.services, total };
+  const subjects = new Set(problems.map(({ subject }) => subject).filter((subject) => /^[\w*.-]+$/.test(subject)));
+  if (subjects.size === 0) return { services: [], total };
+  // More than are shown, because a subject may also be a zone or a name that only another node has.
+  return fetchSomeServices(client, { names: [...subjects].slice(0, 2 * servicesShown).join() }).catch((error: unknown) => {
+    if (!(error instanceof NodeError)) throw error;
+    return { services: [], total };
+  });
+}
+
 /** What is wrong comes first, then the services, and last the details of the nodes. */
 function statusText(
   nodes: readonly [NodeView, ...NodeView[]],
-  { drains, shifts, freezes = [], address_drains: ofAddresses = [] }: Moves,
+  services: SomeServices,
   problems: readonly SeenProblem[],
   available: number,
   all: number,
   flags: StatusFlags,
 ): string {
-  const [{ status, services: serviceCount }] = nodes;
-  const { services, agents, leases } = status;
+  const [{ status, moves, services: serviceCount }] = nodes;
+  const { drains, shifts, freezes = [], address_drains: ofAddresses = [] } = moves;
+  const { agents, leases } = status;
   const overrides = nodes.flatMap((node, index) => node.status.overrides.filter(({ only_this_node: isLocal }) => index === 0 || isLocal));
   const { lines, unlisted } = linesOf(problems, nodes);
   const counts = { failed: failedServices(problems, nodes), critical: criticalCount(lines, nodes), warnings: warningCount(lines, nodes) };
@@ -175,7 +199,7 @@ function statusText(
   const [asJson, ofServices] = ['opengslb status --json', 'opengslb state'].map((command) => selectedCommand(command, flags));
   if (more > 0) parts.push(`${counted(more, 'more problem')}: ${asJson}, or ${ofServices} for all services`);
   if (lines.length > 0) parts.push('');
-  parts.push(services.length === 0 ? 'no services' : serviceRows(services, withoutDrained(problems, nodes)));
+  parts.push(services.total === 0 ? 'no services' : serviceRows(services, withoutDrained(problems, nodes)));
   parts.push('', overrides.length === 0 ? 'no overrides' : overrideRows(overrides));
   const trusted = agents.filter(({ status: agentStatus }) => agentStatus !== 'revoked');
   if (trusted.length > 0) parts.push('', agentsText(trusted));
@@ -209,11 +233,11 @@ function summary(
 }
 
 /** Of many services, only those with problems. */
-function serviceRows(services: NodeStatus['services'], problems: readonly SeenProblem[]): string {
+function serviceRows({ services, total }: SomeServices, problems: readonly SeenProblem[]): string {
   const ranks = new Map(problems.map(({ subject }, rank) => [subject, rank]));
   const rankOf = ({ name }: { readonly name: string }) => ranks.get(name) ?? problems.length;
   const inOrder = [...services].sort((a, b) => rankOf(a) - rankOf(b));
-  const shown = services.length <= servicesShown ? inOrder : inOrder.filter(({ name }) => ranks.has(name)).slice(0, servicesShown);
+  const shown = total <= servicesShown ? inOrder : inOrder.filter(({ name }) => ranks.has(name)).slice(0, servicesShown);
   const rows = shown.map(
     ({ name, behind, algorithm, tiers, nodata, active_fallback_cname: cname, servers, candidates, ttl, dns_names: dnsNames }) => [
       name,
@@ -228,7 +252,7 @@ function serviceRows(services: NodeStatus['services'], problems: readonly SeenPr
       firstOf(dnsNames.map(({ name: dnsName, addresses }) => `${addresses.length} of ${plain(dnsName)}`)),
     ],
   );
-  const hidden = services.length - shown.length;
+  const hidden = total - shown.length;
   return [
     ...(rows.length === 0
       ? []

@@ -5,6 +5,7 @@
 
 import { agentRejectionReasons } from '../../../base/values/vocabulary.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
+import { labelling } from '../../../outputs/metrics/detail.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -78,7 +79,7 @@ export function agentMetrics(exposition: Exposition, { state, clock, agents }: A
         const server = serverOf(state.registry, data.service, data.address, data.port);
         const isDown = healthOf(state.health, data.service, data.address, data.port)?.status === 'unhealthy';
         if (isDown && !data.ok && server !== undefined && claimOn(state.claims, server)?.healthy === true) {
-          vetoes.add(data.service, 'checks-fail');
+          vetoes.add(labelling(exposition.detail)(data.service), 'checks-fail');
         }
       }
     },

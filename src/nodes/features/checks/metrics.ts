@@ -2,6 +2,7 @@
 
 import { getOrCreate } from '../../../base/maps.ts';
 import type { DataOf } from '../../../events/event.ts';
+import { labelling, merged } from '../../../outputs/metrics/detail.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
@@ -26,6 +27,8 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
   /** `servers`: by endpoint. */
   const byRegion = new Map<string, Timed & { readonly servers: Map<string, Results> }>();
   const bySite = createLabelledCounter();
+  const labelOf = labelling(exposition.detail);
+  let mayHaveLostServers = false;
   exposition.counter(
     { name: 'overwatch_validation_checks_total', help: 'Recorded health checks: success or failure.', labels: ['service', 'result'] },
     function* (): Iterable<Sample> {
@@ -73,9 +76,10 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
   function count({ service, address, port, ok, totalUs }: DataOf<'validation.recorded'>): void {
     const server = serverOf(state.registry, service, address, port);
     if (server === undefined) return;
-    const ofService = getOrCreate(byService, service, () => ({ successes: 0, failures: 0, observe: ofServices.withLabels(service) }));
+    const name = labelOf(service);
+    const ofService = getOrCreate(byService, name, () => ({ successes: 0, failures: 0, observe: ofServices.withLabels(name) }));
     const ofRegion = getOrCreate(byRegion, server.region, () => ({ servers: new Map(), observe: ofRegions.withLabels(server.region) }));
-    const ofServer = getOrCreate(ofRegion.servers, endpointText(address, port), () => ({ successes: 0, failures: 0 }));
+    const ofServer = getOrCreate(ofRegion.servers, labelOf(endpointText(address, port)), () => ({ successes: 0, failures: 0 }));
     ofService[ok ? 'successes' : 'failures'] += 1;
     ofServer[ok ? 'successes' : 'failures'] += 1;
     ofService.observe(totalUs * secondsPerUs);
@@ -85,6 +89,7 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
   return {
     onEvent({ type, data }) {
       if (type === 'validation.recorded') count(data);
+      mayHaveLostServers ||= type === 'server.deregistered' || type === 'server.updated';
       if (type !== 'vote.recorded') return;
       for (const { site, ok } of data.votes) bySite.add(site, voteLabel(ok));
     },
@@ -92,12 +97,13 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
       const sites = new Set(configuration?.configuration.overwatch.validation.vantage_points?.map(({ name }) => name));
       bySite.retain(([site = '']) => sites.has(site));
       // Without health checks, there is no need to iterate over hundreds of thousands of servers.
-      if (byRegion.size === 0) return;
+      if (byRegion.size === 0 || !mayHaveLostServers) return;
+      mayHaveLostServers = false;
       const servers = allServers(registry);
-      const known = new Set(servers.map(({ region, address, port }) => `${region} ${endpointText(address, port)}`));
+      const known = new Set(servers.map(({ region, address, port }) => `${region} ${labelOf(endpointText(address, port))}`));
       const regions = new Set(servers.map(({ region }) => region));
       for (const service of byService.keys()) {
-        if (registry.has(service)) continue;
+        if (service === merged || registry.has(service)) continue;
         byService.delete(service);
         ofServices.remove(service);
       }

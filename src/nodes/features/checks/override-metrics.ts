@@ -1,4 +1,6 @@
 /** Metrics of overrides: how many are active, and how many were set, cleared or expired. */
+
+import { labelling, summarized } from '../../../outputs/metrics/detail.ts';
 import type { Exposition } from '../../../outputs/metrics/exposition.ts';
 import { createLabelledCounter } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
@@ -6,6 +8,8 @@ import type { State } from '../../../projections/state.ts';
 
 export function overrideMetrics(exposition: Exposition, state: State): MetricHooks {
   const changes = createLabelledCounter();
+  const labelOf = labelling(exposition.detail);
+  const shown: typeof summarized = exposition.detail === 'full' ? (samples) => samples : summarized;
   const active = () => [...state.overrides.values()].flatMap((ofService) => [...ofService.values()]);
   const by = (authority: string) => active().filter((override) => override.authority === authority).length;
 
@@ -18,11 +22,19 @@ export function overrideMetrics(exposition: Exposition, state: State): MetricHoo
     ],
   );
   exposition.gauge({ name: 'overrides_active', help: 'Active overrides.', labels: ['service'] }, () =>
-    [...state.overrides].map(([service, ofService]) => [ofService.size, service]),
+    shown(
+      [...state.overrides].map(([service, ofService]) => [ofService.size, service]),
+      () => 0,
+    ),
   );
   exposition.gauge(
     { name: 'overrides_oldest_timestamp_seconds', help: 'When the oldest active override was set.', labels: ['service'] },
-    () => [...state.overrides].map(([service, ofService]) => [Math.min(...[...ofService.values()].map(({ at }) => at)) / 1_000, service]),
+    () =>
+      shown(
+        [...state.overrides].map(([service, ofService]) => [Math.min(...[...ofService.values()].map(({ at }) => at)) / 1_000, service]),
+        (seconds) => seconds,
+        Math.min,
+      ),
   );
   exposition.counter(
     {
@@ -35,11 +47,12 @@ export function overrideMetrics(exposition: Exposition, state: State): MetricHoo
 
   return {
     onEvent({ type, data }) {
-      if (type === 'override.set') changes.add(data.service, data.action);
-      else if (type === 'override.cleared') changes.add(data.service, 'clear');
+      if (type === 'override.set') changes.add(labelOf(data.service), data.action);
+      else if (type === 'override.cleared') changes.add(labelOf(data.service), 'clear');
     },
     onChange({ cause, services }) {
-      if ('deadline' in cause && cause.deadline.kind === 'override-expires') for (const service of services) changes.add(service, 'expire');
+      if ('deadline' in cause && cause.deadline.kind === 'override-expires')
+        for (const service of services) changes.add(labelOf(service), 'expire');
     },
     forget({ configuration, overrides }) {
       changes.retain(([service = '']) => configuration?.domains.has(service) === true || overrides.has(service));

@@ -5,6 +5,7 @@ import { createCapacityWarning, loadOfScheduled } from '../../../inputs/health/s
 import { afterServersChanged, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
 import { standbyChecks } from '../../../inputs/health/servers/standby-checks.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
+import type { KeptViews } from '../../../projections/kept-views.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
@@ -22,7 +23,7 @@ export interface ServerChecks {
   readonly facts: FactSources<'delays' | 'vantagePoints'>;
 }
 
-export function setupChecks(node: Node): ServerChecks {
+export function setupChecks(node: Node, views: KeptViews): ServerChecks {
   const { engine, world, logger, secrets } = node;
   const configured = node.configuration.overwatch.validation.max_concurrent;
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
@@ -48,7 +49,7 @@ export function setupChecks(node: Node): ServerChecks {
   node.routes((api, context) => healthRoutes(api, context, vantagePoints.status));
   node.routes((api, context) => backendRoutes(api, { ...context, checkNow: checker.checkNow }));
   node.metrics((exposition) => checkMetrics(exposition, engine.state, discardedResults));
-  node.metrics((exposition) => serverHealthMetrics(node.host.time, exposition, engine.state));
+  node.metrics((exposition) => serverHealthMetrics(node.host.time, exposition, views));
   node.metrics((exposition) => overrideMetrics(exposition, engine.state));
   const late = reportLateChecks(node, {
     delays: checker.delays,

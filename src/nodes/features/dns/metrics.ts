@@ -6,6 +6,7 @@
 import { getOrCreate } from '../../../base/maps.ts';
 import type { DnsStatistics } from '../../../dns/protocol/statistics.ts';
 import { durationBuckets } from '../../../dns/server/reader-counts.ts';
+import { labelling, merged } from '../../../outputs/metrics/detail.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import { cnameTargetsOf } from '../../../projections/configuration/configuration.ts';
@@ -20,12 +21,14 @@ export function dnsMetrics(exposition: Exposition, dns: DnsStatistics, state: St
   const decisions = createLabelledCounter();
   const byRegion = createLabelledCounter();
   const fallbacks = createLabelledCounter();
+  const labelOf = labelling(exposition.detail);
   const isConfigured = (name: string) => state.configuration?.domains.has(name) === true || state.configuration?.aliases.has(name) === true;
 
   dns.onDecisions(({ service, algorithm, addresses, cname, region }, count) => {
-    for (const address of cname === undefined ? addresses : [cname]) decisions.addMany(count, service, algorithm, address);
-    if (region === null) fallbacks.addMany(count, service);
-    else if (region !== undefined) byRegion.addMany(count, service, region);
+    for (const address of cname === undefined ? addresses : [cname])
+      decisions.addMany(count, labelOf(service), algorithm, labelOf(address));
+    if (region === null) fallbacks.addMany(count, labelOf(service));
+    else if (region !== undefined) byRegion.addMany(count, labelOf(service), region);
   });
 
   exposition.counter(
@@ -35,10 +38,13 @@ export function dnsMetrics(exposition: Exposition, dns: DnsStatistics, state: St
       labels: ['domain', 'type', 'status'],
     },
     () => {
-      const samples = dns.queries().flatMap(({ service = otherNames, type, rcode, count }): Sample[] => {
-        const isLabel = service === otherNames || isConfigured(service);
-        return isLabel ? [[count, service, type, rcode]] : [];
-      });
+      const samples =
+        exposition.detail === 'summary'
+          ? mergedQueries(dns)
+          : dns.queries().flatMap(({ service = otherNames, type, rcode, count }): Sample[] => {
+              const isLabel = service === otherNames || isConfigured(service);
+              return isLabel ? [[count, service, type, rcode]] : [];
+            });
       return [...samples, ...failuresToCome(samples)];
     },
   );
@@ -137,6 +143,14 @@ export function dnsMetrics(exposition: Exposition, dns: DnsStatistics, state: St
       );
     },
   };
+}
+
+/** Removed names still count, because a sum that decreased would look like a restart. */
+function mergedQueries(dns: DnsStatistics): Sample[] {
+  const sums = createLabelledCounter();
+  for (const { service, type, rcode, count } of dns.queries())
+    sums.addMany(count, service === undefined ? otherNames : merged, type, rcode);
+  return sums.samples();
 }
 
 /** SERVFAIL as 0 for each name and type that has been queried, so that `increase()` includes the first failure. */

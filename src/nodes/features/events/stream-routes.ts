@@ -142,8 +142,9 @@ function rejectTooMany(clients: readonly string[], client: string): void {
 }
 
 /** Why the log cannot be read from that position. */
-function positionError({ from, changes }: StreamQuery, { log, recent }: StreamSource) {
+function positionError({ from, changes, touched }: StreamQuery, { log, recent }: StreamSource) {
   if (changes && recent === undefined) return { code: closeCodes.badFilter, reason: 'query.changes: this node derives no changes' };
+  if (touched && recent === undefined) return { code: closeCodes.badFilter, reason: 'query.touched: this node has no answers' };
   if (from === undefined) return undefined;
   const [oldest, end] = [log.oldest.position, log.synced.position];
   if (from < oldest) return { code: closeCodes.belowRetention, reason: String(oldest) };

@@ -15,32 +15,32 @@ import { regionSummariesOf } from '../../../history/region-summaries.ts';
 import { featuresOf } from '../../../history/used-features.ts';
 import { SettingError } from '../../../history/what-if/policy-settings.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { rankingOf } from '../../../projections/problems/rankings.ts';
 
 const hourMs = 3_600_000;
 /** The next timeline of a client begins after the last millisecond of this one, so that millisecond must have ended. */
 const closingMs = 2;
 
 export function historyRoutes(api: Api, context: OverwatchContext): void {
-  const { engine, history, generatedAt } = context;
+  const { engine, views, history, generatedAt } = context;
 
   serve(api, getState, async (request) => {
     const { at, limit, ...filter } = request.query;
     const options = { ...filter, servicesMax: limit };
-    const { rankings } = context;
     if (at !== undefined) {
       const overview = await history(identityOf(request), request.socket, (past) => past.overview(readMoment(at, context), options));
       return { ...overview, generated_at: generatedAt() };
     }
     const causes = await context.causes();
-    if (filter.service === undefined) await runInSlices(context.host.time, rankings.complete());
-    return { ...lazyOverviewOf(engine.state, { ...options, rankings, causes }), generated_at: generatedAt() };
+    if (filter.service === undefined) await runInSlices(context.host.time, views.complete(rankingOf));
+    return { ...lazyOverviewOf(engine.state, { ...options, views, causes }), generated_at: generatedAt() };
   });
 
   serve(api, getRegionSummaries, async (request) => {
     const { at, hosts } = request.query;
     const summaries =
       at === undefined
-        ? await runInSlices(context.host.time, regionSummariesOf(engine.state, await context.causes(), hosts))
+        ? await runInSlices(context.host.time, regionSummariesOf(engine.state, await context.causes(), hosts, views))
         : await history(identityOf(request), request.socket, (past) => past.regions(readMoment(at, context), hosts));
     return { ...summaries, generated_at: generatedAt() };
   });

@@ -3,10 +3,11 @@
 import { clockOffsetSeconds } from '../../../platform/clock.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { Causes } from '../../../projections/causes/causes.ts';
+import { createKeptViews, type KeptViews } from '../../../projections/kept-views.ts';
 import type { Facts } from '../../../projections/problems/facts.ts';
 import { type NameWithoutAddress, namesWithoutAddress } from '../../../projections/problems/names-without-address.ts';
 import { type Problems, problemsOf } from '../../../projections/problems/problems.ts';
-import { createRankings, type Rankings } from '../../../projections/problems/rankings.ts';
+import { rankingOf } from '../../../projections/problems/rankings.ts';
 import { followCertificates } from '../../certificate-files.ts';
 import { type FactSources, readFacts } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
@@ -21,21 +22,18 @@ export type MonitorFacts = FactSources<'unready' | 'delays' | 'webhooks' | 'leas
 export interface NodeProblems {
   /** `limit`: for each code and severity. */
   list(limit: number): Promise<Problems>;
-  /** Computed once for the current causes, which are replaced when an answer changes. */
+  /** Computed once for the current causes, which are replaced when a change outdates them. */
   withoutAddress(causes: Causes): Promise<readonly NameWithoutAddress[]>;
-  /** Of the current state. */
-  readonly rankings: Rankings;
 }
 
-/** `causes`: omitted on a monitor node. */
+/** `ofServices`: omitted on a monitor node, which has none. */
 export function setupProblems(
-  node: Pick<Node, 'host' | 'engine' | 'world' | 'logger' | 'onChange' | 'onReload' | 'metrics'> & Partial<Pick<Node, 'configuration'>>,
+  node: Pick<Node, 'host' | 'engine' | 'world' | 'logger' | 'onReload' | 'metrics'> & Partial<Pick<Node, 'configuration'>>,
   facts: OverwatchFacts | (MonitorFacts & FactSources<'exports'>),
-  causes?: () => Promise<Causes>,
+  ofServices?: { readonly views: KeptViews; readonly causes: () => Promise<Causes> },
 ): NodeProblems {
   const { engine, world } = node;
-  const rankings = createRankings(engine.state);
-  node.onChange(({ services }) => rankings.forget(services));
+  const { views = createKeptViews(engine.state), causes } = ofServices ?? {};
   let isReloadRejected = false;
   node.onReload((applied) => {
     isReloadRejected = !applied;
@@ -57,13 +55,10 @@ export function setupProblems(
     const known = await readFacts({ ...own, ...facts });
     const faults = [...known.faults];
     // `problemsOf` reports a ranking that throws.
-    await runInSlices(node.host.time, rankings.complete()).catch(() => undefined);
+    await runInSlices(node.host.time, views.complete(rankingOf)).catch(() => undefined);
     // Causes last: if they are older than the rankings, they leave services unexplained.
     const current = await causes?.().catch((error: unknown) => void faults.push({ part: 'results of peers', error }));
-    const problems = await runInSlices(
-      node.host.time,
-      problemsOf(engine.state, { ...known, faults }, limit, { rankings, causes: current }),
-    );
+    const problems = await runInSlices(node.host.time, problemsOf(engine.state, { ...known, faults }, limit, { views, causes: current }));
     for (const { part, error } of problems.faults)
       if (!loggedParts.has(part)) node.logger.error({ err: error, part }, 'problems are incomplete');
     loggedParts = new Set(problems.faults.map(({ part }) => part));
@@ -72,9 +67,9 @@ export function setupProblems(
   node.metrics((exposition) => problemMetrics(exposition, () => list(0)));
   const found = new WeakMap<Causes, Promise<readonly NameWithoutAddress[]>>();
   function withoutAddress(current: Causes): Promise<readonly NameWithoutAddress[]> {
-    const names = found.get(current) ?? runInSlices(node.host.time, namesWithoutAddress(engine.state, rankings, current));
+    const names = found.get(current) ?? runInSlices(node.host.time, namesWithoutAddress(views, current));
     found.set(current, names);
     return names;
   }
-  return { list, withoutAddress, rankings };
+  return { list, withoutAddress };
 }

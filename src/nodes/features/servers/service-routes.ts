@@ -21,6 +21,8 @@ import { activeFallbackOf, shownFamilies } from '../../../projections/answers/cl
 import { dnsAnswerOf } from '../../../projections/answers/dns-answer.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
 
+const shortListMax = 100;
+
 const clientQuery = clientNetwork.optional().describe('Client address or network whose answer is explained.');
 const getAnswersForNetwork = { ...getAnswers, query: getAnswers.query.safeExtend({ client: clientQuery }) };
 
@@ -28,8 +30,11 @@ export function serviceRoutes(api: Api, context: OverwatchContext): void {
   const { engine, geography, dnsNames, history, log, generatedAt } = context;
   serve(api, listServices, ({ query }) => {
     const { state } = engine;
+    const all = [...servicesOf(state.configuration)];
+    const wanted = query.names && new Set(query.names);
+    const listed = all.filter((name) => wanted?.has(name) ?? true).slice(0, query.limit);
     function* services(): Rows<z.output<typeof serviceSchema>> {
-      for (const name of [...servicesOf(state.configuration)]) {
+      for (const name of listed) {
         // Undefined: it was removed meanwhile.
         const answer = answerOf(state, name);
         yield answer && {
@@ -38,7 +43,9 @@ export function serviceRoutes(api: Api, context: OverwatchContext): void {
         };
       }
     }
-    return { services: services(), generated_at: generatedAt() };
+    // Long lists wait for each other, and a short one must not.
+    const rows = listed.length > shortListMax ? services() : [...services()].filter((row) => row !== undefined);
+    return { services: rows, ...((query.names ?? query.limit) !== undefined && { total: all.length }), generated_at: generatedAt() };
   });
 
   serve(api, getAnswersForNetwork, async (request) => {

@@ -1,11 +1,13 @@
 /** Limits per client address, and the event loop time that reads leave to health checks and heartbeats. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { fastify } from 'fastify';
 import { ApiError } from '../../../../src/api/http/errors.ts';
 import { apiLimits } from '../../../../src/api/http/limits.ts';
-import { createRateLimiter, type RateLimiter } from '../../../../src/api/http/rate-limit.ts';
+import { createRateLimiter, limitReadTime, type RateLimiter } from '../../../../src/api/http/rate-limit.ts';
 import type { Api } from '../../../../src/api/http/server.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
 import { a, oneDomain, unchecked } from '../../../support/given.ts';
 import { runApi } from '../../../support/running-api.ts';
 
@@ -106,4 +108,18 @@ it('a handler that takes turns does not delay later reads by its duration', asyn
   const timeout = AbortSignal.timeout(scanMs * 0.8);
   await ask('GET', '//short');
   assert.equal(timeout.aborted, false);
+});
+
+it('reads wait while DNS publishes, but not twice for a publication that exceeds the limit, and a change never waits', async () => {
+  let [now, publishedAt] = [0, 300];
+  const time = { ...machine.time, monotonic: () => now, active: () => 0, sleep: async (ms: number) => void (now += ms) };
+  const api = fastify() as unknown as Api;
+  limitReadTime(time, api, () => now >= publishedAt);
+  api.get('/read', { config: { access: 'viewer' } }, () => ({ now }));
+  api.get('/change', { config: { access: 'operator' } }, () => ({ now }));
+  const answeredAt = async (url: string) => (await api.inject({ url })).json<{ now: number }>().now;
+  assert.deepEqual([await answeredAt('/change'), await answeredAt('/read')], [0, 300]);
+  publishedAt = Number.POSITIVE_INFINITY;
+  const limit = 300 + apiLimits.readWaitMsMax;
+  assert.deepEqual([await answeredAt('/read'), await answeredAt('/read')], [limit, limit]);
 });

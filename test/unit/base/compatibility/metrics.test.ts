@@ -19,7 +19,7 @@ test('exposes old names beside current ones, and old values in their labels only
     [5, 'unknown', 'healthy'],
     [6, 'unknown', 'out'],
   ]);
-  assert.deepEqual((await exposition.render()).match(/(?<=^opengslb_).*/gm), [
+  assert.deepEqual((await exposition.render()).join('').match(/(?<=^opengslb_).*/gm), [
     'dns_worker_batches_total{worker="0"} 1',
     'dns_thread_batches_total{thread="0"} 1',
     'health_check_results_total{region="healthy",result="success"} 2',

@@ -236,7 +236,8 @@ it('compares with a peer only after a change or a minute, and exposes no drift w
   ams.link.views = [{ ...view, name: 'fra', peer: peerOf(fra, ams) }];
   const exposition = createExposition(machine);
   driftMetrics(exposition, fra.drift);
-  const samples = async () => (await exposition.render()).match(/(?<=^opengslb_peer_)(?:compared|clock|last|drift.*"override").*/gm);
+  const samples = async () =>
+    (await exposition.render()).join('').match(/(?<=^opengslb_peer_)(?:compared|clock|last|drift.*"override").*/gm);
   const expected = (compared: number, ...drift: readonly number[]) => [
     `compared{peer="ams"} ${compared}`,
     'clock_offset_seconds{peer="ams"} 1.5',

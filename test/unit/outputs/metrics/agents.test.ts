@@ -24,7 +24,10 @@ async function running() {
   listeners.push(metrics.listener);
   /** The samples of one metric, by their labels. */
   const samples = async (name: string): Promise<Record<string, number>> => {
-    const lines = (await metrics.render()).split('\n').filter((line) => new RegExp(`^opengslb_${name}[{ ]`).test(line));
+    const lines = (await metrics.render())
+      .join('')
+      .split('\n')
+      .filter((line) => new RegExp(`^opengslb_${name}[{ ]`).test(line));
     return Object.fromEntries(lines.map((line) => [/\{(.*)\}/.exec(line)?.[1] ?? '', Number(line.slice(line.lastIndexOf(' ')))]));
   };
   /** Resolves when they are applied: a command is executed after them. */

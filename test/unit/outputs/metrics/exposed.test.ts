@@ -291,7 +291,7 @@ test('exposes every metric with its name and labels', async () => {
   await engine.execute(given.order(given.settingOverride(b, 'up', { authority: 'tool' })));
   await engine.execute(given.order(given.settingOverride(c, 'up', { service: other })));
   await clock.moveTo(3_000);
-  const text = await metrics.render();
+  const text = (await metrics.render()).join('');
   assert.equal(text.match(/^opengslb_overwatch_agent_auth_failures_total\{/gm)?.length, agentRejectionReasons.length);
   const lines = text
     .split('\n')

@@ -11,7 +11,7 @@ test('writes one line for each series, with escaped labels', async () => {
     [1, 'attic', 'bulb'],
   ]);
   exposition.gauge({ name: 'lamps', help: 'Lamps.' }, async () => [[0.5]]);
-  const text = await exposition.render();
+  const text = (await exposition.render()).join('');
   assert.match(text, /^process_cpu_seconds_total /m, 'default metrics of the library');
   const expected = [
     '# HELP opengslb_lamps_total Lamps that broke.',
@@ -31,7 +31,10 @@ test('writes 0 for an unused metric without labels, and no series with labels', 
   const exposition = createExposition(machine);
   exposition.counter({ name: 'a_total', help: 'A.' }, () => []);
   exposition.gauge({ name: 'b', help: 'B.', labels: ['c'] }, () => []);
-  const lines = (await exposition.render()).split('\n').filter((line) => line.startsWith('opengslb_'));
+  const lines = (await exposition.render())
+    .join('')
+    .split('\n')
+    .filter((line) => line.startsWith('opengslb_'));
   assert.deepEqual(lines, ['opengslb_a_total 0']);
 });
 
@@ -43,7 +46,10 @@ test('writes a histogram with cumulative buckets that include their bound, from 
   histogram.withLabels('removed')(1);
   histogram.remove('removed');
   assert.deepEqual(
-    (await exposition.render()).split('\n').filter((line) => line.includes('opengslb_')),
+    (await exposition.render())
+      .join('')
+      .split('\n')
+      .filter((line) => line.includes('opengslb_')),
     [
       '# HELP opengslb_wait_seconds Waits.',
       '# TYPE opengslb_wait_seconds histogram',

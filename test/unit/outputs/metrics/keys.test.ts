@@ -37,7 +37,10 @@ async function running(context: TestContext, configuration: Configuration) {
   });
   /** The samples of one metric, by their labels. */
   const samples = async (name: string): Promise<Record<string, number>> => {
-    const lines = (await metrics.render()).split('\n').filter((line) => new RegExp(`^opengslb_dnssec_${name}[{ ]`).test(line));
+    const lines = (await metrics.render())
+      .join('')
+      .split('\n')
+      .filter((line) => new RegExp(`^opengslb_dnssec_${name}[{ ]`).test(line));
     return Object.fromEntries(lines.map((line) => [/\{(.*)\}/.exec(line)?.[1] ?? '', Number(line.slice(line.lastIndexOf(' ')))]));
   };
   return { engine, clock, keys, samples };
@@ -89,7 +92,10 @@ test('counts key requests by peer, and rejected requests', async () => {
   ];
   const keySync = { peers: () => peers, unknownPeerRequests: () => 5 } as unknown as KeySync;
   keyMetrics(exposition, { state: initialState(), clock: virtualClock(0), keys: noKeys, keySync });
-  const lines = (await exposition.render()).split('\n').filter((line) => /^opengslb_dnssec_key(s_rejected|_sync)/.test(line));
+  const lines = (await exposition.render())
+    .join('')
+    .split('\n')
+    .filter((line) => /^opengslb_dnssec_key(s_rejected|_sync)/.test(line));
   assert.deepEqual(lines, [
     'opengslb_dnssec_key_sync_success_total 7',
     'opengslb_dnssec_key_sync_failures_total{peer="https://b.example"} 1',

@@ -49,6 +49,7 @@ async function running(configuration: Configuration, chance = () => 0) {
   /** The samples of one metric, by their labels. */
   const samples = async (name: string): Promise<Record<string, number>> => {
     const lines = (await metrics.render())
+      .join('')
       .split('\n')
       .filter((line) => line.startsWith(`opengslb_${name}{`) || line.startsWith(`opengslb_${name} `));
     return Object.fromEntries(lines.map((line) => [/\{(.*)\}/.exec(line)?.[1] ?? '', Number(line.slice(line.lastIndexOf(' ')))]));
@@ -126,7 +127,7 @@ describe('the alerts of docs/metrics.md', () => {
   test('include the first event of a counter', async () => {
     const { metrics, ask } = await running(oneDomain([a, b]));
     ask(app);
-    const exposed = await metrics.render();
+    const exposed = (await metrics.render()).join('');
     const increases = [...alerts.matchAll(/increase\((\w+)(?:\{(.*?)\})?\[/g)];
     assert(increases.length > 3);
     for (const [, name = '', label = ''] of increases) {

@@ -31,9 +31,9 @@ it('exposes the metrics of docs/metrics.md, otherwise only those of an overwatch
   engine.observe(monitorDefined(), monitorMissed({ checks: 3 }), monitorChecked('failed', { certificateExpiresAt }), monitorChecked('ok'));
   engine.observe(monitorChecked('ok', { certificateExpiresAt }));
   await engine.stop();
-  const text = await metrics.render();
+  const text = (await metrics.render()).join('');
   isActive = false;
-  const ofStandby = await metrics.render();
+  const ofStandby = (await metrics.render()).join('');
   assert.doesNotMatch(ofStandby, /^opengslb_(?:monitor_status|monitor_maintenance|probe_\w+)\{/m);
   assert.match(ofStandby, /^opengslb_monitor_active 0$/m);
 

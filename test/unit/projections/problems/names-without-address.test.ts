@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
+import { createKeptViews } from '../../../../src/projections/kept-views.ts';
 import { namesWithoutAddress } from '../../../../src/projections/problems/names-without-address.ts';
-import { createRankings } from '../../../../src/projections/problems/rankings.ts';
 import type { State } from '../../../../src/projections/state.ts';
 import {
   a,
@@ -21,7 +21,7 @@ import {
   stateOf,
 } from '../../../support/given.ts';
 
-const found = (state: State) => runSteps(namesWithoutAddress(state, createRankings(state), runSteps(causesOf(state, {}))));
+const found = (state: State) => runSteps(namesWithoutAddress(createKeptViews(state), runSteps(causesOf(state, {}))));
 const healthy = at(1_000, ...configured(oneDomain([a, b])), checked(a, 'ok'), checked(b, 'ok'));
 const after = (...events: NewEvent[]) => found(stateOf(healthy, at(9_000, ...events)));
 

@@ -11,7 +11,23 @@ import { type ReadinessOptions, type RegionLoss, readinessOf } from '../../../..
 import { cachedLosses, serviceLossesOf } from '../../../../src/projections/readiness/service-losses.ts';
 import { worsening } from '../../../../src/projections/readiness/worsening.ts';
 import type { State } from '../../../../src/projections/state.ts';
-import { a, a6, app, applied, at, b, b6, c, checked, configured, failing, joined, overridden, stateOf } from '../../../support/given.ts';
+import {
+  a,
+  a6,
+  app,
+  applied,
+  at,
+  b,
+  b6,
+  c,
+  checked,
+  configured,
+  domainChanged,
+  failing,
+  joined,
+  overridden,
+  stateOf,
+} from '../../../support/given.ts';
 import { addresses, demandOf, type FleetWords, fleet, healthyFleet, local, usualDemand } from '../../../support/readiness.ts';
 import { regionDrained, regionUndrained, shifted } from '../../../support/traffic-moves.ts';
 
@@ -270,6 +286,20 @@ describe('time to move', () => {
   it('is absent for a standby', () => {
     assert.equal(lossOf('us', healthyFleet({ domain: { routing_algorithm: 'failover' } })).moveSeconds, undefined);
   });
+});
+
+it('keeps the losses of a service when another domain changes, and has none for a removed one', () => {
+  const state = healthyFleet();
+  const lossesOf = cachedLosses(state);
+  const change = (fact: NewEvent) => evolve(state, { position: state.position + 1, at: state.at + 1, node: '', v: 0, ...fact } as Event);
+  advance(state, 3_000);
+  const first = lossesOf(app);
+  change(domainChanged('other.example.com'));
+  assert.equal(lossesOf(app), first);
+  change(domainChanged(app, { ttl: 7 }));
+  assert.equal(lossesOf(app)?.ttlSeconds, 7);
+  change(domainChanged(app, null));
+  assert.equal(lossesOf(app), undefined);
 });
 
 it('computes a service again only after a change', () => {

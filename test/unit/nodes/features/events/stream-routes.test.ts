@@ -4,6 +4,7 @@ import { request } from 'node:http';
 import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { apiLimits } from '../../../../../src/api/http/limits.ts';
+import type { Event } from '../../../../../src/events/event.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
 import { decodeState, encodeState } from '../../../../../src/projections/snapshot.ts';
 import {
@@ -115,6 +116,18 @@ describe('events', () => {
     assert.equal(unfiltered.frames.length, last, 'an unfiltered stream needs no bookmarks');
     for (const consumer of [byType, byService, unfiltered]) await consumer.end();
   });
+});
+
+test('`touched` has one message for the changes of many names', async (t) => {
+  const clock = virtualClock(start);
+  const running = await runStream(t, { clock, configuration: manyDomains(300) });
+  const consumer = await running.open('touched=true&type=configuration.applied');
+  await running.engine.execute(order(drainingRegion('eu')));
+  const { events } = (await running.engine.execute(order(settingOverride(b, 'up')))) as { events: readonly Event[] };
+  await clock.moveTo(start + apiLimits.streamTouchedMs);
+  await consumer.until((frames) => frames.length > 0);
+  assert.deepEqual(consumer.frames, [{ touched: events[0]?.position }]);
+  await consumer.end();
 });
 
 describe('changes', () => {

@@ -17,7 +17,6 @@ function nodeWith(facts: object) {
     engine: { state: healthyState() },
     world: { clock: virtualClock(0), log: openMemoryLog({ node: 'a' }) },
     logger: { error: (_details, message) => errors.push(message) },
-    onChange() {},
     onReload: (apply) => reloaders.push(apply),
     metrics: (register) => register(exposition),
   };
@@ -28,14 +27,14 @@ test('a source of facts that throws is a problem, is logged once, and removes on
   let isBroken = true;
   const { exposition, errors } = nodeWith({ unready: () => (isBroken ? assert.fail('a fault') : []) });
   exposition.gauge({ name: 'other', help: 'Another metric.' }, () => [[7]]);
-  assert.deepEqual((await exposition.render()).match(/^opengslb_.*/gm), [
+  assert.deepEqual((await exposition.render()).join('').match(/^opengslb_.*/gm), [
     'opengslb_problems{code="problems-incomplete",severity="warning"} 1',
     'opengslb_other 7',
   ]);
   await exposition.render();
   assert.deepEqual(errors, ['problems are incomplete']);
   isBroken = false;
-  assert.match(await exposition.render(), /^opengslb_problems\{code="node-not-ready",severity="critical"\} 0$/m);
+  assert.match((await exposition.render()).join(''), /^opengslb_problems\{code="node-not-ready",severity="critical"\} 0$/m);
 });
 
 test('a rejected reload is a warning until the next successful one', async () => {

@@ -67,7 +67,11 @@ it('says so if a preview affects too many services to compare', async () => {
 
 it('computes the metrics a minute after the start, not in a scrape', async (test) => {
   const { clock, exposition } = await running(test);
-  const series = async () => (await exposition.render()).split('\n').filter((line) => /^opengslb_readiness.* 1$/.test(line));
+  const series = async () =>
+    (await exposition.render())
+      .join('')
+      .split('\n')
+      .filter((line) => /^opengslb_readiness.* 1$/.test(line));
   assert.deepEqual(await series(), []);
   await clock.moveTo(clock.now() + 60_000);
   await until('the metrics exist', async () => (await series()).length > 0);

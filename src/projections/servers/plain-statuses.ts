@@ -1,0 +1,16 @@
+/** The statuses of the servers of a service without their reasons, as a kept view (`kept-views.ts`) for those who count servers. */
+import type { State } from '../state.ts';
+import { type EffectiveStatus, effectiveStatusOf } from './effective-status.ts';
+import { type Server, serversOf } from './registry.ts';
+
+export interface PlainStatus extends Pick<EffectiveStatus, 'status' | 'decidedBy'> {
+  readonly server: Server;
+  readonly isUnready: boolean;
+}
+
+export function plainStatusesOf(state: State, service: string): readonly PlainStatus[] {
+  return Array.from(serversOf(state.registry, service), (server) => {
+    const { status, decidedBy, unready } = effectiveStatusOf(state, server);
+    return { server, status, decidedBy, isUnready: unready === true };
+  });
+}
