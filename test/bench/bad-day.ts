@@ -2,8 +2,9 @@
  * What a drain costs among many names, and what the people cost who then look at the node, beside release 58e8751e and gdnsd. Prints a
  * Markdown table for each number of names. Each signed `failover` name has a checked server in each of two regions.
  *
- *     npm run bench -- bad-day [NAMES...] [own]      default: 900 and 9000 names; `own` leaves the others out
+ *     npm run bench -- bad-day [NAMES...] [own] [summary]      default: 900 and 9000 names
  *
+ * `own` leaves the other programs out, and `summary` sets `metrics.detail`.
  * Each figure is the better of BENCH_ROUNDS new nodes (default 2). It requires nginx and Chromium. `fleet` measures the loss of a site.
  */
 import assert from 'node:assert/strict';
@@ -27,7 +28,7 @@ import { costOf } from './load/child.ts';
 import { openPage } from './load/dashboard-page.ts';
 
 const words = process.argv.slice(2);
-const asked = words.filter((word) => word !== 'own').map(Number);
+const asked = words.filter((word) => word !== 'own' && word !== 'summary').map(Number);
 const rounds = Number(process.env.BENCH_ROUNDS ?? 2);
 
 function fail(problem: string): never {
@@ -46,10 +47,11 @@ const addressOf = (region: number, index: number) => `127.${region + 1}.${Math.f
 type Figures = Map<string, number>;
 
 function prepareOverwatch(folder: string, program: Program, names: readonly string[]): Command {
+  const detail = program === checkout && words.includes('summary') && { detail: 'summary' };
   const settings = {
     dns: { listen_address: `127.0.0.1:${ports.dns}`, zones: [zone] },
     api: { enabled: true, address: `127.0.0.1:${ports.api}` },
-    metrics: { enabled: true, address: `127.0.0.1:${metricsPort}` },
+    metrics: { enabled: true, address: `127.0.0.1:${metricsPort}`, ...detail },
     overwatch: { data_dir: join(folder, 'data') },
     regions: regions.map((name, region) => ({
       name,

@@ -30,7 +30,7 @@ export interface Checking {
   /** Runs a single check in the threads of the scheduled ones. */
   readonly check: Check;
   readonly vantagePoints: VantagePoints;
-  /** The checks for the current state. */
+  /** The checks of the last assignment, so that a probe of readiness lists no servers. Before the first, those for the current state. */
   readonly targets: () => readonly ScheduledCheck[];
   /** Replaces the scheduled checks by the current ones; the first call starts checking. */
   readonly assign: () => void;
@@ -85,14 +85,15 @@ export function prepareChecks(
   });
   const targets = validationTargets(engine.state, () => secrets.current);
   let isStopped = false;
+  let scheduled: readonly ScheduledCheck[] | undefined;
   return {
     checker,
     check: threads.check,
     vantagePoints,
-    targets,
+    targets: () => scheduled ?? targets(),
     assign() {
       if (isStopped) return;
-      const scheduled = targets();
+      scheduled = targets();
       if (scheduled.length >= serversForThread) threads.movePlainChecks();
       checker.setChecks(scheduled);
       parts.assigned?.(checker.distinctChecks());
