@@ -1,6 +1,6 @@
 /** The causes of all nodes of a context, and the lines of `status` in which they replace the problems of their services. */
 import { shellCommand } from '../../../base/shell-command.ts';
-import { keyOf, type NodeProblems, rankOf, type SeenProblem, type ShownCause, withOwnCommand } from './problems.ts';
+import { createProblemKeys, type NodeProblems, rankOf, type SeenProblem, type ShownCause, withOwnCommand } from './problems.ts';
 
 export type SeenCause = ShownCause & Pick<SeenProblem, 'nodes'>;
 
@@ -66,6 +66,7 @@ export function linesOf(problems: readonly SeenProblem[], nodes: readonly NodePr
 export function linesOfEach(nodes: readonly NodeProblems[], firstMax: number): Lines {
   const seen = new Map<string, Line>();
   const first = new Set<string>();
+  const keyOf = createProblemKeys();
   for (const node of nodes) {
     const own = node.problems.map((problem) => ({ ...withOwnCommand(problem, node.endpoint, node === nodes[0]), nodes: [node.endpoint] }));
     for (const [index, line] of linesOf(own, [node]).lines.entries()) {

@@ -4,6 +4,7 @@
  */
 
 import { listProblems } from '../../../api/operations/problems.ts';
+import { getOrCreate } from '../../../base/maps.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import type { ListedProblem, ProblemList } from '../../../history/problems/problem-shapes.ts';
 import { type Severity, severities } from '../../../projections/problems/severities.ts';
@@ -162,9 +163,24 @@ function shownProblem(endpoint: string, { title, cause, ...problem }: ListedProb
   };
 }
 
-/** Equal for the same problem on several nodes. The reasons of a service differ between nodes, because they check at different times. */
-export function keyOf({ severity, subject, text, command, isService }: Problem): string {
-  return isService ? subject : JSON.stringify([severity, subject, text, command]);
+const times = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z/g;
+/** Each node has its own copy of the expiry of a shared entry. */
+const sameTimeMs = 5_000;
+
+/**
+ * Returns a function whose keys are equal for the same problem on several nodes. The reasons of a service differ between nodes, because
+ * they check at different times.
+ */
+export function createProblemKeys(): (problem: Problem) => string {
+  const known = new Map<string, (readonly number[])[]>();
+  return ({ severity, subject, text, command, isService }) => {
+    if (isService) return subject;
+    const key = JSON.stringify([severity, subject, text.replace(times, ''), command]);
+    const own = Array.from(text.match(times) ?? [], Date.parse);
+    const variants = getOrCreate(known, key, () => []);
+    const index = variants.findIndex((other) => other.every((time, place) => Math.abs(time - (own[place] ?? 0)) <= sameTimeMs));
+    return `${key} ${index === -1 ? variants.push(own) - 1 : index}`;
+  };
 }
 
 /** These commands read only the first node that responds, and each node has its own result. */
@@ -181,6 +197,7 @@ export function withOwnCommand(problem: Problem, endpoint: string, isFirst: bool
 /** A service has one problem, the worst. */
 export function problemsOfNodes(outcomes: readonly NodeOutcome<Pick<NodeProblems, 'problems'>>[]): readonly SeenProblem[] {
   const seen = new Map<string, SeenProblem>();
+  const keyOf = createProblemKeys();
   const first = outcomes.find(({ ok }) => ok);
   for (const outcome of outcomes) {
     const { endpoint } = outcome;

@@ -130,3 +130,17 @@ it('directs the command about a node to that node, unless the command would ask 
       expected,
     );
 });
+
+it('lists a problem once if only the copies of its time differ, and twice if the times do', () => {
+  const nodeOf = (endpoint: string, time: string): NodeProblems => ({
+    ...noProblems(endpoint),
+    problems: [{ severity: 'notice', subject: 'token ci', text: `expires at 2027-01-10T${time}Z` }],
+  });
+  const nodes = [nodeOf(one, '01:59:59.998'), nodeOf(two, '02:00:00.005'), nodeOf(three, '02:01:00.000')];
+  const outcomes = nodes.map((value) => ({ ok: true as const, endpoint: value.endpoint, value }));
+  for (const lines of [problemsOfNodes(outcomes), linesOfEach(nodes, 10).lines])
+    assert.deepEqual(
+      lines.map((line) => line.nodes),
+      [[one, two], [three]],
+    );
+});
