@@ -92,17 +92,13 @@ function* decideUntried(
   recentQueries?: () => QueryMix,
   onChange?: (change: AnswerChange) => void,
 ): Steps<CommandDecision> {
-  const { command, actor, origin, trial, limit } = envelope;
+  const { command, actor, origin, trial } = envelope;
   const given = requestOf(envelope);
   const earlier = given && earlierExecution(given, state);
   if (earlier !== undefined) return earlier;
-  const decision = yield* effectsAndEntries(envelope, state as Configured);
-  if (isRejection(decision)) return decision;
-  const complete = withPermittedEnds(decision, envelope, state as Configured);
-  if (isRejection(complete)) return complete;
-  const { events, entries } = withForcedChecks(complete, envelope, state);
-  const ofOthers = limit && beyondNames(limit, { events, entries }, state as Configured);
-  if (ofOthers !== undefined) return ofOthers;
+  const decision = yield* permittedDecision(envelope, state as Configured);
+  if (isRejection(decision)) return (yield* rejectionDespiteForce(decision, envelope, state as Configured)) ?? decision;
+  const { events, entries } = decision;
   // A command that changes nothing does not use up its key.
   const request = entries.length > 0 && entries.every(isAssertion) ? undefined : given;
   yield;
@@ -123,6 +119,24 @@ function* decideUntried(
   if (envelope.isDryRun && isForced(command)) plan = yield* unguardedPlan(events, state);
   const facts = [...events, ...shared].map((event) => ({ actor, ...event, ...(request !== undefined && { request }) }));
   return plan === undefined ? { facts } : { facts, plan, position: state.position };
+}
+
+function* permittedDecision(envelope: CommandEnvelope, state: Configured): Steps<IntentDecision | Rejection> {
+  const decision = yield* effectsAndEntries(envelope, state);
+  if (isRejection(decision)) return decision;
+  const permitted = withPermittedEnds(decision, envelope, state);
+  if (isRejection(permitted)) return permitted;
+  const complete = withForcedChecks(permitted, envelope, state);
+  return (envelope.limit && beyondNames(envelope.limit, complete, state)) ?? complete;
+}
+
+/** Some guards reject before the effects of a command are complete. Their advice to use force must not hide a limit of the sender. */
+function* rejectionDespiteForce({ remedy }: Rejection, envelope: CommandEnvelope, state: Configured): Steps<Rejection | undefined> {
+  const { command, limit } = envelope;
+  const isLimited = limit !== undefined || authorityOfSender(envelope) === 'tool';
+  if (!isLimited || !('force' in command) || command.force || !/\bforce\b/.test(remedy)) return undefined;
+  const forced = yield* permittedDecision({ ...envelope, command: { ...command, force: true } }, state);
+  return isRejection(forced) && ['token-limited', 'outranked'].includes(forced.rejected) ? forced : undefined;
 }
 
 /** Adds the ends of shifts that lose their targets. A dry run has no origin and lists no such end, but must report its rejection. */

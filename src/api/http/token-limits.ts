@@ -72,7 +72,8 @@ function withinActions(command: Command, action: Action, allowed: readonly Actio
 function withinServices(command: Command, limit: NameLimit): Command {
   if (command.kind === 'applyFile') return limitedFile(command, limit);
   const names = namesIn(command);
-  if (names.length === 0) throw rejectionError(otherName(limit, 'the request is not limited to any name', undefined));
+  const remedy = 'services' in command || isHostMove(command) ? 'limit it with --service NAME (in the API: services)' : undefined;
+  if (names.length === 0) throw rejectionError(otherName(limit, 'the request is not limited to any name', undefined, remedy));
   const other = names.find((each) => !matchesAny(each, limit.services));
   if (other !== undefined) throw rejectionError(otherName(limit, other, other));
   return command;

@@ -20,7 +20,6 @@ const byReason: Readonly<Record<string, string>> = {
   'unknown-override': 'list overrides with "opengslb overrides list"',
   'shift-too-large': 'change fewer servers at a time, or repeat the command with --force and --reason',
   'would-revert-change': 'write these changes into the file, or repeat the command with --force and --reason',
-  'plan-outdated': 'make a new plan with --dry-run --save-plan, and review it',
   'would-empty-service': 'restore another server first, or repeat the command with --force and --reason',
 };
 

@@ -42,6 +42,8 @@ export interface ApplyFile extends AppliedWebhooks {
 export interface ReviewedPlan {
   readonly request: string;
   readonly subjects: Readonly<Record<string, string>>;
+  /** Of the token that made it. Omitted: that token has none. */
+  readonly services?: string[] | undefined;
 }
 
 export interface Difference extends Subject {

@@ -103,7 +103,8 @@ export function* fileEntries(command: ApplyFile, state: Configured): Steps<reado
 }
 
 export function currentPlan(command: ApplyFile, differences: readonly Difference[], state: Configured): ReviewedPlan {
-  return planToReview(statementOf({ ...command, made: [] }), differences, state);
+  const plan = planToReview(statementOf({ ...command, made: [] }), differences, state);
+  return command.limit === undefined ? plan : { ...plan, services: [...command.limit.services] };
 }
 
 const valueOfSubject = ({ settings, position }: FileSubject): Json => toJson({ settings: withoutFileSecrets(settings), position });

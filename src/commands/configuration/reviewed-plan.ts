@@ -30,7 +30,14 @@ export function planToReview(statement: Statement, differences: readonly Differe
 }
 
 export function outdatedPlan(reviewed: ReviewedPlan, now: ReviewedPlan, state: Configured): Rejection | undefined {
-  const remedy = 'make a new plan, and review it';
+  const remedy = 'make a new plan with --dry-run --save-plan, and review it';
+  if (reviewed.request !== now.request && reviewed.services !== undefined && now.services === undefined)
+    return {
+      rejected: 'plan-outdated',
+      error: `the plan was made with a token for ${firstNamed(reviewed.services, String)}, and this token has no services`,
+      remedy:
+        'apply the plan with that token. With this token, the same file would reset its regions, and --prune would remove all other names',
+    };
   if (reviewed.request !== now.request)
     return { rejected: 'plan-outdated', error: 'the plan was made for another file, or with another prune', remedy };
   const changed = Object.keys({ ...now.subjects, ...reviewed.subjects }).filter((key) => reviewed.subjects[key] !== now.subjects[key]);

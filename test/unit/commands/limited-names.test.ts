@@ -6,8 +6,9 @@ import { statementOf } from '../../../src/commands/configuration/apply-shared-fi
 import { allPendingChecks } from '../../../src/projections/health/pending-checks.ts';
 import { assertionsIn } from '../../../src/projections/intent/assertions.ts';
 import { applyingFile, configurationWith, meet, overwatchesWith, pipeline } from '../../support/applied-files.ts';
-import { a, b, changing, checked, configurationOf, server_networks, times, unchecked } from '../../support/given.ts';
+import { a, app, b, changing, checked, configurationOf, server_networks, times, unchecked } from '../../support/given.ts';
 import { bearer, runApi } from '../../support/running-api.ts';
+import { drain, drainHost, shift, undrain, undrainHost } from '../../support/traffic-moves.ts';
 
 const [shop, pay, api] = ['shop.example.com', 'pay.example.com', 'api.example.org'];
 const services = [shop, `*.${shop}`, api, 'a.b.example.com', 'new.example.com', 'x.proxy.example.org', '_dmarc.example.com'];
@@ -72,7 +73,9 @@ describe('the file of a team', () => {
     const { apply } = await running(test);
     const { plan } = await apply(file, 'prune=true&dry_run=true&save_plan=true');
     assert.equal((await apply({ regions: [{ ...eu, weight: 8 }], domains: [domain(pay, { ttl: 5 })] }, '', 'files')).drift, true);
-    assert.equal((await apply({ ...file, plan }, 'prune=true', 'files')).reason, 'plan-outdated');
+    const { reason, error, remedy } = await apply({ ...file, plan }, 'prune=true', 'files');
+    assert.equal(reason, 'plan-outdated');
+    assert.match(`${error}: ${remedy}`, /^the plan was made with a token for shop\.example\.com.*: apply the plan with that token/);
     assert.equal((await apply({ ...file, plan }, 'prune=true')).drift, true);
   });
 
@@ -93,14 +96,27 @@ describe('the file of a team', () => {
       [{ domains: [domain('new.example.com')] }, 'domain new.example.com, which takes', '*.new.example.com'],
       [{ domains: [domain('x.proxy.example.org', { behind: '*.proxy.example.org' })] }, 'behind would change', '*.proxy.example.org'],
     ]) {
-      for (const dryRun of ['', '&dry_run=true']) {
-        const { code, reason, error, remedy } = await apply(sent, `${force}&${query}${dryRun}`);
+      for (const mode of ['', force, 'dry_run=true', `${force}&dry_run=true`]) {
+        const { code, reason, error, remedy } = await apply(sent, `${mode}&${query}`);
         assert.deepEqual([code, reason, error?.startsWith(subject)], [403, 'token-limited', true], error ?? subject);
         assert(remedy.endsWith(missing === undefined ? 'without services' : `contain ${missing}`), remedy);
       }
     }
     assert.match((await apply({ webhooks: [] }, 'prune=true', 'files')).error, /no action permits it to set webhooks/);
     assert.equal(state.position, position);
+  });
+
+  it('is rejected for its limits before a guard advises force', () => {
+    const guards = { protect_changes: true, protect_people: true };
+    const [node] = overwatchesWith(1, configurationWith({}, { aliases: ['www.example.com'] }, { guards }));
+    node.record(...[a, b].flatMap((address) => times(3, checked(address, 'ok'))));
+    const own = { token: 'team', services: [app, 'www.example.com'] };
+    const reasonOf = (file: object) =>
+      node.run(permitted(applyingFile(file, { prune: true }), { ...own, actions: ['apply'] }, 'team'), pipeline, { limit: own }).rejected;
+    assert.equal(reasonOf(configurationWith()), 'would-empty-service');
+    assert.equal(reasonOf(configurationWith({}, { aliases: ['foreign.example.com'] })), 'token-limited');
+    node.run(shift(b));
+    assert.equal(reasonOf(configurationWith({}, { aliases: ['www.example.com'] }, {}, [a])), 'outranked');
   });
 
   it('asserts only its names, and replaces no assertion about others', () => {
@@ -144,6 +160,13 @@ describe('a single change of a team', () => {
     assert.equal((await send('PUT', path, delegation)).error, undefined);
     assert.equal((await send('DELETE', `${path}?${force}`)).reason, 'token-limited');
     assert.equal((await send('PUT', `/records/sub.${shop}/NS`, delegation)).error, undefined);
+  });
+
+  it('is told to name its services, if the command can', () => {
+    const freezing = { kind: 'endFreeze', services: null, force: false };
+    for (const command of [drainHost(a), undrainHost(a), drain('eu'), undrain('eu'), freezing])
+      assert.throws(() => permitted(command, { services }, 'team'), { remedy: /^limit it with --service NAME/ });
+    assert.throws(() => permitted(changing('region', 'eu', {}), { services }, 'team'), { remedy: 'use a token without services' });
   });
 
   it('names the action that a token lacks', async (test) => {

@@ -15,7 +15,11 @@ import { changeSchema } from '../peers/changes.ts';
 
 const settings = z.record(z.string(), z.unknown());
 const replacedChange = changeSchema.pick({ id: true, node: true, at: true, actor: true, reason: true });
-const plan = z.strictObject({ request: z.string().max(64), subjects: z.record(z.string(), z.string().max(64)) });
+const plan = z.strictObject({
+  request: z.string().max(64),
+  subjects: z.record(z.string(), z.string().max(64)),
+  services: z.array(z.string().max(255)).optional().describe('Of the token that made the plan.'),
+});
 const answer = z.strictObject({
   differences: z.array(
     z.strictObject({
