@@ -103,7 +103,9 @@ test('a running monitor node is backed up and restored', async () => {
   operator.write('ns1', config, JSON.stringify({ mode: 'monitor', monitor, api: { enabled: false }, metrics: { enabled: false } }));
   await operator.systemctl('ns1', 'systemctl start opengslb-monitor');
   const { position, hash } = await run(`backup monitor.tar.gz --config ${config}`);
-  assert((await run(`restore monitor.tar.gz --config ${config}`)).restarted);
+  const { stdout, stderr } = await attempt('ns1', `restore monitor.tar.gz --config ${config} --json`);
+  assert(JSON.parse(stdout).restarted);
+  assert.doesNotMatch(stderr, /revocations/);
   await operator.systemctl('ns1', 'systemctl stop opengslb-monitor');
   assert.equal(hosts.ns1.systemd.processOf('opengslb-monitor')?.exitCode, 0);
   await run(`log verify ${monitor.data_dir} --head ${position}:${hash}`);

@@ -23,6 +23,7 @@ import { checkChanges } from './change-file-check.ts';
 
 export interface BackupContents extends BackupHeader {
   readonly events: number;
+  readonly isOfMonitorNode: boolean;
   /** Paths in the data directory, without the log. */
   readonly files: readonly string[];
   /** Paths of DNSSEC keys that the log refers to, and that are missing or damaged. A node does not start without them. */
@@ -77,18 +78,22 @@ export async function readBackup(
     await receiver.onHeader?.(header);
     const { first, position, node } = header;
     const events = position - first + 1;
+    let mode: string | undefined;
     const joiner = createCheckpointJoiner({ isBeginning: true });
     for await (const links of verifiedLinks(batches(), first, { position, hash: Buffer.from(header.hash, 'hex') }, startOf(header))) {
       for (const link of links) {
         const { at, events: decoded } = codec.decodeEvents(link.bytes, link.first, node, 0, link.bytes.length);
-        for (const event of joiner.add(decoded)) noteKeys(usedKeys, event);
+        for (const event of joiner.add(decoded)) {
+          noteKeys(usedKeys, event);
+          mode = modeIn(event) ?? mode;
+        }
         if (receiver.onBatch !== undefined) await receiver.onBatch(link, { position: link.last, at, hash: link.hash });
       }
       receiver.onProgress?.(((links.at(-1)?.last ?? first) - first) / events);
     }
     for await (const _ of batches()) throw damagedBackup(file, `it has events after position ${position}`);
     const missingKeys = [...usedKeys].filter((path) => !validKeys.has(path));
-    return { ...header, events, files, missingKeys, missingChanges: changes.lacking(first) };
+    return { ...header, events, isOfMonitorNode: mode === 'monitor', files, missingKeys, missingChanges: changes.lacking(first) };
   } catch (error) {
     throw error instanceof LogError && error.code === 'log-broken' ? damagedBackup(file, error.message) : error;
   } finally {
@@ -103,6 +108,11 @@ function noteKeys(used: Set<string>, { type, data }: Event): void {
   if (type === 'key.generated' || type === 'key.imported') used.add(pathOf(data));
   else if (type === 'key.removed') used.delete(pathOf(data));
   else if (type === 'log.checkpoint') for (const key of data.keys ?? []) used.add(pathOf(key));
+}
+
+function modeIn({ type, data }: Event): string | undefined {
+  if (type === 'configuration.applied') return data.configuration.mode;
+  return type === 'log.checkpoint' ? data.configuration?.configuration.mode : undefined;
 }
 
 function isPrivateKey(bytes: Uint8Array): boolean {

@@ -111,7 +111,7 @@ async function restore(io: Io, file: string, flags: RestoreFlags): Promise<void>
     warn(io, `these credentials differ from the backup, and stay: ${files}. If "opengslb init" wrote them, delete them and restore again`);
   }
   warnOfMissingChanges(io, restored);
-  warnOfLostRevocations(io, restored);
+  if (!restored.isOfMonitorNode) warnOfLostRevocations(io, restored);
   if (!restored.restarted) rejectMissingKeys(restored, 'everything else was restored');
   if (flags.json) printJson(io, { file, dataDir: folder, ...restored });
   else io.stdout.write(restoredText(file, folder, restored));
@@ -165,7 +165,7 @@ function warnOfMissingChanges(io: Io, { missingChanges }: BackupContents): void 
 
 function warnOfLostRevocations(io: Io, { at }: BackupContents): void {
   const lost = `if all overwatches are restored, revocations after ${moment(at)} are lost`;
-  warn(io, `${lost}: revoke those API tokens and agents again, and remove those peers again`);
+  warn(io, `${lost}: revoke those API tokens and agents, block those subjects, and remove those token rules and peers again`);
 }
 
 function contentsText(file: string, { node, events, files, position, at, hash, missingChanges }: BackupContents): string {
