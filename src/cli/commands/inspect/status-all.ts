@@ -13,6 +13,7 @@ import { problemsOfOlderOverwatch } from '../../client/problems/older-node-probl
 import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems/problems.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
+import { guardDifferences, guardNotes } from '../../comparison/guard-differences.ts';
 import { selectedAdvice } from '../../contexts/selected-advice.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
@@ -47,13 +48,15 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
   const ofStatus = differencesOfNodes(answered.map(({ status, answers }) => ({ ...status, answers })));
   const known = new Set(ofStatus.map(({ kind, subject }) => `${kind} ${subject}`));
   const ofSections = (await sectionDifferences(described)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
-  const differences = [...ofStatus, ...ofSections];
+  const guards = answered.flatMap(({ endpoint, drift }) => (drift === undefined ? [] : { endpoint, guards: drift.guards }));
+  const ofGuards = guardDifferences(guards);
+  const differences = [...ofStatus, ...ofSections, ...ofGuards];
   const compared = {
     nodes: answered.map(({ client }) => client.endpoint),
     sections: described.length < 2 ? [] : commonSections(described),
     nodes_with_sections: described.map(({ client }) => client.endpoint),
   };
-  const notes = notesOf(answered).map((note) => selectedAdvice(note, flags));
+  const notes = [...notesOf(answered), ...guardNotes(guards)].map((note) => selectedAdvice(note, flags));
   const emptied = emptiedServices(answered).map((service) => selectedAdvice(service, flags));
   const overridden = new Set(
     answered.flatMap(({ status }) => status.overrides.flatMap(({ service, only_this_node: isLocal }) => (isLocal ? service : []))),
@@ -86,7 +89,7 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
       nodeRows(outcomes),
       criticalLines,
       restores(io, 'short-comparison') ? '' : problemText(answered, written, flags),
-      differenceRows([...ofSections, ...others]),
+      differenceRows([...ofSections, ...ofGuards, ...others]),
       noteLines(notes),
     ];
     const except =

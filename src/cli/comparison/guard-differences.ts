@@ -1,0 +1,43 @@
+/**
+ * The switches of `guards` that differ between overwatches. A command that one overwatch rejects then succeeds through another.
+ *
+ *     the switch        nodes without `guards`, of releases up to 0.3.0   result
+ *     `protect_people`  lack the guard, so it counts as off               a difference
+ *     any other         are not compared                                  a note, because releases exit with 0 for it
+ */
+import type { Difference } from '../../history/node-differences.ts';
+
+export interface NodeGuards {
+  readonly endpoint: string;
+  readonly guards: Readonly<Record<string, boolean>> | undefined;
+}
+
+interface GuardNote {
+  readonly subject: string;
+  readonly text: string;
+  readonly command: undefined;
+  readonly nodes: readonly string[];
+}
+
+const ofPeople = 'protect_people';
+
+export function guardDifferences(nodes: readonly NodeGuards[]): readonly Difference[] {
+  const versions = [true, false].map((isOn) => ({
+    value: String(isOn),
+    nodes: nodes.flatMap(({ endpoint, guards }) => ((guards?.[ofPeople] === true) === isOn ? endpoint : [])),
+  }));
+  if (versions.some((version) => version.nodes.length === 0)) return [];
+  versions.sort((a, b) => b.nodes.length - a.nodes.length);
+  return [{ kind: 'configuration', subject: `guards.${ofPeople}`, versions, cause: 'file' }];
+}
+
+export function guardNotes(nodes: readonly NodeGuards[]): readonly GuardNote[] {
+  const names = new Set(nodes.flatMap(({ guards = {} }) => Object.keys(guards).filter((name) => name !== ofPeople && guards[name])));
+  const text = 'off here and on elsewhere, so this node accepts changes that others reject; set it in the file of each overwatch';
+  return [...names]
+    .map((name) => {
+      const off = nodes.flatMap(({ endpoint, guards }) => (guards?.[name] === false ? endpoint : []));
+      return { subject: `guards.${name}`, text, command: undefined, nodes: off };
+    })
+    .filter((note) => note.nodes.length > 0);
+}
