@@ -27,6 +27,7 @@ import type { KeptViews } from '../projections/kept-views.ts';
 import type { PublishedCopies } from '../projections/waits/published-copies.ts';
 import type { AccessSettings, Identity } from './http/authentication.ts';
 import type { Api } from './http/server.ts';
+import type { LeftBehindSources } from './left-behind.ts';
 import type { Access } from './operations/operation.ts';
 import type { RecentChanges } from './stream/changes.ts';
 import type { LogScans } from './stream/log-scans.ts';
@@ -43,7 +44,7 @@ export interface RouteContext {
   readonly host: HostWithLogs;
   readonly engine: Engine;
   /** Undefined: changes stay on this node. */
-  readonly sharing?: Sharing | undefined;
+  readonly sharing?: (Sharing & Partial<LeftBehindSources>) | undefined;
   /** Whether the node has lost data that no peer has sent again. Undefined: never. */
   readonly isUnconfirmed?: (() => boolean) | undefined;
   /** Undefined: the node accepts no tokens of identity providers. */

@@ -23,10 +23,10 @@ async function runWith(token: string, host: HostName, line: string): Promise<str
 }
 
 /** Asks again at once while the inviter does not respond. Returns `admitted`, or the rejection. */
-const redeem = (token: string, host: HostName = 'client') =>
+const redeem = (token: string, host: HostName = 'client', name: string = host) =>
   hosts[host].call(async (io) => {
     for (let attempts = 0; ; attempts += 1) {
-      const result = await redeemToken(io, parseJoinToken(token), { name: host, address: addresses[host], ports: { peer: 8443 } }, {}).then(
+      const result = await redeemToken(io, parseJoinToken(token), { name, address: addresses[host], ports: { peer: 8443 } }, {}).then(
         () => 'admitted',
         String,
       );
@@ -39,6 +39,18 @@ const leftBy = async (name: string) => (await json('ns1', `tokens review ${name}
 const untilConnected = () => eventually(() => run('ns1', 'tokens review admin').then(() => run('ns2', 'tokens review admin')));
 
 before(() => operator.setUp());
+
+test('reports a guard that only one overwatch has, and fails only for guards.protect_people', async () => {
+  const compare = async (from: string, to: string) => {
+    edit('ns2', configFile, from, to);
+    await run('ns2', 'config reload');
+    const { code, stdout } = await attempt('ns1', 'status --all');
+    return [code, stdout.match(/guards\.\w+/g)];
+  };
+  assert.deepEqual(await compare('protect_zones: true', 'protect_zones: false'), [0, ['guards.protect_zones']]);
+  assert.deepEqual(await compare('protect_zones: false', 'protect_people: true\n  protect_zones: true'), [4, ['guards.protect_people']]);
+  assert.deepEqual(await compare('protect_people: true\n  ', ''), [0, null]);
+});
 
 test('ends the token, stream and invitations of a person on every overwatch, as the guide shows', async () => {
   const carol = await createAdmin('carol');
@@ -84,7 +96,7 @@ test('revives no invitation with a new token of the same name, whose own invitat
   const successor = await createAdmin('dave');
   assert.match(await redeem(old), /the token is not valid/);
   assert.equal(await redeem(await runWith(successor, 'ns2', forAgent)), 'admitted');
-  assert.deepEqual(await leftBy('dave'), [`agent ${addresses.client}`]);
+  assert.deepEqual(await leftBy('dave'), ['agent client']);
 });
 
 for (const [name, command] of [
@@ -133,7 +145,29 @@ test('keeps the invitation of a token in the file across a restart, and ends it 
   await run('ns2', 'config reload');
   assert.match(await redeem(second), /the token is not valid/);
   await untilConnected();
-  assert.deepEqual(await leftBy('heidi'), [`agent ${addresses.client}`]);
+  assert.deepEqual(await leftBy('heidi'), ['agent client']);
+});
+
+test('lists the override of one overwatch on the other too, and ends each entry with its printed command', async () => {
+  const leo = await createAdmin('leo');
+  for (const line of [
+    `overrides set ${service} ${addresses.web1} up --only-this-node`,
+    `overrides set ${service} ${addresses.web1}:80 up`,
+    `shift ${service} --to ${addresses.web1} --percent 10`,
+    `freeze --service ${service} --for 1h`,
+    'freeze --for 1h',
+    `drain ${addresses.web1}:80 --service ${service} --force`,
+    'agents cordon web1 --force',
+    `drain eu --service ${service} --force`,
+  ])
+    await runWith(leo, 'ns2', `${line} --reason test`);
+  assert.match(await run('ns1', 'tokens revoke leo'), / --only-this-node +# on ns2/);
+  const { left_behind: items } = await json('ns1', 'tokens review leo');
+  assert.equal(items.length, 8);
+  for (const { command, node = 'ns1', summary } of items.toReversed()) {
+    if ((await run('ns1', 'tokens review leo')).includes(summary)) await run(node, command.replace('opengslb ', ''));
+  }
+  assert.deepEqual(await leftBy('leo'), []);
 });
 
 test('lists the peers, agents, clusters, webhooks and overrides of a token until they end', async () => {
@@ -164,6 +198,49 @@ test('lists the peers, agents, clusters, webhooks and overrides of a token until
   assert.deepEqual(await leftBy('ivan'), ['webhook chat', `override ${service} ${addresses.web3} human`]);
 });
 
+test('lists each agent by the name of its join, whatever its address, until it is revoked', async () => {
+  const kate = await createAdmin('kate');
+  const [first = '', second = ''] = (await runWith(kate, 'ns2', `${forAgent} --count 2`)).split('\n');
+  assert.deepEqual([await redeem(first, 'client', 'web3'), await redeem(second, 'client', 'web9')], ['admitted', 'admitted']);
+  const commands = async () =>
+    (await json('ns1', 'tokens review kate')).left_behind.map(({ name, command }) => `${name}: ${command}`).sort();
+  const unenrolled = 'web9: opengslb agents rekey --reason TEXT  # it has not enrolled, but has the keys';
+  assert.deepEqual(await commands(), ['web3: opengslb agents revoke web3 --reason TEXT', unenrolled]);
+  await run('ns1', 'agents revoke web3 --reason TEXT --force');
+  assert.deepEqual(await commands(), [unenrolled]);
+});
+
+test('lists a webhook while it has the URL of a person, whatever else changes', async () => {
+  const applyHook = (fields: string) => {
+    operator.write('ns1', 'hook.yaml', `webhooks: [{ name: chat, ${fields} }]`);
+    return run('ns1', 'apply hook.yaml');
+  };
+  const isListed = async () => (await leftBy('ivan')).includes('webhook chat');
+  for (const field of ['problems: true', 'headers: { x-team: shop }']) {
+    await applyHook(`url: "https://chat.${zone}/hook", ${field}`);
+    assert.equal(await isListed(), true, field);
+  }
+  assert.match(await run('ns2', 'tokens review ivan'), /webhook chat/);
+  await applyHook(`url: "https://chat.${zone}/other"`);
+  assert.equal(await isListed(), false);
+});
+
+test('accepts services with commas, and shows the rule that another one replaces', async () => {
+  const services = `--services a.${zone},b.${zone} c.${zone}`;
+  const trust = (group: string) =>
+    run(
+      'ns1',
+      `tokens trust sre --issuer https://id.${zone} --audience gslb --claim groups=${group} --role operator --kind human ${services}`,
+    );
+  await run('ns1', `tokens create team --role operator ${services}`);
+  assert.match(await trust('first'), /^rule sre set\n/);
+  assert.match(await trust('second'), /^rule sre replaced\n.*groups=first/s);
+  const { tokens, rules } = await json('ns1', 'tokens list');
+  const expected = ['a', 'b', 'c'].map((label) => `${label}.${zone}`);
+  assert.deepEqual([tokens.find(({ name }) => name === 'team').services, rules[0].services], [expected, expected]);
+  await run('ns1', 'tokens distrust sre');
+});
+
 test('warns at a restore of all hosts that later revocations are lost, and brings back no invitation', async () => {
   const judy = await createAdmin('judy');
   const invitation = await runWith(judy, 'ns2', forAgent);
@@ -171,7 +248,10 @@ test('warns at a restore of all hosts that later revocations are lost, and bring
   await run('ns1', 'tokens revoke judy');
   await stop('ns1', 'ns2');
   for (const host of ['ns1', 'ns2'] as const) {
-    assert.match((await attempt(host, 'restore all.tar.gz')).stderr, /if all overwatches are restored, revocations after .* are lost/);
+    assert.match(
+      (await attempt(host, 'restore all.tar.gz')).stderr,
+      /if all overwatches are restored, revocations after .* are lost: .*subjects.*token rules/,
+    );
     await start(host);
   }
   await run('ns2', 'peers begin-alone');

@@ -81,7 +81,10 @@ test('a block ends the invitations of a subject on another overwatch for good, a
   const invitation = (await as(token, 'ns2', 'invite overwatch')).stdout.trim();
   for (const line of ['tokens create deploy --role viewer', trust.replace('trust sre', 'trust own')]) await as(token, 'ns2', line);
   assert.match(await run('ns1', 'invite list'), /carol#/);
-  assert.match(await run('ns1', `tokens block u-7 --issuer ${issuer.url}`), /token deploy .*tokens revoke\s+rule own .*tokens distrust/);
+  assert.match(
+    await run('ns1', `tokens block u-7 --issuer ${issuer.url}`),
+    /token deploy .*tokens revoke deploy\s+rule own .*tokens distrust own/,
+  );
   await run('ns1', `tokens unblock u-7 --issuer ${issuer.url}`);
   assert.match((await attempt('ns3', `join ${invitation} --address ${addresses.ns3}`)).stderr, /not valid/);
   await run('ns1', 'tokens distrust own');

@@ -95,13 +95,17 @@ export const leftBehindSchema = z
   .array(
     z.strictObject({
       kind: z.enum(['token', 'rule', 'peer', 'agent', 'cluster', 'webhook', 'override', 'drain', 'cordon', 'shift', 'freeze']),
-      name: z.string().describe('For an agent that has not enrolled from the address of its join: that address.'),
+      name: z.string().describe('For an agent of 0.3.0 that has not enrolled from the address of its join: that address.'),
       summary: z.string().describe('One line of text.'),
       created_at: isoTime,
       change: z.string().optional().describe('The change to undo. Omitted for tokens and nodes.'),
+      command: z.string().describe('The command that ends it.'),
+      node: z.string().optional().describe('The only overwatch that has this override.'),
     }),
   )
-  .describe('What was made under the name and still applies, as far as this node has received it.');
+  .describe('What was made under the name and still applies, on this node or on a peer.');
+
+const unconfirmed = z.array(z.string()).describe('The peers that may have items which the list lacks.');
 
 const actors = z.array(z.string()).describe('The names in the log that the list covers. Empty: no change under the name is recorded.');
 
@@ -117,7 +121,7 @@ export const reviewActor = operation({
     200: z.strictObject({
       actors,
       left_behind: leftBehindSchema,
-      unconfirmed: z.array(z.string()).describe('The peers that may have changes which the list lacks.'),
+      unconfirmed,
     }),
   },
 });
@@ -127,7 +131,7 @@ export const revokeApiToken = operation({
   path: '/tokens/:name',
   summary: 'Revoke a shared API token for good',
   ...command,
-  responses: { 200: command.responses[200].extend({ left_behind: later(leftBehindSchema) }) },
+  responses: { 200: command.responses[200].extend({ left_behind: later(leftBehindSchema), unconfirmed: later(unconfirmed) }) },
   rejectsBody: true,
   params: z.strictObject({ name: z.string().min(1).max(100) }),
 });
@@ -163,7 +167,7 @@ export const blockSubject = operation({
   method: 'PUT',
   summary: 'Block a subject of an identity provider',
   ...ofSubject,
-  responses: { 200: ofSubject.responses[200].extend({ actors, left_behind: leftBehindSchema }) },
+  responses: { 200: ofSubject.responses[200].extend({ actors, left_behind: leftBehindSchema, unconfirmed }) },
 });
 
 export const unblockSubject = operation({ method: 'DELETE', summary: 'End the block of a subject', ...ofSubject });

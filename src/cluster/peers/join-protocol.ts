@@ -45,7 +45,13 @@ const request = z.discriminatedUnion('role', [
     /** Of its program. Releases up to 0.3.0 send none, and ignore it. */
     version: z.string().max(64).optional(),
   }),
-  z.object({ role: z.literal('agent'), secret, region: z.string().max(100).optional() }),
+  z.object({
+    role: z.literal('agent'),
+    secret,
+    region: z.string().max(100).optional(),
+    /** The name with which it will enroll. Releases up to 0.3.0 send none, and ignore it. */
+    name: z.string().min(1).max(253).optional(),
+  }),
   z.object({
     role: z.literal('cluster'),
     secret,

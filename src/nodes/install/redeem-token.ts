@@ -37,7 +37,9 @@ export async function redeemToken(
   const certificate = makeCertificate(host.randomness, { role, id: node.name, now: host.time.wall() });
   const url = `https://${joinHostPort(node.address, node.ports.peer)}`;
   const request: JoinRequest =
-    role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url, containers, canReplace: true, version };
+    role === 'agent'
+      ? { role, secret, region, name: node.name }
+      : { role, secret, name: node.name, url, containers, canReplace: true, version };
   const admission = await requestAdmission(host, token, request, certificate);
   if (admission.role === 'cluster') throw new TokenRejected('the token is for a Kubernetes cluster', 'use it unchanged');
   return { admission, certificate };

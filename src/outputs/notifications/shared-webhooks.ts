@@ -6,12 +6,16 @@ import type { ApplyFile } from '../../commands/configuration/applied-file.ts';
 import type { Randomness } from '../../platform/host/randomness.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import type { Intent } from '../../projections/intent/intent.ts';
-import { openSettings, sharedWebhooksOf, webhookSecrets } from '../../projections/intent/shared-webhooks.ts';
+import { openSettings, sharedWebhooksOf, type UrlAuthor, urlAuthor, webhookSecrets } from '../../projections/intent/shared-webhooks.ts';
 import type { WebhookSettings } from './webhook.ts';
 
 type Secrets = Pick<SharedSecrets, 'get'>;
 
 const secretsIn = (secrets: Secrets, digest: string) => webhookSecrets.safeParse(parseJson(secrets.get(digest) ?? 'null')).data;
+
+export function urlAuthorIn(secrets: Secrets, digest: string): UrlAuthor | undefined {
+  return urlAuthor.safeParse(Object(parseJson(secrets.get(digest) ?? 'null')).url_author).data;
+}
 
 export interface PreparedWebhooks {
   readonly fields: Pick<ApplyFile, 'webhooks' | 'made'>;
@@ -27,6 +31,7 @@ export function prepareWebhooks(
   written: readonly WebhookSettings[] | undefined,
   intent: Intent,
   secrets: Secrets,
+  sender: UrlAuthor,
 ): PreparedWebhooks {
   if (written === undefined) return { fields: {}, newSecrets: [], replacesSecrets: false };
   const shared = sharedWebhooksOf(intent);
@@ -37,7 +42,8 @@ export function prepareWebhooks(
     const [current, wanted] = [digest && secretsIn(secrets, digest), webhookSecrets.parse(webhook)];
     if (digest !== undefined && isSame(current, wanted)) return digest;
     replacesSecrets ||= current !== undefined;
-    const text = JSON.stringify({ salt: randomness.bytes(32).toString('base64url'), ...wanted });
+    const author = digest && current && current.url === wanted.url ? urlAuthorIn(secrets, digest) : sender;
+    const text = JSON.stringify({ salt: randomness.bytes(32).toString('base64url'), ...wanted, url_author: author });
     newSecrets.push(text);
     return createHash('sha256').update(text).digest('hex');
   });

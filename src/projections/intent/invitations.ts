@@ -9,6 +9,7 @@
  */
 import { z } from 'zod';
 import type { IntentEntry } from '../../events/intent/intent.ts';
+import { digestOfValue } from './assertions.ts';
 import { type Entry, type Intent, wholeEntry } from './intent.ts';
 
 export const cancellationEntry = (node: string): IntentEntry => ({ section: 'cancelled-invitations', name: node, value: {} });
@@ -20,8 +21,10 @@ export function cancellationsIn(intent: Intent): string[] {
 
 const admission = z.object({
   role: z.enum(['overwatch', 'agent', 'cluster']),
-  /** The fingerprint of an overwatch, the name of a cluster, or the address of an agent, which has no name before it enrolls. */
+  /** The fingerprint of an overwatch, or the name of a cluster or agent. An agent of 0.3.0 sends no name, and has its address here. */
   node: z.string(),
+  /** From which an agent has joined. */
+  address: z.string().optional(),
   /** The name of the actor that made the invitation. */
   by: z.string(),
 });
@@ -29,8 +32,10 @@ export type Admission = z.output<typeof admission>;
 
 const prefix = 'admitted ';
 
-export function admissionEntry({ role, node, by }: Admission): IntentEntry {
-  return { section: 'serial', name: `${prefix}${role} ${node} ${by}`, value: { role, node, by } };
+/** The joiner chooses its name, which must not make that of the entry too long. */
+export function admissionEntry({ address, ...others }: Admission): IntentEntry {
+  const value = { ...others, ...(address !== undefined && { address }) };
+  return { section: 'serial', name: `${prefix}${value.role} ${digestOfValue(value)}`, value };
 }
 
 export function admissionsIn(intent: Intent): readonly (Admission & Pick<Entry, 'change'>)[] {

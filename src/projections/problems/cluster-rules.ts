@@ -95,7 +95,7 @@ function unreadableClusters({ clusterStatuses }: State): readonly Occurrence[] {
 const installationMs = 15 * 60_000;
 
 export function missingClusterRemedy(cluster: string): string {
-  return `Install the chart, and let its pods reach the gossip port of this overwatch. Only if no peer has its names, run "${shellCommand`opengslb agents forget ${cluster}`}".`;
+  return `Install the chart, and let its pods reach the gossip port of this overwatch. Only if no peer has its names, run "${shellCommand`opengslb agents forget ${cluster} --reason TEXT`}".`;
 }
 
 /** After the time for the installation, `missingClusters` has them. */

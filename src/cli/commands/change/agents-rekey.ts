@@ -1,6 +1,7 @@
 /** `opengslb agents rekey`: begins a rekey on one overwatch, or continues it, and moves on to each stage as soon as the agents allow. */
 import type { Command } from 'commander';
 import { continueRekey, startRekey } from '../../../api/operations/agents/rekey.ts';
+import { shellCommand } from '../../../base/shell-command.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import type { Answer, NodeClient } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
@@ -63,7 +64,8 @@ async function passStages(time: Time, client: NodeClient, first: Progress, { rea
 
 function obstacleOf({ agent, reason, enrolled_at: at }: Progress['waiting'][number]): string {
   if (reason === 'earlier-release') return `${agent} runs an earlier release: upgrade it`;
-  if (reason === 'absent') return `${agent} sends no heartbeats: start it, or run "opengslb agents forget"`;
+  if (reason === 'absent')
+    return `${agent} sends no heartbeats: start it, or run "${shellCommand`opengslb agents forget ${agent} --reason TEXT`}"`;
   if (reason === 'pending') return `${agent} does not confirm: read its log, or join it again`;
   return `${agent} enrolled at ${momentOf(at)}, so it gets nothing: revoke it, or begin again with a later time if it is yours`;
 }

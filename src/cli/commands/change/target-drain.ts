@@ -77,7 +77,7 @@ async function scopeOfCluster(client: NodeClient, action: Action, name: string):
   if (agent?.cluster === undefined) return undefined;
   if (action === 'undrain' && agent.cordon != null) return { agent: name };
   if (action === 'undrain' || agents.every(({ agent_id: id, region }) => (id === name) === (region === name))) return { region: name };
-  const remedy = `use "${shellCommand`opengslb regions drain ${name}`}" for the whole region, or "${shellCommand`opengslb agents cordon ${name}`}" for the cluster`;
+  const remedy = `use "${shellCommand`opengslb regions drain ${name}`}" for the whole region, or "${shellCommand`opengslb agents cordon ${name} --reason TEXT`}" for the cluster`;
   throw new CommandFailure(`${plain(name)} is both a region and one of its clusters`, exitCodes.usage, plain(remedy));
 }
 

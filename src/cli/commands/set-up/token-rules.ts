@@ -7,12 +7,13 @@ import type { Confirmation } from '../../client/changes.ts';
 import type { Answer } from '../../client/client.ts';
 import { NodeError } from '../../client/node-error.ts';
 import type { Io } from '../../io.ts';
+import { serviceNames } from '../../terminal/change.ts';
 import { confirmationRows, requireApplied, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, plain } from '../../terminal/table.ts';
-import { leftBehindText } from './leaving-text.ts';
+import { leftBehindText, requireCompleteList } from './leaving-text.ts';
 import { warnOfOverlaps } from './overlapping-services.ts';
 
 interface TrustFlags extends NodeFlags, Pick<TokenRule, 'issuer' | 'audience' | 'role' | 'kind' | 'services' | 'actions'> {
@@ -34,7 +35,7 @@ export function tokenRuleCommands(io: Io): readonly Command[] {
     .requiredOption('--claim <name=value>', 'required claim; repeat it to require several', claimFlag)
     .addOption(new Option('--role <role>', 'role').choices(ruleRoles).makeOptionMandatory())
     .addOption(new Option('--kind <kind>', 'precedence of overrides').choices(['human', 'tool']).makeOptionMandatory())
-    .option('--services <names...>', 'services that an operator may change (default: all)')
+    .option('--services <names...>', 'services that an operator may change (default: all)', serviceNames)
     .addOption(new Option('--actions <actions...>', 'changes that an operator may make (default: all)').choices(tokenActions))
     .option('--keys-url <url>', 'key set of the issuer (default: by discovery)')
     .option('--issuer-ca <file>', 'certificate authorities of the issuer, in PEM');
@@ -87,7 +88,10 @@ async function trust(io: Io, name: string, flags: TrustFlags): Promise<void> {
     listed: await client.call(listApiTokens).catch(withoutList),
     ...(await client.call(setTokenRule, { params: { name }, body, key: io.randomness.uuid() })),
   }));
-  print(io, flags, `rule ${name} set`, { name, change, keys_error });
+  const replaced = listed?.rules?.find((rule) => rule.name === name);
+  print(io, flags, `rule ${name} ${replaced === undefined ? 'set' : 'replaced'}`, { name, change, keys_error, replaced });
+  if (replaced !== undefined && !flags.json)
+    io.stdout.write(`until now it was:\n${ruleTables({ tokens: [], rules: [replaced] }).join()}\n`);
   if (keys_error !== undefined) warn(io, `cannot update the keys of the issuer: ${keys_error}`);
   for (const claim of claims.filter(({ value }) => value.includes('*')))
     warn(io, `the * in ${claim.name}=${claim.value} is no wildcard: the claim must have exactly this value`);
@@ -112,15 +116,16 @@ const requestAbout = (io: Io, subject: string, { issuer }: BlockFlags) => ({
 });
 
 async function block(io: Io, subject: string, flags: BlockFlags): Promise<void> {
-  const { name, change, actors, left_behind } = await requestOne(io, flags, (client) =>
+  const { name, change, actors, left_behind, unconfirmed } = await requestOne(io, flags, (client) =>
     client.call(blockSubject, requestAbout(io, subject, flags)),
   );
-  print(io, flags, `${name} blocked, with all unused invitations`, { name, change, actors, left_behind });
+  print(io, flags, `${name} blocked, with all unused invitations`, { name, change, actors, left_behind, unconfirmed });
   if (actors.length === 0) {
     const condition = name === subject ? 'its id is right' : `the claim sub is exactly ${subject}, which is rarely an email address`;
     warn(io, `no change by this subject is recorded, so the block has an effect only if ${condition}`);
   } else if (!flags.json) io.stdout.write(`${leftBehindText(actors.join(' or '), left_behind)}\n`);
   requireEverywhere(change);
+  requireCompleteList(unconfirmed);
 }
 
 async function unblock(io: Io, subject: string, flags: BlockFlags): Promise<void> {

@@ -4,12 +4,13 @@ import { createApiToken, listApiTokens, reviewActor, revokeApiToken, tokenRoles 
 import { listInvitations } from '../../../api/operations/peers/invitations.ts';
 import { tokenActions } from '../../../base/values/token-rule.ts';
 import type { Io } from '../../io.ts';
+import { serviceNames } from '../../terminal/change.ts';
 import { confirmationRows, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, plain } from '../../terminal/table.ts';
-import { type InvitationList, invitationTable, leftBehindText } from './leaving-text.ts';
+import { type InvitationList, invitationTable, leftBehindText, requireCompleteList } from './leaving-text.ts';
 import { warnOfOverlaps } from './overlapping-services.ts';
 import { ruleTables, tokenRuleCommands, withoutList } from './token-rules.ts';
 
@@ -27,7 +28,7 @@ export function tokensCommand(io: Io): Command {
     .argument('<name>', 'name, recorded with its changes')
     .addOption(new Option('--role <role>', 'role').choices(tokenRoles).makeOptionMandatory())
     .addOption(new Option('--kind <kind>', 'precedence of its overrides').choices(['human', 'tool']).default('tool'))
-    .option('--services <names...>', 'services that an operator may change (default: all)')
+    .option('--services <names...>', 'services that an operator may change (default: all)', serviceNames)
     .addOption(
       new Option(
         '--actions <actions...>',
@@ -88,14 +89,14 @@ async function create(io: Io, name: string, flags: CreateFlags): Promise<void> {
 
 async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   const request = { params: { name }, key: io.randomness.uuid() };
-  const { listed, invited, change, left_behind } = await requestOne(io, flags, async (client) => ({
+  const { listed, invited, change, left_behind, unconfirmed } = await requestOne(io, flags, async (client) => ({
     listed: await client.call(listApiTokens).catch(withoutList),
     invited: await client.call(listInvitations).catch(withoutList),
     ...(await client.call(revokeApiToken, request)),
   }));
   const overwatches = change?.overwatches ?? [];
   const ended = invited?.invitations.filter((each) => each.created_by === name && each.created_with !== 'file-token');
-  if (flags.json) printJson(io, { name, change, ended_invitations: ended, left_behind });
+  if (flags.json) printJson(io, { name, change, ended_invitations: ended, left_behind, unconfirmed });
   else {
     const invitations = ended?.length ? ['these unused invitations end with it:', invitationTable(ended)] : [];
     const left = left_behind === undefined ? [] : [leftBehindText(name, left_behind)];
@@ -107,7 +108,11 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
     warn(io, `the token ${name} of api.tokens stays valid`);
   requireMember(overwatches, '');
   const lacking = overwatches.filter(({ status, cause }) => status !== 'applied' && status !== 'replaced' && cause !== 'earlier-release');
-  if (lacking.length === 0) return requireCurrentReleases(overwatches, '');
+  if (lacking.length === 0) {
+    requireCurrentReleases(overwatches, '');
+    // Earlier releases have a warning instead, because their revocation exited with 0.
+    return requireCompleteList(unconfirmed?.filter((node) => !earlierPeersIn(invited).includes(node)) ?? []);
+  }
   const message = plain(`token ${name} may still be accepted by ${lacking.map(({ node }) => node).join(', ')}`);
   throw new CommandFailure(
     message,
@@ -116,10 +121,14 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   );
 }
 
+const earlierPeersIn = (invited: InvitationList | undefined): readonly string[] =>
+  invited?.unlisted.flatMap(({ node, cause }) => (cause === 'earlier-release' ? [node] : [])) ?? [];
+
 function warnOfEarlierReleases(io: Io, isNodeCurrent: boolean, invited: InvitationList | undefined): void {
-  const peers = invited?.unlisted.flatMap(({ node, cause }) => (cause === 'earlier-release' ? [node] : [])) ?? [];
+  const peers = earlierPeersIn(invited);
   const names = isNodeCurrent ? peers.join(', ') : 'this overwatch';
   if (names !== '') warn(io, `a release before 0.4 keeps the invitations of a revoked token: send "opengslb invite cancel" to ${names}`);
+  if (peers.length > 0) warn(io, `the list lacks the agents and the overrides that only ${peers.join(', ')} may have`);
 }
 
 async function review(io: Io, name: string, flags: NodeFlags): Promise<void> {
@@ -127,7 +136,5 @@ async function review(io: Io, name: string, flags: NodeFlags): Promise<void> {
   if (flags.json) printJson(io, { name, ...answer });
   else if (answer.actors.length > 0) io.stdout.write(`${leftBehindText(answer.actors.join(' or '), answer.left_behind)}\n`);
   if (answer.actors.length === 0) warn(io, `no change by ${name} is recorded; compare the name with those in "opengslb changes"`);
-  if (answer.unconfirmed.length === 0) return;
-  const message = plain(`the list may lack changes of ${answer.unconfirmed.join(', ')}`);
-  throw new CommandFailure(message, exitCodes.unreachable, 'repeat the command when "opengslb peers list" shows all peers as connected');
+  requireCompleteList(answer.unconfirmed);
 }

@@ -4,7 +4,7 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { hashOfSecret } from '../../../api/http/shared-tokens.ts';
-import { encodeLeftBehind, fetchChangesOfPeers, reviewOf } from '../../../api/left-behind.ts';
+import { reviewOf } from '../../../api/left-behind.ts';
 import { createApiToken, listApiTokens, reviewActor, revokeApiToken } from '../../../api/operations/api-tokens.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
@@ -50,8 +50,8 @@ export function apiTokenRoutes(api: Api, context: RouteContext): void {
     const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
-    await fetchChangesOfPeers(context);
-    return { repeated, change, left_behind: encodeLeftBehind(context, command.name) };
+    const { left_behind, unconfirmed } = await reviewOf(context, command.name, true);
+    return { repeated, change, left_behind, unconfirmed };
   });
 
   serve(api, reviewActor, (request) => reviewOf(context, request.query.name));

@@ -43,8 +43,7 @@ export function tokenRuleRoutes(api: Api, context: RouteContext): void {
     const envelope = envelopeOf(request, { kind: 'blockSubject', name, isBlocked: true });
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const outcome = await execute(request, envelope);
-    const { actors, left_behind } = await reviewOf(context, name);
-    return { name, ...outcome, actors, left_behind };
+    return { name, ...outcome, ...(await reviewOf(context, name)) };
   });
 
   serve(api, unblockSubject, async (request) => {

@@ -98,7 +98,8 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     const notes = await runInSlices(context.host.time, localSettings({ ...command, file: redactSections(written, redactionKey) }, state));
     if (isRejection(notes)) throw rejectionError(notes);
     await nextTurn();
-    const { fields, newSecrets, replacesSecrets } = prepareWebhooks(context.host.randomness, webhooks, state.intent, sharedSecrets);
+    const sender = { name: identity.actor.name, at: context.clock.now() };
+    const { fields, newSecrets, replacesSecrets } = prepareWebhooks(context.host.randomness, webhooks, state.intent, sharedSecrets, sender);
     const isAsserted = sharing !== undefined && unconfirmed.length > 0 && !isDryRun;
     const assertion = isAsserted
       ? { node: sharing.origin.node, statement: statementOf({ ...command, ...fields }), services: command.limit?.services }

@@ -181,7 +181,8 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
       if (request.role !== role) throw new ProgramError(`the token is for ${role === 'cluster' ? 'a' : 'an'} ${role}`, 'use it unchanged');
       if (request.role === 'overwatch') return admitOverwatch(invitation, request, caller);
       const response = await (request.role === 'agent' ? admitAgent(invitation, request.region) : admitCluster(invitation, request.name));
-      await record({ role, node: cluster ?? caller.address, by: by.name });
+      const { address } = caller;
+      await record({ role, by: by.name, ...(cluster === undefined ? { node: request.name ?? address, address } : { node: cluster }) });
       return response;
     });
     turn = admitted.catch(() => {});

@@ -1,6 +1,7 @@
 /** Shares the intent of operators with other overwatches, and gives other features the channel to them. */
 
 import { join } from 'node:path';
+import type { LeftBehindSources } from '../../../api/left-behind.ts';
 import { startCatchUp } from '../../../cluster/peers/catch-up.ts';
 import { type Channel, openChannel } from '../../../cluster/peers/channel.ts';
 import { createExchange, type Exchange } from '../../../cluster/peers/exchange.ts';
@@ -14,12 +15,13 @@ import { isRaiseDue } from '../../../projections/intent/serials.ts';
 import type { Node } from '../../node.ts';
 import type { Recovery } from '../recovery/setup.ts';
 import { changeRoutes } from './change-routes.ts';
+import { serveLeftBehind } from './left-behind-routes.ts';
 import { type Membership, setupMembership } from './membership-setup.ts';
 import { openRelay } from './relay-routes.ts';
 import { peerRoutes } from './routes.ts';
 import { syncRoutes } from './sync-routes.ts';
 
-export interface NodePeers extends Sharing, Membership {
+export interface NodePeers extends Sharing, Membership, LeftBehindSources {
   readonly channel: Channel;
   readonly exchange: Exchange;
   readonly secrets: SharedSecrets;
@@ -89,6 +91,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
     ...sharing,
     secrets,
     hasPeerTime,
+    ...serveLeftBehind(node, sharing, secrets),
     ...setupMembership(node, { ...sharing, agentToken: secrets.agentToken }, () => !needsConfirmation(recovery.status())),
     async open(ofAnswers) {
       isPublished = ofAnswers;
