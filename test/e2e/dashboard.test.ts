@@ -395,7 +395,7 @@ test('the dashboard asks for a token, keeps it out of URLs, and offers only what
   const tokens = `tokens: [{ name: vera, role: viewer, kind: human, token: "\${VIEWER_TOKEN}" }]`;
   await writeFile(configFile, (await readFile(configFile, 'utf8')).replace('api: {', `api: { ${tokens},`));
   const token = 'a-token-of-vera-0123456789';
-  const overwatch = await startOverwatchProcess(configFile, { env: { VIEWER_TOKEN: token } });
+  let overwatch = await startOverwatchProcess(configFile, { env: { VIEWER_TOKEN: token } });
   const browser = await startBrowser();
   t.after(async () => {
     await browser.close();
@@ -419,6 +419,13 @@ test('the dashboard asks for a token, keeps it out of URLs, and offers only what
   await page.getByRole('heading', { name: service }).waitFor();
   assert(urls.length > 5 && urls.some((url) => url.startsWith('ws:')));
   assert(!urls.some((url) => url.includes(token)) && !page.url().includes(token));
+  await overwatch.end('SIGTERM');
+  const { host } = new URL(overwatch.apiUrl);
+  await writeFile(configFile, (await readFile(configFile, 'utf8')).replace(/(api: \{.*)127\.0\.0\.1:0/, `$1${host}`));
+  overwatch = await startOverwatchProcess(configFile, { env: { VIEWER_TOKEN: 'a-token-of-her-successor-0123' } });
+  await page.getByRole('link', { name: 'Overview' }).click();
+  await page.getByRole('heading', { level: 1, name: /^No access to/ }).waitFor();
+  assert.equal(await page.getByText('connects again by itself').count(), 0);
   await page.getByRole('button', { name: 'Sign out' }).click();
   await page.getByLabel('API token').waitFor();
 });

@@ -4,6 +4,7 @@
  *
  *     condition                                        tone
  *     either is not loaded, or failed to load          unknown
+ *     the node rejects the token                       unknown
  *     no connection, or the node was not running       unknown
  *     a finding is critical, or a warning              that of the first
  *     otherwise                                        fine
@@ -66,8 +67,13 @@ export function useSituation(isConnected: boolean, isWanted: boolean): Situation
     revision,
   ]);
   const peers = usePeerViews(live, overview);
+  const rejection = useRejection(isConnected);
   const findings = overview && problems ? findingsOf(problems, Date.parse(overview.at), peers) : [];
   const shown = { ...unknown, findings, unlistedCauses: problems ? unlistedCauses(problems) : 0, overview, peers };
+  if (rejection !== undefined) {
+    const headline = { key: 'rejected', title: `No access to ${source.node}`, effect: rejection.message, detail: rejection.remedy };
+    return { ...shown, isOutdated: true, headline };
+  }
   if (live !== undefined && (!isConnected || error?.reason === 'unreachable')) {
     const detail = 'This page shows the last known state, and connects again by itself.';
     return { ...shown, isOutdated: true, headline: { key: 'lost', title: `No connection to ${source.node}`, detail } };
@@ -83,6 +89,15 @@ export function useSituation(isConnected: boolean, isWanted: boolean): Situation
   const [first, ...others] = findings;
   if (first !== undefined && first.severity !== 'notice') return { ...shown, tone: first.severity, headline: first, findings: others };
   return { ...shown, tone: servingCount(overview) === 0 ? 'unknown' : 'fine', headline: { key: 'calm', ...calmHeadline(overview) } };
+}
+
+/** A browser does not tell why a stream has ended or cannot connect. A request does. */
+function useRejection(isConnected: boolean): RequestError | undefined {
+  const { live } = useDashboard().source;
+  const tick = useTick(compareMs);
+  const load = async () => (isConnected || live === undefined ? undefined : inTime(live.call('GET /identity')));
+  const { error } = useLoaded(load, String(isConnected), [!isConnected && tick]);
+  return error?.reason?.startsWith('token-') ? error : undefined;
 }
 
 function inTime<T>(response: Promise<T>): Promise<T> {

@@ -53,7 +53,10 @@ export function Frame({ isConnected, children }: FrameProps) {
           </span>
         </header>
         <main id="content" tabIndex={-1} class={isOutdated ? 'outdated' : undefined}>
-          {!isPast && !isOverview && (!isConnected || headline?.key === 'lost') && (
+          {!isOverview && headline?.key === 'rejected' && (
+            <Failure error={{ message: `${headline.effect}`, remedy: `${headline.detail}` }} />
+          )}
+          {!isPast && !isOverview && headline?.key !== 'rejected' && (!isConnected || headline?.key === 'lost') && (
             <Failure
               error={{
                 message: 'The connection to the node is interrupted',
