@@ -1,15 +1,22 @@
 /** Applies events to a state, and records what they change as one block. It is a replay, so a running node and a rebuild share it. */
 import assert from 'node:assert/strict';
 import { runSteps } from '../../base/steps.ts';
-import { digestOfTexts } from '../../projections/answers/answer-text.ts';
 import type { Place } from '../../engine/backup/change-file-names.ts';
 import type { Event } from '../../events/event.ts';
+import { digestOfTexts } from '../../projections/answers/answer-text.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve } from '../../projections/evolve.ts';
 import { type AnswerView, answerViewOf, causeOf } from '../../projections/explain/timeline.ts';
 import { beginComparison, compareRecorded, type DigestComparison } from '../../projections/node/recorded-answers.ts';
 import type { MutableState, State } from '../../projections/state.ts';
-import { type AvailabilityReplay, createAvailabilityRecorder, type Fold, plainFold, type Recorder, replayAvailability } from '../availability/availability-record.ts';
+import {
+  type AvailabilityReplay,
+  createAvailabilityRecorder,
+  type Fold,
+  plainFold,
+  type Recorder,
+  replayAvailability,
+} from '../availability/availability-record.ts';
 import { latencyEntryOf, requestOf, restartOf } from '../past-timeline.ts';
 import type { AnswerChange, AvailabilitySection, Block, BlockHead, LatencyChange, NodeChange, TimelineSection } from './change-block.ts';
 import { type ExplanationWriter, writeExplanations } from './stored-explanations.ts';
@@ -64,7 +71,12 @@ export function recordBlock(state: MutableState, start: BlockStart, only?: Draft
       const { position, at, livedAt } = state;
       assert(position >= from.position, 'I11: a block does not end before it begins');
       assertInOrder([...(timeline?.changes ?? []), state]);
-      return blockOf({ ...head, from, to: { position, at }, livedAt, comparison }, timeline && sectionOf(timeline), graded, explanations?.finish());
+      return blockOf(
+        { ...head, from, to: { position, at }, livedAt, comparison },
+        timeline && sectionOf(timeline),
+        graded,
+        explanations?.finish(),
+      );
     },
   };
 }

@@ -67,7 +67,9 @@ export function withStoredChanges(replayed: HistoryQueries, store: ChangeStore, 
 
   function read<T>(period: Period, only: DraftSection, of: (blocks: readonly Block[]) => T): Promise<T | undefined> {
     return guarded(period, async () => {
-      const blocks = await (isBeforeLog(period.from, period.to) ? blocksBeyondLog(store, source, period) : blocksOfLog(store, source, period, only));
+      const blocks = await (isBeforeLog(period.from, period.to)
+        ? blocksBeyondLog(store, source, period)
+        : blocksOfLog(store, source, period, only));
       return blocks && of(blocks);
     });
   }
@@ -143,7 +145,12 @@ async function periodOf({ log }: ChangeSource, from: Moment, to: Moment): Promis
 }
 
 /** Undefined: a replay is faster, or the stored changes do not reach back far enough. Without `only`, the blocks have all sections. */
-async function blocksOfLog(store: ChangeStore, source: ChangeSource, period: Period, only?: DraftSection): Promise<readonly Block[] | undefined> {
+async function blocksOfLog(
+  store: ChangeStore,
+  source: ChangeSource,
+  period: Period,
+  only?: DraftSection,
+): Promise<readonly Block[] | undefined> {
   const { log, routine } = source;
   const until = period.toAt + digestDelayMsMax;
   const needed = only === 'availability' ? period.toAt : until;

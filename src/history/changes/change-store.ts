@@ -109,7 +109,10 @@ export function openChangeStore(files: Files, dataFolder: string, version: strin
     return state;
   }
 
-  async function startAfter(source: ChangeSource, last: Block | StoredBlock | undefined): Promise<BlockStart & { readonly state: MutableState }> {
+  async function startAfter(
+    source: ChangeSource,
+    last: Block | StoredBlock | undefined,
+  ): Promise<BlockStart & { readonly state: MutableState }> {
     const { log, routine, bytesMax } = source;
     if (last !== undefined) {
       const { to, endsFile } = last.head;

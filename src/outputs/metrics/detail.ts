@@ -11,7 +11,7 @@ export type Detail = 'full' | 'summary';
 export const merged = '*';
 
 /** Of a gauge. */
-export const ownSeriesMax = 100;
+const ownSeriesMax = 100;
 
 /** Returns a function for the label of a name or server in a counter or histogram. */
 export function labelling(detail: Detail): (name: string) => string {

@@ -1,12 +1,11 @@
 /** Describes events and deadlines as sentences, for timelines and explanations. */
 
-import { memoize } from '../../base/memoize.ts';
-import type { Event } from '../../events/event.ts';
 import { assertNever } from '../../base/assert-never.ts';
 import { formatTime } from '../../base/format-time.ts';
+import { memoize } from '../../base/memoize.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { commandCheckFails, type Heartbeat } from '../../events/agents/heartbeats.ts';
-import type { EventOf, EventType } from '../../events/event.ts';
+import type { Event, EventOf, EventType } from '../../events/event.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import { renamingOf } from '../agents/contested-names.ts';
 import { leadingAddress } from '../answers/primaries.ts';

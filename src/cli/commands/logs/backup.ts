@@ -73,7 +73,7 @@ async function backUp(io: Io, file: string, flags: BackupFlags): Promise<void> {
   if (file === '-') await promisify<string, void>(io.stdout.write.bind(io.stdout))('').catch(withRemedy);
   warnOfMissingChanges(io, contents);
   rejectMissingKeys(contents, 'everything else was saved');
-  if (flags.json) printJson(io, { file, dataDir: folder, ...contents });
+  if (flags.json) printJson(io, { file, dataDir: folder, ...shown(contents) });
   else if (file !== '-') {
     io.stdout.write(`${style.good('saved')}: ${contentsText(file, contents)}`);
     warn(io, 'the file contains private keys: encrypt it before it leaves this host');
@@ -87,7 +87,7 @@ async function restore(io: Io, file: string, flags: RestoreFlags): Promise<void>
     const contents = await readBackup(io, fileChunks(io, file), file, { onProgress }).finally(line.clear);
     warnOfMissingChanges(io, contents);
     rejectMissingKeys(contents, 'everything else is valid');
-    if (flags.json) printJson(io, { file, ...contents });
+    if (flags.json) printJson(io, { file, ...shown(contents) });
     else io.stdout.write(`${style.good('valid')}: ${contentsText(file, contents)}nothing was changed\n`);
     return;
   }
@@ -113,7 +113,7 @@ async function restore(io: Io, file: string, flags: RestoreFlags): Promise<void>
   warnOfMissingChanges(io, restored);
   if (!restored.isOfMonitorNode) warnOfLostRevocations(io, restored);
   if (!restored.restarted) rejectMissingKeys(restored, 'everything else was restored');
-  if (flags.json) printJson(io, { file, dataDir: folder, ...restored });
+  if (flags.json) printJson(io, { file, dataDir: folder, ...shown(restored) });
   else io.stdout.write(restoredText(file, folder, restored));
 }
 
@@ -178,4 +178,9 @@ function restoredText(file: string, folder: string, restored: Restored): string 
   const previous = restored.previousData === null ? '' : `previous data: ${plain(restored.previousData)}\n`;
   const next = restored.restarted ? 'the node has restarted with the backup' : `no node runs in ${plain(folder)}: start it now`;
   return `${style.good('restored')}: ${contentsText(file, restored)}${previous}${next}\nlater changes may be undone: compare the overwatches with "opengslb status --all"\n`;
+}
+
+/** The fields of the JSON output. */
+function shown({ isOfMonitorNode: _onlyForWarnings, ...fields }: { readonly isOfMonitorNode?: boolean }): object {
+  return fields;
 }
