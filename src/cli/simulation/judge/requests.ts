@@ -78,7 +78,19 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
       change = ledger.begin(overwatch, undone);
     }
 
+    /** A file with `--prune` may also remove what another person has added since the command began. */
+    function addLateRemovals(): void {
+      const reader = ledger.readerOf(overwatch);
+      const keyOf = ({ kind, service, name }: Edit): string => `${kind} ${service} ${name}`;
+      const known = new Set(requested.map(keyOf));
+      const late = editsOfCommand(line, { truth, ledger, reader, file })
+        .filter((each) => !known.has(keyOf(each)) && (services?.includes(each.service) ?? true))
+        .map((each) => ({ ...each, values: [...each.values, ...reader.possible(each.kind, each.service, each.name)] }));
+      if (late.length > 0) ledger.acknowledge(ledger.begin(overwatch, late, true));
+    }
+
     function acknowledge(): void {
+      if (line.name === 'apply') addLateRemovals();
       ledger.acknowledge(change, durationMs(line.options.over ?? '0s'));
       change.isQuiet = !mentionsPrimary && !isAboutTraffic(line) && !isUndo;
     }
