@@ -87,9 +87,17 @@ function zipfQueries(names: readonly string[], count: number): readonly string[]
 }
 
 /** Seconds from the command until 90 % of the queries, and all names, get the other region. Only a sample is queried meanwhile. */
-async function timeDrain(names: readonly string[], command: () => Promise<void>) {
+async function timeDrain(names: readonly string[], command: () => Promise<void>, earlierDrains = 0) {
   const sample = zipfQueries(names, 50);
-  let pending = [...sample, ...names.slice(-20)];
+  // The last names without queries are published last. Each drain watches others, and only after the sample: a query makes a name busy.
+  const queried = new Set(zipfQueries(names, 5 * names.length));
+  const tail = names
+    .slice(0, -20)
+    .filter((name) => !queried.has(name))
+    .toReversed()
+    .slice(3 * earlierDrains, 3 * earlierDrains + 3);
+  const later = [async () => tail, async () => areDrained(names).then((all) => names.filter((_, index) => !all[index]))];
+  let pending = sample;
   const times = new Map<string, number>();
   const began = performance.now();
   const ended = command();
@@ -99,8 +107,8 @@ async function timeDrain(names: readonly string[], command: () => Promise<void>)
     const results = await areDrained(pending);
     for (const [index, name] of pending.entries()) if (results[index]) times.set(name, (performance.now() - began) / 1_000);
     pending = pending.filter((name) => !times.has(name));
+    if (pending.length === 0) pending = (await later.shift()?.()) ?? [];
   }
-  assert(!(await areDrained(names.toReversed())).includes(false), 'a name changed later than the sample');
   await ended;
   return { last: Math.max(...times.values()), most: sample.map((name) => times.get(name) as number).sort((a, b) => a - b)[44] as number };
 }
@@ -126,7 +134,8 @@ const drain = (fields = {}) => request('POST', '/regions/eu/drain', { reason: 'b
 async function read(url: string, agent?: Agent): Promise<number> {
   const [response] = (await once(get(url, { agent }), 'response')) as [IncomingMessage];
   const { length } = await buffer(response);
-  assert.equal(response.statusCode, 200, url);
+  // The node limits the questions about the past that wait.
+  assert(response.statusCode === 200 || response.statusCode === 429, `status ${response.statusCode} of ${url}`);
   return length;
 }
 
@@ -164,7 +173,7 @@ async function measureOverwatch(program: Program, names: readonly string[], node
   }
   async function undrain(): Promise<void> {
     await request('DELETE', '/regions/eu/drain');
-    await node.until('the region has returned', () => answers(names.slice(-20)));
+    await node.until('the region has returned', () => answers(names));
     await settle(node);
   }
   const scrape = () => read(`http://127.0.0.1:${metricsPort}/metrics`);
@@ -189,7 +198,8 @@ async function measureOverwatch(program: Program, names: readonly string[], node
   await settle(node);
   await cost('`status`', () => command('status'));
   figures.set('a scrape: MB', (await cost('a scrape', scrape)) / 1e6);
-  const page = await cost('first page of the dashboard', () => openPage('', apiUrl));
+  // The build of a release has no dashboard.
+  const page = program === checkout ? await cost('first page of the dashboard', () => openPage('', apiUrl)) : undefined;
 
   await areDrained(zipfQueries(names, 5 * names.length));
   await settle(node);
@@ -199,14 +209,16 @@ async function measureOverwatch(program: Program, names: readonly string[], node
   await command('events changes --since 30m');
   figures.set('first question about the past, s', (performance.now() - began) / 1_000);
   await undrain();
-  figures.set('later drain: last name, s', (await timeDrain(names, drain)).last);
+  figures.set('later drain: last name, s', (await timeDrain(names, drain, 1)).last);
   await undrain();
 
-  const stopLooking = startLooking(page, () => command('status'));
-  await setTimeout(5_000);
-  figures.set('the same while people look, s', (await timeDrain(names, drain)).last);
-  await stopLooking();
-  await undrain();
+  if (page !== undefined) {
+    const stopLooking = startLooking(page, () => command('status'));
+    await setTimeout(5_000);
+    figures.set('the same while people look, s', (await timeDrain(names, drain, 2)).last);
+    await stopLooking();
+    await undrain();
+  }
   const before = mainThreadUs(node.pid);
   await drain({ over: '1h' });
   await settle(node);

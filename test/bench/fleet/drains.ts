@@ -10,7 +10,9 @@ export const apiUrl = `http://127.0.0.1:${ports.api}/api/v1`;
 const queriesAtOnce = 100;
 
 export async function request(method: string, path: string, body?: object): Promise<void> {
-  const content = body && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
+  // The node may close an idle connection at the moment of the next request.
+  const headers = { connection: 'close', ...(body && { 'content-type': 'application/json' }) };
+  const content = { headers, ...(body && { body: JSON.stringify(body) }) };
   const response = await fetch(`${apiUrl}${path}`, { method, signal: AbortSignal.timeout(120_000), ...content });
   const text = await response.text();
   assert(response.ok, text);

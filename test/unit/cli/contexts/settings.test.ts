@@ -42,8 +42,9 @@ describe('precedence', () => {
     test(name, async (context) => {
       const folder = settingsFolder(context, variables);
       folder.write(file);
-      const { source, ...settings } = await clientSettings(machineIo, flags, folder.environment);
+      const { source, pastTimeoutMs, ...settings } = await clientSettings(machineIo, flags, folder.environment);
       assert.notEqual(source, '');
+      assert.equal(pastTimeoutMs, settings.timeoutMs === 10_000 ? 300_000 : undefined);
       assert.deepEqual(settings, expected);
     });
   }
