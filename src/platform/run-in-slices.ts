@@ -9,7 +9,7 @@ const sliceMs = 5;
 /** Minimum number of steps in the first slice, so that small jobs finish in it. */
 const firstSteps = 256;
 
-/** An urgent slice lasts this many times as long as all other work since the previous one, up to the longest stall that is acceptable. */
+/** An urgent slice lasts this many times as long as all other work since the previous slice, up to a limit. */
 const urgentRatio = 8;
 const urgentSliceMsMax = 50;
 

@@ -1,6 +1,7 @@
 /**
  * Signs the new addresses of many changed answers in a thread, before they are published: a signature takes as long as the rest of a name.
- * While few are missing, the thread is not worth its start, nor the search for them. It is an optimization only. What it omits, or fails to sign, is signed when the name is compiled.
+ * While few signatures are missing, the presigner starts no thread and searches for none. A signature that the presigner omits, or fails
+ * to make, is made when the name is compiled.
  */
 
 import type { Host } from '../../platform/host/host.ts';

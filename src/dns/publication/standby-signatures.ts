@@ -1,7 +1,7 @@
 /**
  * Signs the addresses of standby servers before they are needed, so that the loss of a region does not wait for thousands of signatures.
- * Only names that answer with one address have them: any set of several may be the next. It is an optimization only, and a node with few
- * names does without it.
+ * Only names that answer with one address get such signatures, because the next set of several addresses is unknown. A node with few names
+ * signs on demand instead.
  */
 import type { Clock } from '../../platform/clock.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
