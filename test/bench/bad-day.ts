@@ -18,12 +18,13 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { WebSocket } from 'ws';
-import { buildCommit, checkout, fourthRelease, moduleOf, type Program } from '../releases/programs.ts';
+import { checkout, fourthRelease, moduleOf, type Program } from '../releases/programs.ts';
 import { until } from '../support/until.ts';
 import { found } from './dns/tools.ts';
 import { type Command, gdnsdCommand, ports, prepareNginx, prepareNode, zone } from './fleet/configurations.ts';
 import { apiUrl, areDrained, mainThreadUs, request } from './fleet/drains.ts';
 import { type Running, withProgram } from './fleet/processes.ts';
+import { bundledRelease } from './load/bundled-release.ts';
 import { costOf } from './load/child.ts';
 import { openPage } from './load/dashboard-page.ts';
 
@@ -249,7 +250,7 @@ function measureGdnsd(names: readonly string[]): Promise<Figures> {
 
 const line = (cells: readonly string[]) => console.log(`| ${cells.join(' | ')} |`);
 const shown = (value: number | undefined) => (value === undefined || !Number.isFinite(value) ? '-' : value.toFixed(value < 100 ? 2 : 0));
-const release = words.includes('own') ? undefined : await buildCommit(fourthRelease);
+const release = words.includes('own') ? undefined : await bundledRelease(fourthRelease);
 
 async function compare(count: number): Promise<void> {
   const names = Array.from({ length: count }, (_, index) => `n${index}.${zone}`);

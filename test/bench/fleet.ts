@@ -20,6 +20,7 @@ import { found } from './dns/tools.ts';
 import * as fleet from './fleet/configurations.ts';
 import { addressesOf, firstAnswerSeconds, outageMsMax, requestCount, type Watched, watchFleet } from './fleet/measure.ts';
 import { withProgram } from './fleet/processes.ts';
+import { bundledRelease } from './load/bundled-release.ts';
 import { costOf } from './load/child.ts';
 
 const allParts = ['gdnsd', 'same', 'release', 'init', 'start', 'agent'];
@@ -77,7 +78,7 @@ async function compareOutages(servers: number): Promise<void> {
   const gdnsd = parts.has('gdnsd') ? await watch((folder) => fleet.prepareGdnsd(folder, servers), false) : undefined;
   if (gdnsd !== undefined) reportWatched('gdnsd', gdnsd);
   if (parts.has('same')) reportWatched('opengslb', await overwatch({}), gdnsd);
-  if (parts.has('release')) reportWatched(`release ${fourthRelease}`, await overwatch({}, await buildCommit(fourthRelease)), gdnsd);
+  if (parts.has('release')) reportWatched(`release ${fourthRelease}`, await overwatch({}, await bundledRelease(fourthRelease)), gdnsd);
   if (parts.has('init')) reportWatched('with the retries of `init`', await overwatch({ validation: initialValidation }), gdnsd);
 }
 

@@ -21,8 +21,9 @@ import { setTimeout } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { columns } from '../../src/cli/terminal/table.ts';
 import { api, freePort } from '../e2e/overwatch-process.ts';
-import { buildCommit, checkout, fourthRelease, moduleOf } from '../releases/programs.ts';
+import { checkout, fourthRelease, moduleOf } from '../releases/programs.ts';
 import { until } from '../support/until.ts';
+import { bundledRelease } from './load/bundled-release.ts';
 import { costOf } from './load/child.ts';
 import { openPage } from './load/dashboard-page.ts';
 import { addressAt, commands, nameAt, pages, pathValues, queries, regions, repeatedWhenDown, webPort, zone } from './load/growth-cases.ts';
@@ -33,7 +34,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const selected = new RegExp(positionals[0] ?? '');
-const program = moduleOf(values.release ? await buildCommit(fourthRelease) : checkout, 'cli/main');
+const program = moduleOf(values.release ? await bundledRelease(fourthRelease) : checkout, 'cli/main');
 const sizes = (process.env.BENCH_NAMES ?? '1000,10000').split(',').map(Number);
 const stallMsMax = 100;
 

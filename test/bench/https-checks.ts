@@ -7,6 +7,7 @@
  *     haproxy    with one thread
  *     resumed    with `tls_resumption`, as `opengslb init` writes it
  *     full       without
+ *     release    release 58e8751e, with `tls_resumption`
  *
  * It requires haproxy, nginx and openssl. BENCH_SECONDS is the duration of the measurement, and of the warm-up before it; default 60.
  */
@@ -15,14 +16,15 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { loadavg, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { checkout } from '../releases/programs.ts';
+import { checkout, fourthRelease } from '../releases/programs.ts';
 import { found } from './dns/tools.ts';
 import { type Command, check, namesOf, ports, prepareNginx, prepareNode, serversPerName, zone } from './fleet/configurations.ts';
 import { requestCount } from './fleet/measure.ts';
 import { type Running, withProgram } from './fleet/processes.ts';
+import { bundledRelease } from './load/bundled-release.ts';
 import { costOf } from './load/child.ts';
 
-const parts = ['haproxy', 'resumed', 'full'];
+const parts = ['haproxy', 'resumed', 'full', 'release'];
 const asked = process.argv.slice(2).join(' ');
 const runs = (asked === '' ? ['2000 haproxy resumed', '1000 haproxy full', '8000 resumed'] : [asked]).map((run) => {
   const [size, ...names] = run.split(' ');
@@ -53,6 +55,7 @@ for (const program of ['haproxy', 'nginx', 'openssl', 'setpriv']) if (found(prog
 // The defaults of each program, not those of this machine.
 process.env.OPENSSL_CONF = '/dev/null';
 
+const release = asked.includes('release') ? await bundledRelease(fourthRelease) : checkout;
 const addressOf = (index: number) => `127.1.${Math.floor(index / 250)}.${(index % 250) + 1}`;
 /** By part. */
 const certificates = new Map<string, string>();
@@ -72,10 +75,10 @@ function prepareOverwatch(folder: string, servers: number, part: string): Comman
   const names = namesOf(servers);
   const times = { interval: `${check.intervalSeconds}s`, timeout: `${check.timeoutSeconds}s` };
   const serverAt = (index: number) => ({ service: names[Math.floor(index / serversPerName)], address: addressOf(index), port });
-  return prepareNode(folder, checkout, 'overwatch', {
+  return prepareNode(folder, part === 'release' ? release : checkout, 'overwatch', {
     dns: { listen_address: `127.0.0.1:${dns}`, zones: [zone] },
     api: { enabled: true, address: `127.0.0.1:${api}` },
-    overwatch: { data_dir: join(folder, 'data'), validation: { tls_resumption: part === 'resumed' } },
+    overwatch: { data_dir: join(folder, 'data'), validation: { tls_resumption: part !== 'full' } },
     regions: [
       {
         name: 'site',

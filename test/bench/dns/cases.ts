@@ -15,7 +15,8 @@ export const worlds = {
 } as const satisfies Readonly<Record<string, World>>;
 export type WorldName = keyof typeof worlds;
 
-export type ServerName = 'floor' | 'overwatch' | 'batches' | 'dgram' | 'reference' | 'nsd' | 'knotd' | 'gdnsd';
+/** `release` is the overwatch of release 58e8751e. */
+export type ServerName = 'floor' | 'overwatch' | 'release' | 'batches' | 'dgram' | 'reference' | 'nsd' | 'knotd' | 'gdnsd';
 
 export interface Case {
   readonly id: string;
@@ -41,12 +42,12 @@ const byClient = { load: ['-c'], servers: ['floor', 'overwatch'], needs: 'client
 const sixteenClients = ['-k', '16'] as const;
 
 export const cases: readonly Case[] = [
-  { ...udp, id: 'plain-10', world: 'ten', servers: ['floor', 'overwatch', 'batches', 'dgram', 'reference', ...others] },
+  { ...udp, id: 'plain-10', world: 'ten', servers: ['floor', 'overwatch', 'release', 'batches', 'dgram', 'reference', ...others] },
   { ...udp, id: 'plain-1000', world: 'thousand', baseline: 'plain-10' },
   { ...udp, id: 'uniform-100000', world: 'many', baseline: 'plain-10' },
-  { ...udp, id: 'zipf-100000', world: 'many', load: ['-z'], baseline: 'plain-10' },
+  { ...udp, id: 'zipf-100000', world: 'many', load: ['-z'], servers: ['release', ...all], baseline: 'plain-10' },
   { ...udp, id: 'no-such-name', world: 'thousand', load: ['-x'], servers: answering, expect: 'no such name', baseline: 'plain-1000' },
-  { ...udp, id: 'signed', world: 'thousand', load: ['-d'], servers: ours, needs: 'signatures', baseline: 'plain-1000' },
+  { ...udp, id: 'signed', world: 'thousand', load: ['-d'], servers: [...ours, 'release'], needs: 'signatures', baseline: 'plain-1000' },
   {
     ...udp,
     id: 'no-such-name-signed',

@@ -7,6 +7,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { fourthRelease } from '../../releases/programs.ts';
+import { bundledRelease } from '../load/bundled-release.ts';
 import { type Case, cases, chosenCases, type ServerName, type WorldName, worlds } from './cases.ts';
 import { costOfFamily, familyOf } from './cpu.ts';
 import { type Latency, latencyText, measureLatency } from './latency.ts';
@@ -109,6 +111,12 @@ async function latencyIfWanted(
   return ids.includes('all') || ids.includes('latency') ? measureLatency(folder, programs, changes) : undefined;
 }
 
+async function startRelease(folder: string, world: WorldName): Promise<BenchServer> {
+  const started = await startOverwatch(folder, `release-${world}`, worlds[world], await bundledRelease(fourthRelease));
+  if (typeof started === 'string') throw new Error(`release ${fourthRelease}: ${started}`);
+  return started;
+}
+
 interface Stage {
   /** Starts everything that these cases need, and returns those that can be measured. Reasons for the others are added to `leftOut`. */
   prepare(wanted: readonly Case[], leftOut: Map<string, string>): Promise<readonly Case[]>;
@@ -124,13 +132,14 @@ function createStage(folder: string): Stage {
   const overwatches = new Map<WorldName, BenchOverwatch>();
   const namesFiles = new Map<number, string>();
   const keyOf = (name: ServerName, world: WorldName) => {
-    if (name === 'overwatch') return `overwatch ${world}`;
+    if (name === 'overwatch' || name === 'release') return `${name} ${world}`;
     return name === 'floor' ? 'floor' : `${name} ${worlds[world].names}`;
   };
 
   async function start(name: ServerName, world: WorldName): Promise<BenchServer | undefined> {
     const { names } = worlds[world];
     if (name === 'floor') return startPrinting(name, pinned(cores.server, [await compile('floor', folder), '0', floorSlots, 'answer']));
+    if (name === 'release') return startRelease(folder, world);
     if (otherServers.includes(name)) return startOther(name, folder, names);
     const node = [process.execPath, '--import', 'tsx', bareServer, name, String(names)];
     return startPrinting(name, pinned(cores.server, node));

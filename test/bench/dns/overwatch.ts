@@ -7,6 +7,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decode, type OptAnswer } from 'dns-packet';
 import { type RunningOverwatch, startOverwatchProcess } from '../../e2e/overwatch-process.ts';
+import { checkout, moduleOf } from '../../releases/programs.ts';
 import { query, subnetOption } from '../../unit/dns/authority/demo.ts';
 import { atRest } from './cpu.ts';
 import { exchange } from './exchange.ts';
@@ -24,21 +25,22 @@ export interface BenchOverwatch extends BenchServer {
 }
 
 /** Resolves when the start is complete. Also used for benchmarks with their own configuration. */
-export async function startPinned(configFile: string, core = cores.server): Promise<RunningOverwatch> {
-  const running = await startOverwatchProcess(configFile, { limitMs: startLimitMs });
+export async function startPinned(configFile: string, core = cores.server, program = checkout): Promise<RunningOverwatch> {
+  const command = [process.execPath, moduleOf(program, 'cli/main')];
+  const running = await startOverwatchProcess(configFile, { command, limitMs: startLimitMs });
   await pin(running.pid, core);
   await atRest(running.pid);
   return running;
 }
 
 /** A reason if this version rejects the configuration. */
-export async function startOverwatch(folder: string, name: string, world: World): Promise<BenchOverwatch | string> {
+export async function startOverwatch(folder: string, name: string, world: World, program = checkout): Promise<BenchOverwatch | string> {
   const own = join(folder, name);
   await mkdir(own, { recursive: true });
   const configFile = await writeConfiguration(own, world);
   let running: RunningOverwatch;
   try {
-    running = await startPinned(configFile, world.workers > 1 ? cores.servers : cores.server);
+    running = await startPinned(configFile, world.workers > 1 ? cores.servers : cores.server, program);
   } catch (error) {
     const notBuilt = /[^\n:]* is not implemented yet/.exec(String(error))?.[0];
     if (notBuilt === undefined) throw error;
