@@ -49,4 +49,8 @@ test('a failure shrinks to its step and one overwatch', async () => {
   const trial = { scenario: schema.parse({ duration: '1m', steps }), configuration, seed: 1 };
   const { scenario } = (await shrink(firstFailureIn(trial, await run(trial)), run)).trial;
   assert.deepEqual([scenario.overwatches, scenario.steps], [1, schema.parse({ steps: [cause] }).steps]);
+
+  const withLaterStep = { ...trial, scenario: schema.parse({ duration: '1m', overwatches: 1, steps: steps.slice(2) }) };
+  const shortened = await shrink(firstFailureIn(withLaterStep, await run(withLaterStep)), run);
+  assert.deepEqual(shortened.trial.scenario.steps, scenario.steps);
 });

@@ -36,6 +36,8 @@ export async function shrink(found: Failure, run: (trial: Trial) => Promise<Simu
     if (size > 1) await removeSteps(Math.floor(size / 2));
   }
 
+  // The steps after the violation must go even if every earlier step is needed.
+  await stillFails({});
   await removeSteps(Math.max(1, Math.floor(untilViolation(found).steps.length / 3)));
   const isNamed = (node: string): boolean => JSON.stringify(smallest.trial.scenario.steps).includes(node);
   for (const [count, last] of [...overwatchNames(found.trial.scenario).entries()].slice(1).reverse())
