@@ -120,6 +120,13 @@ export function regionsWithoutHealthyServer(answer: ServiceAnswer): readonly str
   return restrictedRegionsWith(answer, (tier) => tier !== 'healthy' && tier !== 'unknown');
 }
 
+/** Whether all clients, or the clients of a restricted region, receive no other servers than unhealthy ones. */
+export function leavesClientsWithUnhealthyServers(answer: ServiceAnswer): boolean {
+  const isLost = (tier: Tier | undefined): boolean => tier === undefined || tier === 'unhealthy';
+  if (restrictedRegionsWith(answer, isLost).length > 0) return true;
+  return activeFallbackOf(answer) === undefined && shownFamilies(answer).every(([, { tier }]) => isLost(tier));
+}
+
 function restrictedRegionsWith({ families: byFamily }: ServiceAnswer, matches: (tier: Tier | undefined) => boolean): readonly string[] {
   const answers = families.flatMap((family) => byFamily[family] ?? []);
   const clients = new Set(answers.flatMap(({ views = [] }) => views.flatMap((view) => view.clients)));

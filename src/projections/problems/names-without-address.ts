@@ -1,6 +1,7 @@
 /**
- * The names whose clients receive no address although no failed server explains it, for notifications. Overrides from both sides of a
- * partition do that, as do a forced change and the removal of the last server. These are left out:
+ * The names whose clients receive no working address although no cause explains it, for notifications. Overrides from both sides of a
+ * partition do that, as do a forced change and the removal of the last server. So does a server of weight 0 that fails while it is
+ * the last server of some clients: its failure counts as planned, and is no cause. These names are left out:
  *
  *     the name                                             because
  *     has a critical cause (`causes/causes.ts`)            that is notified
@@ -9,6 +10,7 @@
  */
 import type { Steps } from '../../base/steps.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
+import { leavesClientsWithUnhealthyServers } from '../answers/client-answers.ts';
 import { primaryWaitOf } from '../answers/primary-wait.ts';
 import type { Cause, Causes } from '../causes/causes.ts';
 import { servicesOf } from '../configuration/configuration.ts';
@@ -17,6 +19,7 @@ import type { State } from '../state.ts';
 import { rankingOf } from './rankings.ts';
 import { answerProblems } from './service-problems.ts';
 import { serviceCodes } from './service-rules.ts';
+import { severities } from './severities.ts';
 
 export type NameWithoutAddress = Omit<Cause, 'error' | 'drained'>;
 
@@ -28,8 +31,9 @@ export function* namesWithoutAddress(views: KeptViews, causes: Causes): Steps<re
   for (const name of servicesOf(state.configuration)) {
     yield;
     const ranking = views.of(rankingOf, name);
-    if (ranking?.hasNoAddress !== true || codeOf(ranking) === 'service-affected') continue;
+    if (ranking === undefined || severities[ranking.rank] !== 'critical' || codeOf(ranking) === 'service-affected') continue;
     const answer = answerOf(state, name) as ServiceAnswer;
+    if (!ranking.hasNoAddress && (causes.reachedNames.has(name) || !hasLostLastSpare(state, answer))) continue;
     const servers = answer.candidates.flatMap((candidate) => candidate.servers);
     if (servers.length === 0 && ofStaleAgents.has(name)) continue;
     if (servers.some(({ tier, effectiveStatus }) => tier === undefined && effectiveStatus.status === 'unknown')) continue;
@@ -51,6 +55,13 @@ export function* namesWithoutAddress(views: KeptViews, causes: Causes): Steps<re
     });
   }
   return found;
+}
+
+/** A freeze announces that checks may fail, so failing checks prove nothing during a freeze. */
+function hasLostLastSpare(state: State, answer: ServiceAnswer): boolean {
+  if (answer.behind !== undefined || state.holds.has(answer.service)) return false;
+  const hasSpare = answer.candidates.some(({ servers }) => servers.some(({ server }) => server.weight === 0));
+  return hasSpare && leavesClientsWithUnhealthyServers(answer);
 }
 
 function* namesOfStaleAgents({ trust, liveness }: State): Iterable<string> {

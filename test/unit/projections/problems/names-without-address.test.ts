@@ -19,6 +19,7 @@ import {
   oneDomain,
   overridden,
   stateOf,
+  updated,
 } from '../../../support/given.ts';
 
 const found = (state: State) => runSteps(namesWithoutAddress(createKeptViews(state), runSteps(causesOf(state, {}))));
@@ -44,6 +45,15 @@ test('finds a name whose last server was removed', () => {
 test('finds a name whose servers fail after they were set down, which is no cause', () => {
   const state = stateOf(healthy, at(5_000, overridden(a, 'down'), overridden(b, 'down')), at(9_000, ...failing(a), ...failing(b)));
   assert.equal(found(state).length, 1);
+});
+
+test('finds a name whose last server fails while it is drained, or has weight 0', () => {
+  const alone = at(1_000, ...configured(oneDomain([a])), checked(a, 'ok'));
+  for (const takenOut of [overridden(a, 'drain'), updated(a, { weight: 0 })]) {
+    assert.deepEqual(found(stateOf(alone, at(5_000, takenOut))), []);
+    const [name] = found(stateOf(alone, at(5_000, takenOut), at(9_000, ...failing(a))));
+    assert.match(name?.text, /^app.example.com: (clients receive no address|no server is healthy, clients receive unhealthy servers)/);
+  }
 });
 
 test('leaves out a name that has an address, also of a drained server', () => {
