@@ -2,7 +2,7 @@
 import type { Complaint } from './parsed-source.ts';
 import type { TextFile } from './texts.ts';
 
-/** The rejected word, and the term of `docs/concepts.md` to use. Words with an ordinary meaning as well are left to readers. */
+/** The rejected word, and the term of `docs/glossary.md` to use. Words with an ordinary meaning as well are left to readers. */
 export const terms: Readonly<Record<string, string>> = {
   beats: 'heartbeats',
   bleeds: 'weight reductions',

@@ -1,13 +1,14 @@
 /** `docs/health-checks.md`: explains every type of check, and its configurations are valid. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { healthCheckTypes } from '../../../src/base/values/check-types.ts';
 import { configurationProblems } from '../../../src/commands/settings/validate.ts';
+import { read } from '../../house/source.ts';
 import { configurationOf } from '../../support/given.ts';
 
-const text = readFileSync(new URL('../../../docs/health-checks.md', import.meta.url), 'utf8');
+const text = read('docs/health-checks.md');
+const reference = read('docs/reference/health-checks.md');
 
 /** The sections that an example of a backend leaves out. */
 const agent = {
@@ -27,8 +28,8 @@ test('explains every type', () => {
 });
 
 test('shows valid configurations', () => {
-  const examples = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) => yaml);
-  assert.equal(examples.length, 5);
+  const examples = [...(text + reference).matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) => yaml);
+  assert.equal(examples.length, 6);
   for (const example of examples) {
     const shown = parse(example);
     const configuration = 'overwatch' in shown && !('domains' in shown) ? { ...services, ...shown } : shown;

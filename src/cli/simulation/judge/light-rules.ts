@@ -148,7 +148,7 @@ function hasMistypedCheck(ledger: Ledger): boolean {
   return values.some((region) => Object(region).health_check?.path === mistypedPath);
 }
 
-/** With `failback: delay`, each overwatch prefers the agent of a region that has reached it first (`docs/routing.md`). */
+/** With `failback: delay`, each overwatch prefers the agent of a region that has reached it first (`docs/reference/failover.md`). */
 function mayDifferByArrival({ domains, addresses }: SeenName): boolean {
   const regions = addresses.flatMap((each) => (each.agent === undefined ? [] : each.regions));
   return domains.some((domain) => domain?.failback === 'delay') && new Set(regions).size < regions.length;
