@@ -1,6 +1,6 @@
 /**
- * The alerts of config/monitoring/alerts.yaml. Each has a runbook in docs/runbooks/, and an example of series that
- * make it fire.
+ * Defines the alerts from which config/monitoring/alerts.yaml is generated. Each alert has a runbook in docs/runbooks/, and example series
+ * that make the alert fire.
  */
 
 export interface Alert {

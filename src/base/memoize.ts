@@ -1,6 +1,6 @@
 /**
- * Every cache that lives as long as its module is made here. A cache only saves work: forgetting what it holds changes no result. Tests
- * prove that with `setForgetting`, and it is the reason why several nodes of one process may share these caches.
+ * Creates every cache that lives as long as its module. A cache only saves work: emptying a cache changes no result, as tests prove with
+ * `setForgetting`. Several nodes in one process may therefore share these caches.
  */
 
 let isForgetting = false;

@@ -1,17 +1,20 @@
 /**
- * Rejects commands that would leave a name with too few healthy servers, or move too many clients at once, unless they are forced.
+ * Rejects a dangerous command unless the command is forced. There are two rules.
  *
- * A command that removes no healthy server is never rejected for the first reason. Clients with `allowed_regions` need as many among the
- * servers that they may receive. A server whose health checks fail does not count, even if an `up` override keeps it healthy: a change
- * must not rely on it, and to clear that override makes no answer worse.
+ * First, a name must keep enough healthy servers. A command that removes no healthy server always passes this rule. Clients with
+ * `allowed_regions` need the same minimum among the servers that they may receive. Two kinds of servers do not count as healthy:
  *
- * Neither does a server whose region is being drained, so the first rule judges the end of a gradual move. The second judges its largest
- * step: those of a drain are equal, and the first applies at once.
+ * - A server whose health checks fail does not count, even with an `up` override. A change must not rely on such a server, and clearing the
+ *   override makes no answer worse.
+ * - A server whose region is being drained does not count. So this rule judges the state at the end of a gradual move.
  *
- * With `guards.prove_checks`, a server with a new check counts as passing here, and by its result after the trial (`trial/trial.ts`).
+ * Second, a command must not move too many clients at once. For a gradual move, this rule judges the largest step. The steps of a drain are
+ * equal, and the first step applies at once.
  *
- * The recent queries and the trial are arguments, as time and random numbers are elsewhere: they are not in the log. Rejected commands leave
- * no event, and the events of an accepted one depend on neither, so a replay needs none.
+ * With `guards.prove_checks`, this file assumes that a new check passes. The real result counts after the trial (`trial/trial.ts`).
+ *
+ * The recent queries and the results of the trial are not in the log, so they are arguments, like time and random numbers. A replay does
+ * not need these arguments: a rejected command leaves no event, and the events of an accepted command do not depend on them.
  */
 
 import type { Steps } from '../base/steps.ts';

@@ -1,6 +1,6 @@
 /**
- * Keeps a token with `services` within its names. The rule reads the entries and events that a command would write, so it holds for every
- * command and for every form of a file. `force` does not skip it.
+ * Rejects a change that affects names outside the `services` of its token. The rule reads the intent entries and events that a command
+ * would write, so the rule holds for every command and for every form of a file. `force` does not skip the rule.
  *
  *     the change                                                              requires among the services
  *     has an entry or event of a name                                         that name
@@ -10,7 +10,8 @@
  *     begins or ends a delegation, except that of an ACME challenge           all names below
  *     makes a host name exist that a wildcard answered, also as an ancestor   that name, and all names below (RFC 4592)
  *
- * A name that another token has pointed at one of the services follows it: an alias, a CNAME, or a name below an existing delegation.
+ * Another token may have pointed a name at one of the services: by an alias, a CNAME, or an existing delegation above the name. Such a name
+ * follows the changes of the service, and need not be among the `services`.
  */
 import { affects, type Event, type NewEvent } from '../events/event.ts';
 import type { IntentEntry } from '../events/intent/intent.ts';

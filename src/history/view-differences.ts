@@ -1,6 +1,6 @@
 /**
- * Checks that the views that a node keeps (`projections/kept-views.ts`) equal those that are computed from nothing. It reads all of them, so
- * that each can be outdated at the next check. Only tests and simulations call it.
+ * Checks that the views that a node keeps (`projections/kept-views.ts`) equal freshly computed views. The check reads every view, so that
+ * the node keeps all views, and the next check finds any view that a change failed to outdate. Only tests and simulations run the check.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { runSteps } from '../base/steps.ts';

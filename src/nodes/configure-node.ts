@@ -1,4 +1,4 @@
-/** The first commands of every start. */
+/** Executes the first two commands of every start, which apply the configuration and record the start in the log. */
 
 import { CodedError } from '../base/program-error.ts';
 import type { CommandEnvelope, Origin } from '../commands/command.ts';

@@ -1,6 +1,6 @@
 /**
- * The engine of a node: restores the newest usable snapshot, applies the later events of the log, and starts the engine with
- * its snapshots, retention and stall detection.
+ * Recovers the state of a node at its start: restores the newest usable snapshot, and applies the later events of the log. Then starts the
+ * engine, together with snapshots, retention and stall detection.
  */
 import { join } from 'node:path';
 import { formatTime } from '../base/format-time.ts';

@@ -1,7 +1,7 @@
 /**
- * What a running node keeps for its readers: status, dashboard, notifications and metrics. A *view* is a pure function of the state, for one
- * service or for all. It is computed when it is first read, and kept until a change outdates it, so it equals one that is computed from
- * nothing (I13). Without `follow`, the views are those of one moment.
+ * Caches the views that status, dashboard, notifications and metrics read. A *view* is a pure function of the state, either for one service
+ * or for all services ("the views of all" in the table). A view is computed when it is first read, and is kept until a change outdates it.
+ * So a kept view always equals a freshly computed view (I13). Without `follow`, the views describe one moment and are not updated.
  *
  *     the change                                  outdates, beside the services whose answers may have changed
  *     a check result that repeats the last one    nothing
@@ -12,7 +12,7 @@
  *     the certificate of an agent                 its services, and the views of all
  *     any other event or deadline                 the views of all
  *
- * A view therefore contains nothing that a repeated result or a heartbeat changes, such as their times and positions.
+ * A view must therefore contain nothing that a repeated result or a heartbeat changes, such as their times and positions.
  */
 import { getOrCreate } from '../base/maps.ts';
 import type { Steps } from '../base/steps.ts';

@@ -1,6 +1,6 @@
 /**
- * Only the borders touch the machine. All other code gets files, sockets, time and randomness from its host, because it also runs in the
- * simulated world, where a direct call would reach the real machine or make a seed unrepeatable.
+ * Lists the borders: the only files that may use the machine directly. All other code gets files, sockets, time and randomness from its
+ * host. That code also runs in the simulated world, where a direct call would reach the real machine or make a seed unrepeatable.
  */
 import { basename } from 'node:path/posix';
 import ts from 'typescript';

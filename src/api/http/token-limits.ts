@@ -3,15 +3,15 @@
  *
  *     `actions`    `services`   the command                        result
  *     missing      missing      any                                permitted
- *     missing      some         changes records, or applies a file rejected: releases gave such a token neither right
+ *     missing      some         changes records, or applies a file rejected: earlier releases gave such a token neither right
  *     some         any          has another action, or none        rejected
  *     any          some         names another service, or none     rejected
  *     any          some         any other                          `commands/limited-names.ts` judges its effects
  *
- * The token of a person in two teams has the names of both, so it must list the names to prune.
+ * The token of a person in two teams covers the names of both teams. So a prune with such a token must list the names to prune.
  *
- * A token with `drains` and without `overrides` replaces and ends only overrides that are drains. It also drains regions and
- * hosts, but starts and ends a cordon only if it has `agents` too.
+ * A token with `drains` and without `overrides` may replace or end an override only if that override is a drain. Such a token may also
+ * drain regions and hosts. To start or end a cordon, the token needs `agents` too.
  */
 import type { Command } from '../../commands/command.ts';
 import type { ApplyFile } from '../../commands/configuration/applied-file.ts';

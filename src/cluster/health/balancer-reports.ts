@@ -1,14 +1,15 @@
 /**
  * Asks peers for their checks of the load balancers that this overwatch bypasses (`projections/health/outside-checks.ts`), and records each
- * change as `balancer.reported`. Without such a load balancer nothing is sent. The first row that applies decides:
+ * change as `balancer.reported`. If this overwatch bypasses no load balancer, it sends nothing. The first row that applies decides:
  *
- *     peers                                                                                 the load balancer
- *     one finds it passing                                                                  works
- *     one finds it failing, by a check since which both have reached each other             fails
- *     none has found either for a minute                                                    works: the own checks decide
+ *     the checks of peers                                                                   the load balancer
+ *     pass on one peer                                                                      works
+ *     fail on one peer, and that peer and this node have reached each other ever since      fails
+ *     have given neither result for a minute                                                works: the checks of this node decide
  *     otherwise                                                                             as before, so a restart changes nothing
  *
- * The other address that a peer reaches may be one that it bypasses itself, so only its request to this node proves its way out.
+ * A failure counts only if the peer can connect out of its own site. A successful check of another address is no proof, because the peer
+ * may bypass that address itself. Only a request from the peer to this node is proof.
  */
 import { z } from 'zod';
 import { getOrCreate } from '../../base/maps.ts';

@@ -1,6 +1,7 @@
 /**
- * When a starting overwatch may answer. One that was away should not answer with a server that was drained meanwhile, but silent peers must
- * not keep it from answering. So it waits briefly for their responses, and longer only while it merges their changes.
+ * Decides when a starting overwatch may answer DNS. An overwatch that was down should not return a server that was drained meanwhile. But
+ * silent peers must not keep the overwatch from answering. So the overwatch waits briefly for responses of its peers, and waits longer only
+ * while it merges their changes.
  */
 
 import type { Time } from '../../platform/host/time.ts';

@@ -1,6 +1,6 @@
 /**
- * Whether an overwatch has the data that it had, and how it gets them back. Resolvers try the next nameserver after SERVFAIL, but they
- * believe a denial, so a node that may lack names must not deny any. Pure.
+ * Decides whether an overwatch still has the data of its last run, and how it recovers lost data. Resolvers try the next nameserver after
+ * SERVFAIL, but they believe a denial. So a node that may lack names must not deny any name. The functions of this file are pure.
  *
  *     status       the log                                            DNS
  *     complete     is the one of the last run, or was confirmed       answers

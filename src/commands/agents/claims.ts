@@ -1,7 +1,7 @@
 /**
- * Decides the effect of an agent's claims: which servers are assigned to it, and which are draining. Invalid claims
- * are recorded as `agent.rejected` and skipped; the others apply. `settled` means that an earlier claim had the same
- * effect.
+ * Decides the effect of an agent's claims: which servers are assigned to the agent, and which servers are draining. An invalid claim is
+ * recorded as `agent.rejected` and skipped, and the valid claims still apply. In the table, `settled` means that an earlier claim had the
+ * same effect. A star means that the last two rows apply too, and "its own" means that the server is assigned to this agent.
  *
  *     claimed backend           server in the registry                     event
  *     service not proven        any                                        agent.rejected: service-not-proven, and *

@@ -1,18 +1,20 @@
 /**
- * Decides which servers each cluster has for one name. The first row that matches applies:
+ * Decides which servers each Kubernetes cluster has for one name. The first row that matches applies:
  *
  *     the name                                                          the cluster has
  *     is outside the invitation, or the cluster has none                no servers
  *     is no domain and cannot be derived; see `derived-domains.ts`      no servers
  *     is behind a wildcard, or its domain lacks the cluster's region    no servers
  *     has configured servers, and the invitation does not list it       no servers
- *     is that of another namespace; see below                           no servers
+ *     belongs to another namespace; see below                           no servers
  *     has no permitted address: not resolved yet, or a mistake          the servers that it had, as far as they are permitted
- *     any other                                                         one for each permitted address that is no other server,
- *                                                                       and earlier ones until these pass: `former-load-balancers.ts`
+ *     any other                                                         a server for each permitted address that no other server has;
+ *                                                                       earlier servers stay until the new servers pass their checks:
+ *                                                                       `former-load-balancers.ts`
  *
- * A namespace is the same owner in all clusters. A name belongs to the namespaces that agents assign it to, else to the one that has
- * servers for it, else to that of the first cluster in the alphabet that reports a load balancer.
+ * Namespaces with the same name count as one owner in all clusters. A name belongs to the namespaces to which agents assign the name.
+ * Without an assignment, the name belongs to the namespace that already has servers for it. Without such servers, the name belongs to its
+ * namespace in the alphabetically first cluster that reports a load balancer.
  */
 
 import { getOrCreate } from '../../base/maps.ts';

@@ -1,7 +1,8 @@
 /**
- * The events that make a node follow its intent. Like a controller, this compares what is wanted with what exists, so the result does not
- * depend on the order in which entries arrived, and a second pass changes nothing. Guards ran where a change was accepted, and do not run
- * again. A subject that cannot apply here is suspended: it stays as it is, and applies in a later pass.
+ * Computes the events that bring the state of a node into line with the intent. Like a Kubernetes controller, this file compares the
+ * desired state with the actual state. So the result does not depend on the order in which entries arrived, and a second pass changes
+ * nothing. Guards ran on the node that accepted a change, and do not run again. An entry that cannot apply on this node is suspended: its
+ * subject stays unchanged, and a later pass tries the entry again.
  */
 
 import { z } from 'zod';

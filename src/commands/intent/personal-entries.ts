@@ -1,18 +1,20 @@
 /**
- * A tool never ends what a person has set. Every command of a tool passes here with its entries, whatever its kind, and also with `force`.
+ * Prevents a tool from ending what a person has set. The intent entries of every command of a tool are tested here, even with `force`.
+ * The first table shows which entries of a person are protected. The second table shows what happens to the conflicting entry of the tool.
  *
  *     an entry of the tool would end, replace or bypass   result
- *     an override, the drain of an address, a cordon      see below
- *     the drain of a region, a shift, a freeze            with `guards.protect_people`, see below; else a warning, as releases permit it
- *     a cordon, by `up` for one of its servers            the same
+ *     an override, the drain of an address, a cordon      protected
+ *     the drain of a region, a shift, a freeze            protected with `guards.protect_people`; else a warning, for compatibility
+ *     a cordon, by `up` for one of its servers            as in the previous row
  *     a cordon, by the revocation of its agent            a warning: a leaked key must not wait for a person
  *
- *     the entry                                                   result
+ *     the entry of the tool                                       result
  *     requests no more than the person has                        left out
  *     is one of all that the command ends, as of `freeze --end`   left out; rejected if none remains, except by the undrain of a host
  *     any other                                                   rejected: outranked
  *
- * Configuration and the choice of a primary are not protected: pipelines exist to change these. `restore-personal.ts` covers concurrent changes.
+ * The configuration and the choice of a primary are not protected, because pipelines exist to change them. `restore-personal.ts` handles
+ * concurrent changes.
  */
 import type { Actor, NewEvent } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';

@@ -1,4 +1,7 @@
-/** Which servers a changed configuration registers, updates and deregisters: those that it lists, and those of their DNS names. */
+/**
+ * Decides which servers a changed configuration registers, updates and deregisters. This covers the servers that the configuration lists by
+ * address, and the servers that result from a `dns_name`.
+ */
 import type { Steps } from '../../base/steps.ts';
 import type { DataOf, NewEventOf } from '../../events/event.ts';
 import type { Region } from '../../events/settings/regions.ts';

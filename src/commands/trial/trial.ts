@@ -1,13 +1,14 @@
 /**
- * The trial of `guards.prove_checks`. The guard assumes that all new checks of a change pass. If it has no objection then, the decision has a
- * plan; the engine has a sample of it checked, and `trial-guard.ts` judges by the findings.
+ * With `guards.prove_checks`, the new health checks of a change are tried before the change is accepted. The guard first assumes that all
+ * new checks pass. If the guard accepts the change on that assumption, the decision contains a plan of the checks to try. The engine runs a
+ * sample of these checks, and `trial-guard.ts` judges the change by the findings.
  *
- *     the new check of a server                                                       finding
- *     was tried                                                                       its result
- *     was not, and at least `evidenceMin` of its name were tried, and all failed      fails
- *     was not, and its group failed on `evidenceMin` healthy servers, passed on none  fails
- *     was not, otherwise                                                              none: the server counts as it does now
- *     is not in the plan, because another change came during the trial                fails
+ *     the new check of a server                                                                 finding
+ *     was tried                                                                                 its result
+ *     was not tried; at least `evidenceMin` checks of its name were tried, and all failed       fails
+ *     was not tried; its group failed on `evidenceMin` healthy servers, and passed on none      fails
+ *     was not tried, in any other case                                                          none: the server counts as it does now
+ *     is not in the plan, because another change came during the trial                          fails
  */
 
 import { getOrCreate } from '../../base/maps.ts';

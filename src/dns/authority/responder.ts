@@ -1,7 +1,7 @@
 /**
- * The reference responder: one packet in, one reply out (RFC 1034 section 4.3.2, RFC 2308, RFC 8482, RFC 8906). An answer
- * depends only on the question, the client, the table and the variant selector (I7); health was evaluated when the answers
- * were published. Written for clarity; the compiled table is tested against it.
+ * The reference responder computes the reply to one query packet (RFC 1034 section 4.3.2, RFC 2308, RFC 8482, RFC 8906). An answer depends
+ * only on the question, the client, the table and the variant selector (I7). Health was already evaluated when the answers were published.
+ * This responder is written for clarity, and tests compare the compiled table with its replies.
  */
 
 import ipaddr from 'ipaddr.js';

@@ -1,6 +1,6 @@
 /**
- * All limits of the DNS server (I9). Anything beyond a limit is rejected, dropped or closed, and counted; no resource
- * grows with client behaviour.
+ * Defines all limits of the DNS server (I9). The server rejects, drops or closes anything that exceeds a limit, and counts each case.
+ * So no client can make a resource grow without bound.
  */
 
 export const dnsLimits = {

@@ -1,7 +1,7 @@
 /**
- * Checks that the served answer table equals one that is compiled from nothing, although it was changed piece by piece. It compares their
- * answers, and then the bytes of their responses. That costs more than a start, so only tests and simulations call it. It changes nothing
- * that the node serves or counts.
+ * Checks that the served answer table, which was updated piece by piece, equals a freshly compiled table. The check compares the answers of
+ * both tables, and then the bytes of their responses. It costs more than a start of the node, so only tests and simulations run the check.
+ * Nothing that the node serves or counts is changed.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type AddressLength, networkBits, wordsOf } from '../../base/network-bits.ts';

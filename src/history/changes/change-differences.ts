@@ -1,6 +1,7 @@
 /**
- * Checks that the stored changes equal those of a plain replay, which uses no snapshot and skips no routine event. It records each block
- * again and compares both. That reads the whole log, so only tests and simulations call it. It changes no file.
+ * Checks that the stored changes equal the changes of a plain replay, which uses no snapshot and skips no routine event. The check records
+ * each block again, and compares the new block with the stored block. It reads the whole log, so only tests and simulations run the check.
+ * No file is changed.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EventLog } from '../../engine/log/log.ts';

@@ -1,23 +1,23 @@
 /**
- * A candidate is an address of the service. It has the worst tier and the worst rank of its ports, and only the candidates of the best rank answer
- * (I5). `fallback.ts` has the rule for both.
+ * Decides which candidates DNS may return. A candidate is one address of a service, and has the worst tier and the worst rank of its ports.
+ * Only the candidates of the best rank are answered (I5). `fallback.ts` defines the tiers and ranks.
  *
- * The weight is what remains after the weight reduction by its agent's signals; an override restores the full weight.
- * A server that an agent added has no tier before its first successful check (`added-servers.ts`), unless an override decides.
+ * The signals of an agent can reduce the weight of a candidate; an override restores the full weight.
+ * A server that an agent added has no tier before its first successful check (`added-servers.ts`), unless an override sets its status.
  *
- * Most clients query both families and use what they get, but some fail for the whole name after a SERVFAIL for one. So a family
- * without healthy servers is decided together with the other family:
+ * Most clients query both address families and use what they get. But some clients fail for the whole name after a SERVFAIL for one family.
+ * So the answer for a family without healthy servers depends on the other family. Each row describes the queried family:
  *
  *     its tier     tier of the other family  its servers               answer
  *     healthy      any                       -                         from its tier
  *     any          none, or no servers       -                         from its tier; none: SERVFAIL, or NODATA with `nodata`
  *     not healthy  not healthy               -                         from its tier
- *     not healthy  healthy                   some may still be served  from the first tier of these
+ *     not healthy  healthy                   some may still be served  from the first tier of those servers
  *     not healthy  healthy                   all are out               NODATA
- *     none         any                       some may still be served  from the first tier of these
+ *     none         any                       some may still be served  from the first tier of those servers
  *     none         any                       all are out               NODATA
  *
- * Which servers may still be answered beside a healthy family, and in which tier:
+ * The next table decides which servers may still be served while the other family is healthy, and in which tier. A dash means "out":
  *
  *     status                           the other family in its region  tier
  *     unknown                          any                             as above
@@ -27,7 +27,7 @@
  *     draining, and unhealthy as well  any                             -
  *     unhealthy by checks, stale,      has servers, but none is healthy
  *     draining or weight 0             or answered as healthy last     -: the site is out
- *     unhealthy by checks              any other                       unknown: the family may be out of reach from here alone
+ *     unhealthy by checks              any other                       unknown: perhaps only this node cannot reach the family
  *     stale, draining, weight 0        any other                       as above
  */
 

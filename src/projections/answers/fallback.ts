@@ -1,7 +1,9 @@
 /**
- * The fallback of a name follows evidence. Each server has a tier, which outputs show, and a rank. An address has the rank of its worst
- * port, and only the addresses of the best rank are answered (I5). So neither a drain of all servers nor the failure of all checks empties or
- * shrinks an answer. The first row that applies decides:
+ * Ranks the servers of a name by the evidence that they work, which decides what DNS returns when no server is healthy. Each server has a
+ * rank, where 1 is best, and a coarser tier, which users see. An address has the rank of its worst port, and DNS returns only the addresses
+ * of the best rank (I5). So an answer neither empties nor shrinks when all servers are drained or all checks fail.
+ *
+ * The first row that applies decides. "Passes" and "fails" refer to health checks, and a dash means that the server has no rank.
  *
  *     the server                                                          tier       rank
  *     is healthy, with a weight                                           healthy    1 healthy
@@ -9,7 +11,7 @@
  *     is healthy, or unready and passes, with weight 0                    draining   3 working
  *     is unready, and unchecked                                           draining   10 unchecked and drained
  *     is unready, and fails, but a freeze holds it as healthy             draining   8 reported
- *     is unready, and fails                                               as a ready one; its agent reports that it fails
+ *     is unready, and fails                                               as a ready server whose agent reports a failure
  *     is set down, or is an unconfirmed container                         -          -
  *     is drained, has left the answers, and `return_drained` is false     -          -
  *     is drained, and works                                               draining   3 working
@@ -22,7 +24,7 @@
  *     was healthy last (`last_healthy`), and its agent decides: it fails  unhealthy  11 failed
  *     was healthy last, and an agent or a peer reports that it fails      its own    8 reported
  *     was healthy last, and has weight 0 or is unready                    its own    7 spare
- *     replaces one that was healthy last, and has never passed            its own    7 spare
+ *     replaces a server that was healthy last, and has never passed       its own    7 spare
  *     was healthy last                                                    its own    6 healthy last
  *     is stale, with weight 0                                             draining   7 spare
  *     is unchecked, with weight 0                                         draining   10 unchecked and drained
@@ -30,15 +32,17 @@
  *     fails, with `when_all_unhealthy: all`                               unhealthy  11 failed
  *     fails                                                               -          -
  *
- * A report (`health/reports.ts`) only lowers a rank, so reports never remove the last address and add none. Three lists in the failover
- * state of each view remember the past:
+ * A report of an agent or a peer (`health/reports.ts`) can only make a rank worse. So reports never remove the last address, and never add
+ * an address. Each view (the clients with the same `allowed_regions`) remembers the past in three lists of its failover state:
  *
- *     list         an address enters it                         and leaves it
+ *     list         an address enters the list                   the address leaves the list
  *     lastHealthy  when it works and is answered                when it is `stopped`, unless a drain leaves it in the answers; or when
- *                                                               another address has worked for two of its check intervals, and it has not
- *     stopped      when it is drained, cordoned or set down,    when that has ended and a check has passed since: until then, failing
- *                  or is not healthy and its agent has left     checks are no false alarm
- *     answered     when it is answered                          when it is not; a drained server needs it with `return_drained: false`
+ *                                                               another address has worked for two of its check intervals, while this
+ *                                                               address has not worked
+ *     stopped      when it is drained, cordoned or set down,    when that condition has ended and a check has passed since. Until then,
+ *                  or is not healthy and its agent has left     failing checks count as a real failure
+ *     answered     when it is answered                          when it is no longer answered. With `return_drained: false`, a drained
+ *                                                               server has a rank only while it is in this list
  */
 
 import { assertNever } from '../../base/assert-never.ts';

@@ -1,6 +1,7 @@
 /**
- * With `failback: manual`, clients must not write to a server that they will leave again without a command. So the tiers decide only while
- * the primary is healthy or taken out, and a standby is answered only once it has become the primary (`primary.ts`):
+ * Keeps standbys out of the answers of a name with `failback: manual`. Otherwise clients could write to a standby, and later move back to
+ * the primary without any command. DNS returns a standby only after the standby has become the primary (`primary.ts`). The usual tiers
+ * (`fallback.ts`) decide only while the primary is healthy or taken out:
  *
  *     the primary                     a standby                   `when_all_unhealthy`   answered
  *     was deleted, and is awaited     is not taken out            any                    its cluster, or nothing: `deleted-primary.ts`
@@ -9,12 +10,13 @@
  *     is stale, unknown or unready    is not healthy              any                    the primary
  *     is unhealthy                    is not healthy              last_healthy, all      the primary, if the tiers answer at all
  *     is unhealthy                    is not healthy              servfail, nodata       nothing
- *     is none of the servers (yet)    waits for its takeover      any                    an earlier server that is not checked yet, or nothing
+ *     is none of the servers (yet)    waits for its takeover      any                    an earlier server that is not checked yet, or
+ * nothing
  *     is none of the servers (yet)    is not healthy              any                    by the tiers
  *
- * With `failover_between: regions`, the primary stands for its region, within which the tiers decide. An unconfirmed container, and a server
- * that an agent added before its first successful check, are never answered. Neither is an unhealthy primary beside a healthy one of the other
- * family, unless it waits.
+ * With `failover_between: regions`, "the primary" means the whole region of the primary, and the tiers decide within that region.
+ * DNS never returns an unconfirmed container, nor a server that an agent added and that has not passed a check yet. DNS also omits an
+ * unhealthy primary while the primary of the other address family is healthy, unless a takeover is pending in the unhealthy family.
  */
 
 import { isUnconfirmed } from '../agents/container-servers.ts';

@@ -1,6 +1,6 @@
 /**
- * Determines the primary of a failover service with `failback: manual` or `delay`. `failover-state.ts` remembers it, and with `manual`,
- * `only-primary.ts` keeps the other servers out of the answers.
+ * Determines the primary of a failover service with `failback: manual` or `delay`. `failover-state.ts` remembers the primary.
+ * With `manual`, `only-primary.ts` keeps the other servers out of the answers.
  */
 
 import { isAtLeast } from '../../base/compatibility/versions.ts';

@@ -1,6 +1,6 @@
 /**
- * Groups failed servers by what they have in common (`factors.ts`), in time linear in their number. `status` and the notifications
- * show the result. A server whose failure is planned (`failed-servers.ts`) is no cause.
+ * Groups failed servers into causes by what the servers have in common (`factors.ts`). The time is linear in the number of failed servers.
+ * `status` and the notifications show the causes. A planned failure (`failed-servers.ts`) creates no cause.
  *
  *     the cause                                            event                level
  *     is a shift that was aborted                          shift_rolled_back    1, until the shift is ended, replaced or expires

@@ -1,6 +1,6 @@
 /**
- * What agents and peers report about a server whose checks fail on this overwatch. It decides how serious the failure is, and changes no
- * answer. The first row that applies is the result:
+ * Evaluates what agents and peers report about a server whose checks fail on this overwatch. The result decides how serious the failure is,
+ * and changes no DNS answer. In the table, "it" is the server. The first row that applies is the result:
  *
  *     evidence                                                                    result
  *     its agent has reported it unhealthy since its last successful check here    dead

@@ -1,22 +1,24 @@
 /**
- * Decides whether the networks of a group agree on their nearest regions. Each network has one vote, however many connections it has, and
- * two regions are compared only on the networks that were measured to both. A network votes for the region that is nearer by the margin
- * of latencies.ts. A region *prevails* over another with enough votes, and with four for each vote against it.
+ * Decides whether the networks of a group, such as a provider, agree on their nearest regions. Each network has one vote, however many
+ * connections it has. Two regions are compared only on the networks that were measured to both regions. A network votes for the region that
+ * is nearer by the margin of latencies.ts. A region *prevails* over another region if it has enough votes, and at least four votes for each
+ * opposing vote.
  *
  *     the region                                                  is next in the order
  *     prevails over none of the others                            no
- *     loses to one of them                                        no
- *     splits the votes with one of them                           no: the group disagrees with itself
+ *     loses to another region                                     no
+ *     splits the votes with another region                        no: the group disagrees with itself
  *     would move many networks that are nearer to their region    no: the compared networks are a remote part of the group
  *     would move most networks from the region that they get      only if it prevails over that region on these networks
  *     would move some networks from the region that they get      unless these networks object
- *     otherwise                                                   yes; of several, the one that was in the order before
+ *     otherwise                                                   yes; among several, the region that was in the order before
  *
- * A region that was in the order before needs less: each network that does not vote against it votes for it, and two votes outweigh one.
- * So noise moves no provider back and forth, and neither does one of two agents in a region that reports false values.
+ * A region that was already in the order needs less support. Each network that does not vote against that region counts as a vote in
+ * favour, and two votes for each opposing vote are enough. So noise does not move a provider back and forth. Neither do false values from
+ * one of the two agents of a region.
  *
- * Exploration measures most networks once, by one agent. Such values vote too, but an order changes only as far as it also holds without
- * the values of each single agent.
+ * Exploration measures most networks only once, by one agent. Such measurements vote too. But a change of the order is accepted only as far
+ * as the change still holds when the measurements of any single agent are left out.
  */
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';

@@ -1,11 +1,13 @@
 /**
  * Learns the regions that are nearest to each client network, from the round-trip times that agents measured on their connections. All
- * services with `learned_latency` share the result, so one token must not be enough to move the clients of other services. Which agents
- * count:
+ * services with `learned_latency` share the result, so the token of one service must not be enough to move the clients of other services.
+ * The measurements of an agent count only under this condition:
  *
  *     `latency_learning.services`   the agent proved the tokens of
  *     not set                       every service with `learned_latency`
  *     listed                        one of these services
+ *
+ * The regions of a network are ordered by latency. A small difference does not change the order:
  *
  *     measured                       order before   order
  *     eu 10 ms, us 95 ms             none           eu us
@@ -13,15 +15,15 @@
  *     eu 30 ms, us 9 ms              eu us          us eu
  *     eu 10 ms                       any            none: there is nothing to compare, so networks and countries decide
  *
- * An agent may report false latencies. So the latency of a region is the median of its agents, and counts only if enough of them measured
- * the network:
+ * An agent may report false latencies. So the latency of a region is the median of the values of its agents, and counts only if enough
+ * agents have measured the network:
  *
  *     `min_agents`   agents in the region   needed
  *     n              any                    n
- *     not set        one                    1: it can attract clients to its region, where it is alone
- *     not set        several                2: none of them can attract clients alone
+ *     not set        one                    1: the only agent of a region can attract clients to that region
+ *     not set        several                2: no agent can attract clients alone
  *
- * While a region has too few measurements, a latency that an operator entered counts in their place.
+ * While a region has too few measurements, a latency that an operator entered counts instead.
  */
 import type { z } from 'zod';
 import { getOrCreate } from '../../base/maps.ts';

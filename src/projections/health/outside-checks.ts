@@ -1,7 +1,8 @@
 /**
  * Inside a Kubernetes cluster, kube-proxy sends connections for the address of a load balancer straight to the pods (KEP-1860). The check
- * of an overwatch there *bypasses* the load balancer, and passes although that is dead. So peers outside judge each port of the address, by
- * all their servers there. The first row that applies is the result of one peer:
+ * of an overwatch in the cluster therefore *bypasses* the load balancer, and passes even if the load balancer is dead. So peers outside the
+ * cluster judge each port of the address, by their checks of all servers at that address and port ("there" in the table). The first row
+ * that applies is the result of one peer:
  *
  *     the peer                                                                                 result
  *     bypasses the address too, or has no server there                                         none
@@ -9,8 +10,8 @@
  *     finds all servers there unhealthy, between successes of another address of the family    failing
  *     otherwise                                                                                undecided
  *
- * `cluster/health/balancer-reports.ts` records the failures. Such a server is unhealthy, but `answers/fallback.ts` keeps it in the answers
- * unless another one works.
+ * `cluster/health/balancer-reports.ts` records the failures. A server behind a failing load balancer is unhealthy, but
+ * `answers/fallback.ts` keeps that server in the answers unless another server works.
  */
 
 import { getOrCreate } from '../../base/maps.ts';

@@ -1,12 +1,13 @@
 /**
- * With `guards.prove_checks`, the old check of a server counts until the new one has proved itself (ADR 60). Meanwhile both run, and a
- * result is a success if either passes. Servers of one service and region with the same difference between the two are judged together.
+ * With `guards.prove_checks`, the old check of a server counts until the new check has passed (ADR 60). Meanwhile both checks run, and a
+ * result is a success if either check passes. Servers of one service and region are judged together if their checks changed in the same
+ * way.
  *
  *     what happens                                     the old check
  *     the check changes, and has passed at some time   is kept
- *     it changes again                                 stays the same
- *     it changes back                                  is dropped
- *     the new check passes on one of the servers       is dropped on all of them
+ *     the check changes again                          stays the same
+ *     the check changes back                           is dropped
+ *     the new check passes on one of the servers       is dropped on all of these servers
  *     the change is forced, or the guard is disabled   is dropped
  */
 

@@ -1,17 +1,20 @@
 /**
- * A *routine* check result only counts: it changes no status, answer or deadline, and the next result of its kind is routine too. A reader
- * of the past can therefore apply the last of many in place of all. Unlike a repetition (`repetition.ts`), which is lost, this gives
- * exactly the same state.
+ * Recognizes *routine* check results. A routine result only increases a counter: it changes no status, answer or deadline, and the next
+ * result of the same kind is routine too. A reader of the past can therefore apply only the last of many routine results, with their
+ * number, and gets exactly the same state. A repetition (`repetition.ts`) is different, because a repetition is lost.
  *
- *     a result is routine if                                      otherwise it may
+ *     a result is routine if all of these hold                    otherwise the result may
  *     it confirms the status, and no result is against that       change the status (`hysteresis.ts`)
  *     its service is not routed by latency                        change an average (`server-latencies.ts`)
  *     the agent of the server, if any, is not stale               stand in for the agent (`effective-status.ts`)
  *     of a cluster: it has the HTTP status of the last result     begin or end the wait for a confirmation (`not-found.ts`)
- *     a success: no takeover waits, and no freeze for the server  decide it (`failover-state.ts`), or be held (`update-holds.ts`)
- *     a failure: it is confirmed, without agent or vantage point  confirm it (`family-failures.ts`), or wait for a heartbeat or votes
+ *     a success: no takeover waits, and no freeze for the server  decide the takeover (`failover-state.ts`), or be held
+ *                                                                 by the freeze (`update-holds.ts`)
+ *     a failure: it is confirmed, without agent or vantage point  confirm the failure (`family-failures.ts`), or wait for a heartbeat
+ *                                                                 or votes
  *
- * This depends on the state of its own service only. Any other result of the service, other event or deadline may change it.
+ * Whether a result is routine depends only on the state of its own service. The decision must be made again after any other result of that
+ * service, any other event, and any deadline.
  */
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';

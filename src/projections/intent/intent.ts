@@ -1,14 +1,16 @@
 /**
- * The intent of operators: for each subject, and for each of its settings, the entry that won. Merging is commutative, associative and
- * idempotent, so overwatches that have received the same entries hold the same intent, in whatever order and however often they arrived.
+ * Stores the intent, which is what operators have requested. The intent has the winning entry for each subject, and for each setting of a
+ * subject. Merging is commutative, associative and idempotent. So overwatches that have received the same entries hold the same intent, in
+ * whatever order and however often the entries arrived.
  *
  *     section     of two entries for one key, the winner is
  *     serial      the greater value, then the greater version
  *     peer        a removal, then the greater version
  *     any other   the greater version, then the copy that a file has superseded
  *
- * Tombstones are kept for ever, so an absence of any length revives nothing. The earlier value in an entry decides no merge and is in no digest
- * of peers, so each node may drop it by itself. `commands/intent/intent-effects.ts` applies the entries.
+ * Tombstones are kept for ever, so a node that returns after any absence revives nothing that was deleted. An entry also has the earlier
+ * value of its subject, for `undo`. The earlier value affects neither a merge nor the digests that peers compare, so each node may drop
+ * that value by itself. `commands/intent/intent-effects.ts` applies the entries.
  */
 
 import { getOrCreate } from '../../base/maps.ts';

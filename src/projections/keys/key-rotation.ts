@@ -1,14 +1,14 @@
 /**
- * The DNSSEC keys of each zone and the stage of their rotation. Time ends a wait and has no other effect: `announced` ends only
- * when the parent publishes the new DS, or an operator confirms it. A deadline signals the end of a wait, and a command takes the
- * next step. So a node that was down continues where it stopped.
+ * Tracks the DNSSEC keys of each zone and the stage of their rotation. Time alone never changes a stage: a deadline signals the end of a
+ * wait, and a command takes the next step. So a node that was down continues where it stopped. The stage `announced` has no deadline, and
+ * ends only when the parent publishes the new DS record, or when an operator confirms that record.
  *
  *     keys, by stage     DNSKEY  signed by  CDS, CDNSKEY  data signed by  next step
  *     active             active  active     -             active          when a rotation is started
  *     active, published  both    both       -             active          after the wait: announce
  *     active, announced  both    both       successor     active          the parent publishes the DS: trust
  *     active, trusted    both    both       successor     active          after the wait: activate
- *     retiring, active   both    both       active        active          after the wait: remove the old
+ *     retiring, active   both    both       active        active          after the wait: remove the old key
  */
 
 import type { Mutable } from '../../base/mutable.ts';

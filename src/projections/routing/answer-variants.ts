@@ -1,6 +1,6 @@
 /**
- * The answer set, which every routing algorithm builds. Each answer variant has a weight, and a number selects one of
- * them. So the selection per query is simple arithmetic, and every variant can be encoded and signed in advance.
+ * Defines the answer set, which every routing algorithm builds: a list of answer variants, each with a weight. For each query, a number
+ * selects one variant. So the selection is simple arithmetic, and every variant can be encoded and signed in advance.
  *
  *     answer set  [a]:1 [b]:1 [c]:1  value 0 -> a, 1 -> b, 2 -> c, 3 -> a, ...
  *     answer set  [a]:3 [b]:1        value 0, 1, 2 -> a, 3 -> b, 4 -> a, ...

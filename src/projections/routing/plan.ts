@@ -1,15 +1,17 @@
 /**
- * The plan of a name: one table with the pools of servers for each class of clients. Each stage takes the table and returns one, so no
- * algorithm needs a rule for a shift or a drain, and room is given away once.
+ * Builds the plan of a name: one table with the pools of servers for each class of clients. Each stage takes the table and returns a new
+ * table. So no routing algorithm needs its own rule for a shift or a drain, and the spare capacity of a region is assigned only once.
  *
  *     stage                    file
  *     the algorithm's shares   `select-regions.ts`
  *     a shift                  `shift.ts`
  *     overflow                 `overflow.ts`
- *     gradual drains           here: a region that keeps the share k gives k of the table without the drain, and 1 - k of that without the region
+ *     gradual drains           this file
  *
- * Clients stay in a draining region if they would have no healthy server without it. `max_share` does not limit the part of the clients
- * whose table has only servers that agents added, as it will not after the last step.
+ * A gradual drain mixes two tables. If the region keeps the share k of its clients, the table without the drain has the weight k, and the
+ * table without the region has the weight 1 - k. Clients stay in a draining region if they have no healthy server elsewhere.
+ * If one table has only servers that agents added, `max_share` does not limit the clients of that table, because `max_share` will not limit
+ * these clients after the last step either.
  */
 import { hasHealthy } from './available-regions.ts';
 import { withinCapacities, withOverflow } from './overflow.ts';

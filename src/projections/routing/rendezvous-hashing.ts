@@ -1,7 +1,7 @@
 /**
- * Selects a candidate by the network of the client, so that clients of one network get the same server for as long as it is
- * available. By rendezvous hashing: each candidate has a score for the client, and the highest one is selected. If one of n candidates
- * leaves, only its clients move to others; if one is added, it gets about 1/(n+1) of the clients of each other one.
+ * Selects a candidate by the network of the client, so that the clients of one network get the same server while that server is available.
+ * The method is rendezvous hashing: each candidate has a score for the network, and the highest score wins. If a candidate leaves, only the
+ * clients of that candidate move. A candidate that joins n others gets about 1/(n+1) of the clients of each other candidate.
  *
  *     candidates      client network    selected
  *     a b c           192.0.2.0/24      always b, for example; and c while b is not available

@@ -2,13 +2,13 @@
  * Routes the clients of a service. Regions are selected first and once, so that A and AAAA lead to the same site:
  *
  *     stage                              file
- *     the regions that a client may use  `projections/clients/client-views.ts`; the service here has only their servers
+ *     the regions that a client may use  `projections/clients/client-views.ts`; the service here has only servers of these regions
  *     the regions that are available     `available-regions.ts`
  *     the shares of the regions          `plan.ts`
  *     the servers, for each family       `select-servers.ts`, `cname-answers.ts`
  *
- * This file reads the plan for each client region, and omits what clients get anyway: regions with the answer set of a neighbour, or with the
- * default one.
+ * This file reads the plan for each client region. A client region gets no answer set of its own if that set would equal the answer set of
+ * a neighbour, or the default answer set.
  */
 import { isSameAnswerSet, type Route, type Substitute } from './answer-variants.ts';
 import { type AvailableRegions, availableRegions } from './available-regions.ts';

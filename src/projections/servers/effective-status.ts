@@ -1,6 +1,7 @@
 /**
- * Determines the effective status of a server from all sources, highest precedence first. Sources with lower precedence are hidden,
- * not deleted (I4).
+ * Determines the effective status of a server from all sources. The table lists the sources with the highest precedence first (I4).
+ * A source with lower precedence keeps its data, and decides again when the higher source ends. In the table, "it" is the server,
+ * `validation` means the health checks of this overwatch, and "against `up`" means that the drain also wins over an `up` override.
  *
  *     rank  source          condition                                             status
  *     1     human-override  up / down / drain                                     healthy / unhealthy / draining

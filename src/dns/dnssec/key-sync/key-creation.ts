@@ -1,17 +1,17 @@
 /**
- * Whether this overwatch creates the first key of a zone, after it has asked its peers. A second key would make the answers of some
- * nameservers bogus. Pure.
+ * Decides whether this overwatch creates the first key of a zone, after it has asked its peers. If two overwatches each created a key, the
+ * answers of some nameservers would be bogus. The decision is pure. A *joined* node is a node that `init` or `join` has set up.
  *
- *     the first row that holds                                                     creates
- *     the data of this node are not confirmed                                      no
- *     a peer has a key of the zone                                                 no
- *     the key was missing at the start, and a running peer rejects the question    no
- *     the same, a peer does not respond, and members join                          no
- *     this node has `bootstrap`                                                    yes
- *     members join, all respond, none has `bootstrap`                              if it has the lowest fingerprint
- *     any other                                                                    no
+ *     the first row that holds                                                              this node creates the key
+ *     the data of this node are not confirmed                                               no
+ *     a peer has a key of the zone                                                          no
+ *     the key was missing at the start, and a running peer rejects the question             no
+ *     the key was missing at the start, a peer does not respond, and this node is joined    no
+ *     this node has `bootstrap`                                                             yes
+ *     this node is joined, all peers respond, and no peer has `bootstrap`                   if it has the lowest fingerprint
+ *     any other                                                                             no
  *
- * Overwatches whose files list each other start in any order, so there the first one cannot wait for the others.
+ * Overwatches that are not joined list each other in their files, and start in any order. So the first of them cannot wait for its peers.
  */
 import type { ListedZone } from './protocol.ts';
 

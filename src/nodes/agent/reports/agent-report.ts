@@ -1,6 +1,6 @@
 /**
- * The report of the agent: claims about its backends from checks, containers and drains, signals from measurements, and its status. A
- * changed configuration applies after each of its backends has been checked once.
+ * Builds the report of an agent. The report has claims about the backends, which follow from checks, containers and drains. It also has
+ * signals from measurements, and the status of the agent. A changed configuration applies after each of its backends has been checked once.
  */
 
 import { durationMs } from '../../../base/values/duration.ts';
