@@ -8,7 +8,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus"
+          summary: Prometheus cannot read the metrics of {{ $labels.instance }}
           runbook: docs/runbooks/node-down.md
       - alert: OpengslbNoHealthyServer
         expr: opengslb_service_candidates{tier="healthy"} == 0 unless on (instance) (max by (instance) (opengslb_problems{code=~"service-affected|service-impaired",severity="critical"}) == 0)
@@ -40,7 +40,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} cannot sign all zones"
+          summary: "{{ $labels.instance }} lacks the DNSSEC key of a zone, and answers SERVFAIL for that zone"
           runbook: docs/runbooks/zone-without-key.md
       - alert: OpengslbServerUnhealthy
         expr: opengslb_unhealthy_servers > 0
@@ -64,7 +64,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} and {{ $labels.peer }} differ in the section {{ $labels.section }}"
+          summary: "{{ $labels.instance }} and {{ $labels.peer }} have different settings or data of the kind {{ $labels.section }}"
           runbook: docs/runbooks/peer-drift.md
       - alert: OpengslbPeerUnreachable
         expr: opengslb_peer_connected == 0 or opengslb_peer_compared == 0
@@ -72,7 +72,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} cannot exchange changes with {{ $labels.peer }}, or cannot compare with it"
+          summary: "{{ $labels.instance }} cannot exchange changes or compare its data with the overwatch {{ $labels.peer }}"
           runbook: docs/runbooks/peer-unreachable.md
       - alert: OpengslbAgentStale
         expr: opengslb_overwatch_stale_agents_total > 0
@@ -154,7 +154,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.publisher }} cannot publish all records"
+          summary: "{{ $labels.publisher }} cannot publish some records"
           runbook: docs/runbooks/records-blocked.md
       - alert: OpengslbLeaseUnconfirmed
         expr: opengslb_lease_confirmed == 0
@@ -224,7 +224,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The loss of {{ $labels.region }} would not be survived: {{ $labels.problem }}"
+          summary: "If {{ $labels.region }} failed, clients would have no working address or overload another region: {{ $labels.problem }}"
           runbook: docs/runbooks/region-loss-not-survived.md
       - alert: OpengslbOverrideForgotten
         expr: time() - last_over_time(opengslb_overrides_oldest_timestamp_seconds[15m]) > 3 * 86400

@@ -89,8 +89,8 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   },
   'changes-not-stored': {
     facts: { changesError: 'ENOSPC: no space left on device' },
-    line: 'ENDPOINT: changes cannot be stored: ENOSPC: no space left on device',
-    row: 'Changes cannot be stored',
+    line: 'ENDPOINT: the history of changes cannot be stored: ENOSPC: no space left on device',
+    row: 'The history cannot be stored',
   },
   'geo-database-unusable': {
     facts: { databaseErrors: ['geo.mmdb is missing'] },

@@ -24,7 +24,7 @@ function lostPrimaryProblems(state: State, { service, candidates }: ServiceAnswe
   const [{ awaited, lost } = {}] = deletedPrimariesOf(state, service);
   if (awaited !== undefined || lost === undefined) return [];
   const primary = leadingAddress(primariesOfService(state, service)[0]);
-  const text = `a standby took over because cluster ${lost.cluster} had deleted the primary ${lost.address}; confirm it, or choose another`;
+  const text = `a standby took over because cluster ${lost.cluster} had deleted the primary ${lost.address}; confirm the new primary, or choose another server`;
   if (primary === null || !candidates.some(({ address, tier }) => address === primary && tier === 'healthy'))
     return [{ severity: 'warning', text }];
   return [

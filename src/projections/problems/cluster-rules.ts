@@ -16,21 +16,21 @@ export const clusterRules = {
   'cluster-failing': {
     meaning: 'The agent of a Kubernetes cluster cannot read its API server, or has never reported here',
     severities: ['warning'],
-    remedy: 'Read the log of the agent in the cluster. Until then its names stay as they are.',
+    remedy: 'Read the log of the agent in the cluster. The names of the cluster stay in DNS meanwhile.',
     runbook,
     find: ({ state }) => [...unreadableClusters(state), ...missingClusters(state)],
   },
   'cluster-awaited': {
     meaning: 'A Kubernetes cluster was invited in the last 15 minutes, and has not reported here',
     severities: ['notice'],
-    remedy: 'Install the chart.',
+    remedy: 'Install the Helm chart of the agent in the cluster.',
     runbook,
     find: ({ state }) => awaitedClusters(state),
   },
   'cluster-names-rejected': {
     meaning: 'A Kubernetes cluster has names or addresses that the overwatch does not accept',
     severities: ['warning'],
-    remedy: 'Correct the object, the invitation or the domain.',
+    remedy: 'Correct the Kubernetes object, the invitation of the cluster or the domain.',
     runbook,
     find: ({ rejectedNames = [] }) =>
       rejectedNames.map(({ cluster, count, first, reason, remedy }) => ({
@@ -62,7 +62,8 @@ export const clusterRules = {
       ),
   },
   'balancer-unchecked': {
-    meaning: 'The overwatch runs in a Kubernetes cluster, where its checks bypass the load balancer, and no peer checks that from outside',
+    meaning:
+      'The overwatch runs in a Kubernetes cluster, where its checks bypass the load balancer, and no peer checks the load balancer from outside',
     severities: ['warning'],
     remedy: 'Run an overwatch of 0.4.0 or later outside this cluster, or restore the connection to it.',
     runbook,
@@ -95,7 +96,7 @@ function unreadableClusters({ clusterStatuses }: State): readonly Occurrence[] {
 const installationMs = 15 * 60_000;
 
 export function missingClusterRemedy(cluster: string): string {
-  return `Install the chart, and let its pods reach the gossip port of this overwatch. Only if no peer has its names, run "${shellCommand`opengslb agents forget ${cluster} --reason TEXT`}".`;
+  return `Install the chart, and let its pods reach the gossip port of this overwatch. Only if no other overwatch has names of this cluster, run "${shellCommand`opengslb agents forget ${cluster} --reason TEXT`}".`;
 }
 
 /** After the time for the installation, `missingClusters` has them. */

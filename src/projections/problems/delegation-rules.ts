@@ -10,9 +10,10 @@ const runbook = 'runbooks/delegation-wrong.md';
 
 export const delegationRules = {
   'delegation-differs': {
-    meaning: 'The parent or a nameserver of a zone that was delegated here differs from the zone. Critical if resolvers fail',
+    meaning:
+      'The parent zone or another nameserver does not serve the NS, glue, DS or DNSKEY records that this overwatch expects. Critical if resolvers fail',
     severities: ['warning', 'critical'],
-    remedy: 'Enter the records that the check of the zone shows.',
+    remedy: 'Follow the steps that "opengslb zones check" prints, such as the records to enter in the parent zone.',
     runbook,
     find: ({ delegations }) =>
       occurrences(delegations, {
@@ -21,9 +22,9 @@ export const delegationRules = {
       }),
   },
   'delegation-unchecked': {
-    meaning: 'A server could not be asked for a delegation. A warning if it is a nameserver of the zone',
+    meaning: 'A server did not respond to the check of a delegation. A warning if the server is a nameserver of the zone',
     severities: ['warning', 'notice'],
-    remedy: 'Start that server, or let this node reach its port 53.',
+    remedy: 'Start the nameserver that does not respond, or let this node reach its port 53.',
     runbook,
     find: ({ delegations }) =>
       occurrences(delegations, {
@@ -32,17 +33,17 @@ export const delegationRules = {
       }),
   },
   'zone-not-delegated': {
-    meaning: 'The parent has never delegated a zone here',
+    meaning: 'The parent zone has never delegated a zone to these overwatches',
     severities: ['notice'],
-    remedy: 'Enter the records that the check of the zone shows.',
-    runbook: 'delegation.md',
+    remedy: 'Follow the steps that "opengslb zones check" prints, such as the records to enter in the parent zone.',
+    runbook,
     find: ({ delegations }) => occurrences(delegations, { 'not-delegated': { severity: 'notice', title: 'is not set up yet' } }),
   },
   'zone-moving': {
     meaning: 'A zone is moving between the overwatches and another provider, and resolvers get its answers',
     severities: ['notice'],
-    remedy: 'Follow the next step that the check of the zone shows.',
-    runbook: 'reference/moving-a-zone.md',
+    remedy: 'Follow the next step that "opengslb zones check" prints.',
+    runbook,
     find: ({ delegations }) => occurrences(delegations, { moving: { severity: 'notice', title: 'is moving' } }),
   },
 } satisfies Record<string, Rule>;

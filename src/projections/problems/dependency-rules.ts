@@ -11,29 +11,29 @@ export const dependencyRules = {
   'dns-name-unresolved': {
     meaning: 'The DNS name of a server cannot be resolved',
     severities: ['warning'],
-    remedy: 'Correct the name, or repair the resolver of the node.',
-    runbook: 'troubleshooting.md',
+    remedy: 'Correct dns_name of the server, or repair the resolver of the node.',
+    runbook: 'runbooks/dependency-problems.md#dns-name-unresolved',
     find: unresolvedNames,
   },
   'alias-unresolved': {
     meaning: 'The target of an ALIAS record cannot be resolved. Critical if the alias has no address, and answers with SERVFAIL',
     severities: ['warning', 'critical'],
     remedy: 'Correct the target, or repair the resolver of the node.',
-    runbook: 'reference/moving-a-zone.md#alias-records',
+    runbook: 'runbooks/dependency-problems.md#alias-unresolved',
     find: unresolvedAliases,
   },
   'vantage-point-unreachable': {
-    meaning: 'A vantage point does not respond, so it has no vote',
+    meaning: 'A node that repeats failed checks from another site does not respond, so its vote is missing',
     severities: ['warning'],
     remedy: 'Start the vantage point, or correct its URL and token.',
-    runbook: 'health-checks.md#vantage-points',
+    runbook: 'runbooks/dependency-problems.md#vantage-point-unreachable',
     find: ({ vantagePoints = [] }) =>
       vantagePoints.flatMap(({ name, error }) =>
         error == null ? [] : { subject: `vantage point ${name} unreachable`, title: `Vantage point ${name} is unreachable`, text: error },
       ),
   },
   'publisher-failing': {
-    meaning: 'A publisher cannot write, or leaves records or routes out',
+    meaning: 'Some records cannot be published at another DNS provider, or some routes cannot be published to Traefik',
     severities: ['warning'],
     remedy: 'Follow the remedy that the list of publishers gives for each problem.',
     runbook: 'runbooks/records-blocked.md',
@@ -49,7 +49,7 @@ export const dependencyRules = {
     meaning: 'The last message to a webhook failed',
     severities: ['warning'],
     remedy: 'Repair the receiver or correct the webhook, and send a test message.',
-    runbook: 'notifications.md',
+    runbook: 'runbooks/dependency-problems.md#webhook-failing',
     find: ({ webhooks = [] }) =>
       webhooks
         .filter(({ error }) => error != null)
@@ -85,10 +85,10 @@ export const dependencyRules = {
         })),
   },
   'lease-work-failed': {
-    meaning: 'The node cannot do the work of the holder of a lease, such as the command of a leader',
+    meaning: 'The command that starts the work of a leader has failed on this node',
     severities: ['warning'],
-    remedy: 'Repair what fails on this node.',
-    runbook: 'leases.md',
+    remedy: 'Repair the command in overwatch.leader.on_gained; see "leader hook failed" in the log of the node.',
+    runbook: 'runbooks/dependency-problems.md#lease-work-failed',
     find: ({ leases = [] }) =>
       leases
         .filter(({ problem }) => problem !== undefined)
@@ -101,8 +101,8 @@ export const dependencyRules = {
   'issuer-unreachable': {
     meaning: 'The node cannot fetch or store the keys of an identity provider',
     severities: ['warning'],
-    remedy: 'Repair the provider or the connection to it, or correct the rule.',
-    runbook: 'single-sign-on.md#when-the-provider-is-down',
+    remedy: 'Repair the identity provider or the connection to it, or correct the rule that trusts its tokens.',
+    runbook: 'runbooks/dependency-problems.md#issuer-unreachable',
     find({ tokenIssuers = [] }) {
       const failing = tokenIssuers.filter(({ error }) => error != null);
       return Array.from(new Set(failing.map(({ name }) => name)), (name) => ({
@@ -114,9 +114,9 @@ export const dependencyRules = {
     },
   },
   'agent-stale': {
-    meaning: 'Enrolled agents send no heartbeats, and have not left in order',
+    meaning: 'Enrolled agents send no heartbeats, and have not announced a stop',
     severities: ['warning'],
-    remedy: 'Start the agents, or let their heartbeats through the firewall. Forget one only if its host is gone for good.',
+    remedy: 'Start the agents, or let their heartbeats through the firewall. Forget an agent only if its host will never return.',
     runbook: 'runbooks/agent-stale.md',
     find: staleAgents,
   },
@@ -166,9 +166,11 @@ export const dependencyRules = {
         })),
   },
   'zone-without-key': {
-    meaning: 'Signed zones have no key, and are not answered. A notice if each of them has the problem above',
+    meaning:
+      'The overwatch has no key for some signed zones, and answers SERVFAIL for them. A notice if `zone-key-unusable` already reports each of these zones',
     severities: ['warning', 'notice'],
-    remedy: 'Connect the peer that has the key. Only if no overwatch has ever signed the zone, set overwatch.dnssec.bootstrap on one.',
+    remedy:
+      'Connect the peer that has the key. Only if no overwatch has ever signed the zone, set overwatch.dnssec.bootstrap on exactly one overwatch.',
     runbook: 'runbooks/zone-without-key.md',
     find({ zonesWithoutKey: zones = [] }) {
       if (zones.length === 0) return [];
@@ -183,7 +185,7 @@ export const dependencyRules = {
     meaning: 'Answers are not signed',
     severities: ['notice'],
     remedy: 'Set overwatch.dnssec.enabled, and restart the node.',
-    runbook: 'dnssec.md#disable-dnssec',
+    runbook: 'runbooks/node-problems.md#dnssec-disabled',
     find({ state }) {
       const active = state.configuration?.configuration;
       if (active?.mode !== 'overwatch' || active.overwatch.dnssec.enabled) return [];
@@ -194,7 +196,7 @@ export const dependencyRules = {
     meaning: 'Event timestamps differ from the system clock by 2 s or more, after the clock was set',
     severities: ['notice'],
     remedy: 'Keep the system clock synchronized: the timestamps approach it by themselves.',
-    runbook: 'running-nodes.md#system-clock',
+    runbook: 'runbooks/node-problems.md#clock-offset',
     find({ clockOffsetSeconds: seconds = 0 }) {
       if (Math.abs(seconds) < 2) return [];
       const text = `event timestamps are ${durationText(Math.abs(seconds) * 1_000)} ${seconds > 0 ? 'ahead of' : 'behind'} the system clock`;

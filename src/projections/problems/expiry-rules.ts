@@ -17,14 +17,15 @@ const expiryNoticeMs = 14 * dayMs;
 export const expiryRules = {
   'token-expiring': {
     meaning:
-      'A shared API token expires within two weeks. A notice during the first three quarters of a token that was created for at most two weeks',
+      'A shared API token expires within two weeks. If its whole lifetime is at most two weeks, only a notice until the last quarter of that time',
     severities: ['warning', 'notice'],
-    remedy: 'Create a token with another name, give it to the users of this one, and then revoke this one.',
+    remedy: 'Create a token with another name, give the new token to the users of the old token, and then revoke the old token.',
     runbook: 'runbooks/credential-expiring.md',
     find: expiringTokens,
   },
   'certificate-expiring': {
-    meaning: 'A certificate in a file that the configuration names expires within two weeks, or has expired. A notice as for tokens',
+    meaning:
+      'A certificate in a file that the configuration names expires within two weeks, or has expired. A short lifetime gives a notice first, as with `token-expiring`',
     severities: ['warning', 'notice'],
     remedy: 'Renew the certificate.',
     runbook: 'runbooks/credential-expiring.md',

@@ -23,7 +23,8 @@ export const nodeRules = {
     runbook: 'runbooks/node-down.md',
     find({ unready = [], dataStatus }) {
       if (unready.length === 0) return [];
-      const remedy = dataStatus === 'recovering' ? 'It becomes ready when its recovery ends.' : undefined;
+      const remedy =
+        dataStatus === 'recovering' ? 'This overwatch becomes ready when it has recovered its lost data from a peer.' : undefined;
       return [{ subject: thisNode, title: 'This node is not ready', text: `not ready: ${shortcomingsText({ unready })}`, remedy }];
     },
   },
@@ -41,7 +42,7 @@ export const nodeRules = {
     meaning: '`log.max_bytes` has deleted events that are younger than `log.retention`',
     severities: ['warning'],
     remedy: 'Raise log.max_bytes, or lower log.retention.',
-    runbook: 'reference/history.md#how-long-the-past-is-kept',
+    runbook: 'runbooks/node-problems.md#retention-cut-short',
     find({ state, logReach }) {
       const settings = state.configuration?.configuration.log;
       if (settings === undefined || logReach === undefined || logReach === null) return [];
@@ -57,21 +58,23 @@ export const nodeRules = {
     },
   },
   'changes-not-stored': {
-    meaning: 'The overwatch cannot store its changes, so timelines are slow, and end with the log',
+    meaning: 'The overwatch cannot store its history, so timelines are slow, and reach back only as far as the event log',
     severities: ['warning'],
     remedy: 'Free space on the disk of the data directory, and let the node write its folder changes/.',
-    runbook: 'reference/history.md#how-long-the-past-is-kept',
+    runbook: 'runbooks/node-problems.md#changes-not-stored',
     find({ changesError = null }) {
       if (changesError === null) return [];
-      return [{ subject: thisNode, title: 'Changes cannot be stored', text: `changes cannot be stored: ${changesError}` }];
+      return [
+        { subject: thisNode, title: 'The history cannot be stored', text: `the history of changes cannot be stored: ${changesError}` },
+      ];
     },
   },
   'node-recovering': {
     meaning: 'The overwatch has lost its log, and answers SERVFAIL until it has the data of a peer',
     severities: ['critical'],
     remedy:
-      'Start a peer or repair the network to it, or restore a backup. Only if all peers and backups are lost for good, run "opengslb peers begin-alone".',
-    runbook: 'replace-an-overwatch.md#a-disk-is-lost',
+      'Start a peer or repair the network to it, or restore a backup. Only if all peers and backups are lost permanently, run "opengslb peers begin-alone".',
+    runbook: 'runbooks/node-problems.md#node-recovering',
     find(facts) {
       if (facts.dataStatus !== 'recovering') return [];
       const text = 'recovering: its log was lost, so it answers SERVFAIL until it has the data of a peer';
@@ -81,10 +84,11 @@ export const nodeRules = {
     },
   },
   'restore-unconfirmed': {
-    meaning: 'The overwatch has older data than it had, and answers SERVFAIL instead of a denial until a peer confirms them',
+    meaning:
+      'The overwatch may lack recent changes, as after a restore. It answers SERVFAIL instead of NXDOMAIN and NODATA until a peer confirms its data',
     severities: ['critical'],
-    remedy: 'Start a peer, or repair the network to it. Only if all peers are lost for good, run "opengslb peers begin-alone".',
-    runbook: 'replace-an-overwatch.md#all-hosts-are-lost',
+    remedy: 'Start a peer, or repair the network to it. Only if all peers are lost permanently, run "opengslb peers begin-alone".',
+    runbook: 'runbooks/node-problems.md#restore-unconfirmed',
     find(facts) {
       if (facts.dataStatus !== 'restored') return [];
       const text = 'restored: no peer has confirmed its data, so it answers SERVFAIL for names and types that it does not know';
@@ -103,7 +107,7 @@ export const nodeRules = {
     meaning: 'A geolocation database is missing or cannot be used',
     severities: ['warning'],
     remedy: 'Put a valid database at the configured path.',
-    runbook: 'routing-by-location.md#countries',
+    runbook: 'runbooks/node-problems.md#geo-database-unusable',
     find({ databaseErrors = [] }) {
       if (databaseErrors.length === 0) return [];
       return [{ subject: thisNode, title: 'A geolocation database cannot be used', text: shortcomingsText({ databaseErrors }) }];
@@ -112,12 +116,15 @@ export const nodeRules = {
   'latency-providers-off': {
     meaning: 'A name has `learned_latency`, and `latency_learning.providers` is not set, so most resolvers never follow a measurement',
     severities: ['notice'],
-    remedy: 'Set overwatch.latency_learning.providers to true on all overwatches, or to false to keep these answers.',
-    runbook: 'routing-by-latency.md#providers',
+    remedy: 'Set overwatch.latency_learning.providers to true on all overwatches, or to false to keep the present answers.',
+    runbook: 'runbooks/node-problems.md#latency-providers-off',
     find({ state: { configuration }, latencyGroups: groups }) {
       if (!groups || configuration === undefined || latencyLearningOf(configuration).providers !== undefined) return [];
       const moved = `${(100 * groups.movedShare).toFixed(1)} % of the demand, and save ${groups.savedMs.toFixed(1)} ms on average over all clients`;
-      const gain = groups.movedShare === 0 ? 'so far no measured group would move' : `groups would move ${moved}`;
+      const gain =
+        groups.movedShare === 0
+          ? 'so far the setting would move no clients'
+          : `with the setting, measured groups would move ${moved}`;
       const text = `without latency_learning.providers, measured latencies count only for their own network; ${gain}`;
       return [{ subject: thisNode, title: 'Measured latencies reach few clients', text, command: 'opengslb geo advice' }];
     },
@@ -126,7 +133,7 @@ export const nodeRules = {
     meaning: '`latency_learning.providers` is on, but no database has autonomous systems, so only wider prefixes are learned',
     severities: ['notice'],
     remedy: 'Set overwatch.geolocation.asn_database_path to a database such as GeoLite2-ASN.mmdb.',
-    runbook: 'routing-by-latency.md#providers',
+    runbook: 'runbooks/node-problems.md#latency-providers-unknown',
     find({ state, latencyGroups: groups }) {
       if (!groups || groups.knowsProviders || !usesGroups(state.configuration)) return [];
       const text =
@@ -138,7 +145,7 @@ export const nodeRules = {
     meaning: 'The last scrape of the metrics had more than 5 MB, and `metrics.detail` is not set',
     severities: ['notice'],
     remedy: 'Set metrics.detail to summary, or to full to keep the series of each name. Then restart the node.',
-    runbook: 'metrics.md#many-names',
+    runbook: 'runbooks/node-problems.md#metrics-large',
     find({ scrapeBytes = 0 }) {
       if (scrapeBytes <= largeScrapeBytes) return [];
       const text = `a scrape of the metrics has ${Math.round(scrapeBytes / 1e6)} MB; "metrics.detail: summary" merges the series of names and servers`;
@@ -146,7 +153,7 @@ export const nodeRules = {
     },
   },
   'configuration-rejected': {
-    meaning: 'The last reload was rejected, so the next start may fail. It ends with the next successful reload',
+    meaning: 'The last reload was rejected, so the next start may fail. The problem ends with the next successful reload',
     severities: ['warning'],
     remedy: 'Correct the configuration file, and reload it.',
     runbook: 'runbooks/configuration-rejected.md',
@@ -169,10 +176,10 @@ export const nodeRules = {
 
 export const faultRules = {
   'problems-incomplete': {
-    meaning: 'An internal error keeps the node from judging some of its problems, so the list may lack them',
+    meaning: 'An internal error prevents the node from detecting some kinds of problems, so the list may be incomplete',
     severities: ['warning'],
     remedy: 'Report "problems are incomplete" from the log of the node as a bug, and read the status of a peer meanwhile.',
-    runbook: 'problems.md',
+    runbook: 'runbooks/node-problems.md#problems-incomplete',
     find({ faults = [] }) {
       if (faults.length === 0) return [];
       // Without the errors, which may quote a secret.
@@ -186,5 +193,5 @@ export const faultRules = {
 function recoveryRemedy({ peers = [] }: Partial<Facts>): string | undefined {
   const connected = peers.filter(({ connection }) => connection === 'connected').map(({ name }) => name);
   if (connected.length === 0) return undefined;
-  return `Wait up to two minutes while it compares its data with ${firstOf(connected)}. If it lasts, start a peer that has all data.`;
+  return `Wait up to two minutes while this overwatch compares its data with ${firstOf(connected)}. If the problem lasts, start a peer that has all data.`;
 }

@@ -16,17 +16,18 @@ import { counted, firstOf } from './words.ts';
 
 export const peerRules = {
   'change-suspended': {
-    meaning: 'A domain, region or record that was changed at run time does not fit the file. Critical if the domain is not served',
+    meaning:
+      'A domain, region or record that was changed at run time does not fit the configuration file. Critical if the domain is not served',
     severities: ['warning', 'critical'],
-    remedy: 'Correct the configuration file and reload it. A reset discards the change, also on the peers where it applies.',
-    runbook: 'domains-at-run-time.md#configuration-files-and-changes',
+    remedy: 'Correct the configuration file and reload it. Reset the change only to discard it on all overwatches.',
+    runbook: 'runbooks/service-problems.md#change-suspended',
     find: ({ state }) => suspendedOccurrences(state),
   },
   'nameserver-name-taken': {
     meaning: 'A domain, alias, CNAME, delegation or zone has the name of a nameserver. DNS answers with the address of the nameserver',
     severities: ['warning'],
-    remedy: 'Remove it, or give it another name.',
-    runbook: 'reference/zones.md#names-of-nameservers',
+    remedy: 'Remove or rename the domain, alias, record or zone that has the name of the nameserver.',
+    runbook: 'runbooks/service-problems.md#nameserver-name-taken',
     find: ({ state }) =>
       (state.configuration === undefined ? [] : nameserverClaims(state.configuration, nameserverLabels(state))).map((claim) => ({
         subject: claim.host,
@@ -35,10 +36,11 @@ export const peerRules = {
       })),
   },
   'node-removed': {
-    meaning: 'The peers have removed this overwatch, which goes on answering with servers that they have drained',
+    meaning:
+      'The peers have removed this overwatch, so it receives no changes, and can still answer with servers that were drained on the peers',
     severities: ['critical'],
     remedy: 'Stop this overwatch, or let it join again.',
-    runbook: 'several-overwatches.md',
+    runbook: 'runbooks/peer-problems.md#node-removed',
     find({ peers = [], node }) {
       const remover = peers.find(({ hasRemovedThisNode }) => hasRemovedThisNode);
       if (remover === undefined) return [];
@@ -46,11 +48,12 @@ export const peerRules = {
     },
   },
   'node-joining': {
-    meaning: 'A new overwatch does not answer like its peers yet, so it responds with SERVFAIL for these names. A warning after a minute',
+    meaning:
+      'A new overwatch answers SERVFAIL for the names whose answers still differ from the answers of its peers. A warning after a minute',
     severities: ['notice', 'warning'],
     remedy:
-      'Let the agents and the checks of this overwatch through the firewalls. Only if its own answers are right for its site, run "opengslb peers accept-differences" on it.',
-    runbook: 'reference/peers.md#joining-overwatches',
+      'Open the firewalls, so that agents reach this overwatch and its checks reach the servers. Only if the different answers are right for this site, run "opengslb peers accept-differences" here.',
+    runbook: 'runbooks/peer-problems.md#node-joining',
     find({ joining, node }) {
       if (!joining) return [];
       const { waitsFor, since, isLate } = joining;
@@ -59,27 +62,28 @@ export const peerRules = {
     },
   },
   'node-cut-off': {
-    meaning: 'The overwatch reaches none of its two or more peers. Critical if a service is, because this may be the reason',
+    meaning:
+      'The overwatch reaches none of its two or more peers. Critical if a service has a critical problem too, because the same network failure may cause both',
     severities: ['warning', 'critical'],
-    remedy: 'Ask one of the peers, and check the network of this overwatch.',
+    remedy: 'Read the status on another overwatch, and check the network of this overwatch.',
     runbook: 'runbooks/peer-unreachable.md',
     find(evidence) {
       const peers = peersOf(evidence);
       if (peers.length < 2 || peers.some(({ connection }) => connection !== 'unreachable')) return [];
       const severity = evidence.impaired.some(({ rank }) => severities[rank] === 'critical') ? 'critical' : 'warning';
-      const text = `${evidence.node} reaches none of ${peers.map(({ name }) => name).join(', ')}, so it shows only its own view`;
+      const text = `${evidence.node} reaches none of ${peers.map(({ name }) => name).join(', ')}, so servers that fail its checks may still work for clients`;
       return [{ severity, subject: 'peers', title: `Overwatch ${evidence.node} is cut off from its peers`, text }];
     },
   },
   'peer-unreachable': {
     meaning: 'A peer does not respond, so its clients may receive other answers',
     severities: ['warning'],
-    remedy: 'Start the peer or repair the network; remove a peer that is gone for good.',
+    remedy: 'Start the peer or repair the network; remove the peer only if it will never return.',
     runbook: 'runbooks/peer-unreachable.md',
     find: (evidence) => unconnected(evidence, 'unreachable', 'is unreachable'),
   },
   'peer-log-not-writable': {
-    meaning: 'A peer cannot store events, so its restart loses the latest changes until it receives them again',
+    meaning: 'A peer cannot store events, so after a restart the peer must fetch the latest changes again',
     severities: ['warning'],
     remedy: 'Free space on the disk of that peer, or repair the disk. The peer then catches up by itself.',
     runbook: 'runbooks/log-not-writable.md',
@@ -93,17 +97,17 @@ export const peerRules = {
         })),
   },
   'peer-outdated': {
-    meaning: 'A peer runs a release that exchanges no changes',
+    meaning: 'A peer runs a release that cannot exchange changes',
     severities: ['warning'],
     remedy: 'Upgrade the peer.',
-    runbook: 'upgrading.md',
+    runbook: 'runbooks/peer-problems.md#peer-outdated',
     find: (evidence) => unconnected(evidence, 'outdated', 'runs an earlier release'),
   },
   'peer-lacks-records': {
-    meaning: 'A peer runs a release without a type of record that a zone has, so it answers without these records',
+    meaning: 'A zone has records of a type that the release of a peer does not support, so the peer answers without these records',
     severities: ['critical'],
     remedy: 'Upgrade the peer, or stop it.',
-    runbook: 'upgrading.md#new-types-of-records',
+    runbook: 'runbooks/peer-problems.md#peer-lacks-records',
     find: (evidence) =>
       peersOf(evidence).flatMap(({ name, connection, version }) => {
         const { configuration } = evidence.state;
@@ -114,10 +118,11 @@ export const peerRules = {
       }),
   },
   'overwatch-not-joined': {
-    meaning: 'An overwatch in the tailnet shares the gossip, but is no peer, so drains and other changes do not reach it',
+    meaning: 'Another overwatch runs in the Tailscale network, but has not joined as a peer, so drains and other changes do not reach it',
     severities: ['warning'],
-    remedy: 'Make it a peer, with "opengslb invite overwatch" here and "opengslb join" there, or stop it. A tag never makes a peer.',
-    runbook: 'several-overwatches.md#make-them-peers',
+    remedy:
+      'Run "opengslb invite overwatch" here and "opengslb join" on the other overwatch, or stop the other overwatch. A Tailscale tag alone never makes a peer.',
+    runbook: 'runbooks/peer-problems.md#overwatch-not-joined',
     find: ({ unjoinedOverwatches = [] }) =>
       unjoinedOverwatches.map(({ name, address }) => ({
         subject: `overwatch ${name}`,
@@ -127,7 +132,7 @@ export const peerRules = {
       })),
   },
   'peer-differs': {
-    meaning: 'A peer differs in something that decides answers, or has not been compared yet',
+    meaning: 'A peer has other records, servers or settings than this overwatch, or has not been compared yet',
     severities: ['warning'],
     remedy: 'Compare the overwatches, and give them the same configuration file.',
     runbook: 'runbooks/peer-drift.md',
@@ -159,21 +164,21 @@ export const peerRules = {
     meaning: 'Overwatches have different primaries for a name with `failback: manual` or `delay`, so its clients use two servers',
     severities: ['critical'],
     remedy: 'Check which server is the primary, and choose it for all overwatches with "opengslb failover".',
-    runbook: 'routing.md#switch-a-database-by-hand',
+    runbook: 'runbooks/peer-problems.md#primaries-differ',
     find: ({ state, primaryDifferences = [] }) => primaryDifferences.map((each) => ({ describe: () => describeDifference(state, each) })),
   },
   'node-copied': {
     meaning: 'Another overwatch runs with the identity of this one',
     severities: ['critical'],
-    remedy: 'Stop the copy, or give it a data directory of its own.',
-    runbook: 'several-overwatches.md',
+    remedy: 'Stop the copy, and restart the original. To add an overwatch, let it join with an empty data directory.',
+    runbook: 'runbooks/peer-problems.md#node-copied',
     find: ({ identityProblem: text }) => (text ? [{ subject: 'identity', title: 'A copy of this overwatch is running', text }] : []),
   },
   'service-emptied': {
     meaning: 'Changes on several overwatches were each safe, and together left a service without a healthy server',
     severities: ['warning'],
-    remedy: 'Undo one of the changes.',
-    runbook: 'several-overwatches.md#check-that-they-agree',
+    remedy: 'Undo one of the changes, so that a server that still works returns to DNS.',
+    runbook: 'runbooks/peer-problems.md#service-emptied',
     find: ({ emptied }) =>
       emptied.map(({ service, changes }) => {
         const newest = changes.slice(0, 5).map(({ id, node }) => `${id} on ${node}`);
@@ -187,21 +192,21 @@ export const peerRules = {
       }),
   },
   'apply-conflict': {
-    meaning: 'A file was applied on a node that had not received an earlier change by a command. The change holds',
+    meaning: 'A file was applied on an overwatch that had not received an earlier command. The value of the command stays active',
     severities: ['warning'],
-    remedy: 'Write the change into the file and apply it, or undo the change.',
-    runbook: 'reference/peers.md#files-that-are-applied-while-a-peer-is-away',
+    remedy: 'If the change is right, write it into the file and apply the file. If the file is right, undo the change.',
+    runbook: 'runbooks/peer-problems.md#apply-conflict',
     find: ({ state }) =>
       [...new Map(conflictsIn(state).map((conflict) => [subjectKey(conflict.entry), conflict]))].map(([subject, { entry, assertion }]) => ({
         subject,
         title: `A change of ${subject} conflicts with an applied file`,
-        text: `its change ${authorText(entry.change)} holds, and differs from the file that was applied ${authorText(assertion.change)}`,
+        text: `its change ${authorText(entry.change)} stays active, and differs from the file that was applied ${authorText(assertion.change)}`,
         since: assertion.change.at,
         command: shellCommand`opengslb changes ${entry.change.id}`,
       })),
   },
   'shared-change-suspended': {
-    meaning: 'A change that the peers share cannot apply on this overwatch',
+    meaning: 'This overwatch has received a change from its peers, but cannot apply the change',
     severities: ['warning'],
     remedy: 'Give all overwatches the same configuration file, or undo the change.',
     runbook: 'runbooks/peer-drift.md',
@@ -221,7 +226,7 @@ export const peerRules = {
     meaning: 'The clock of a peer differs by more than a minute',
     severities: ['warning'],
     remedy: 'Synchronize the clocks.',
-    runbook: 'running-nodes.md#system-clock',
+    runbook: 'runbooks/peer-problems.md#peer-clock-wrong',
     find: ({ peers = [] }) =>
       peers.flatMap(({ name, wrongClockMs: ms }) => {
         if (ms === null) return [];

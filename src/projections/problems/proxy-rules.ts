@@ -14,7 +14,7 @@ export const proxyRules = {
   'certificate-missing': {
     meaning: 'Traefik serves a name with its default certificate. A warning for the name of one host. Needs `publishers.traefik.api_url`',
     severities: ['critical', 'warning'],
-    remedy: 'Give its router a certificate resolver, or find in the log of Traefik why the order fails.',
+    remedy: 'Give the router of the name a certificate resolver, or read in the log of Traefik why no certificate was issued.',
     runbook: 'runbooks/name-not-served.md',
     find: (evidence) => failuresOf(evidence, 'certificate', 'lacks a certificate'),
   },

@@ -13,7 +13,7 @@ export interface Rule {
   readonly severities: readonly [Severity, ...Severity[]];
   /** One sentence. */
   readonly remedy: string;
-  /** A page in `docs/`. */
+  /** A page or section in `docs/` that names the code, the effect on clients, the repair, and how the problem ends. */
   readonly runbook: string;
   /** Runs for each request and each scrape, so its time must not exceed that of a loop over the services. */
   find(evidence: Evidence): readonly Occurrence[];

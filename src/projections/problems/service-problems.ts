@@ -98,7 +98,7 @@ export function answerProblems(answer: ServiceAnswer, wait?: PrimaryWait): reado
   const drained = servers.filter(({ effectiveStatus }) => effectiveStatus.decidedBy === 'region-drain');
   for (const region of inactiveRegionsOf(answer))
     if (!drained.some(({ server }) => server.region === region))
-      problems.push({ severity: 'warning', text: `region ${region} has no active server, its clients receive others` });
+      problems.push({ severity: 'warning', text: `region ${region} has no active server, its clients receive servers of other regions` });
   const failed = servers.filter(({ effectiveStatus }) => !isManual(effectiveStatus) && effectiveStatus.status !== 'healthy');
   if (failed.length > 0) problems.push({ severity: 'warning', text: listed(failed) });
   const manual = servers.filter(({ effectiveStatus }) => isManual(effectiveStatus) && effectiveStatus.decidedBy !== 'region-drain');

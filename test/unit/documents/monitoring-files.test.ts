@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Command } from 'commander';
-import { alerts, runbookOf } from '../../../scripts/monitoring/alerts.ts';
+import { alertPrefix, alerts, runbookOf } from '../../../scripts/monitoring/alerts.ts';
 import { readMetricDefinitions } from '../../../scripts/monitoring/metric-definitions.ts';
 import { monitoringFiles } from '../../../scripts/monitoring-files.ts';
 import { machineIo } from '../../../src/cli/machine-io.ts';
 import { program } from '../../../src/cli/program.ts';
+import { problemRules } from '../../../src/projections/problems/problems.ts';
 import { read } from '../../house/source.ts';
 
 const files = monitoringFiles();
@@ -32,8 +33,24 @@ test('rules and panels use existing metrics and labels', () => {
   }
 });
 
-test('each alert has a runbook, and each runbook an alert', () => {
-  assert.deepEqual(readdirSync('docs/runbooks').sort(), [...new Set(alerts.map(runbookOf))].sort());
+test('the runbook of each alert names the alert', () => {
+  for (const alert of alerts) assert(read(`docs/runbooks/${runbookOf(alert)}`).includes(`\`${alertPrefix}${alert.name}\``), alert.name);
+});
+
+test('the runbook of each problem names its code, the effect on clients, the repair and the end', () => {
+  for (const [code, { runbook }] of Object.entries(problemRules)) {
+    const [page, anchor] = runbook.split('#');
+    const whole = read(`docs/${page}`);
+    const text = anchor === undefined ? whole : (whole.split(/^## /m).find((section) => section.startsWith(`${anchor}\n`)) ?? '');
+    assert(anchor === code || text.includes(`\`${code}\``), `${runbook} does not name ${code}`);
+    for (const part of [/\*\*Clients\*\*|effect on clients/, /## Repair|What to do:/, /## Confirm the repair|The problem ends/])
+      assert.match(text, part, `${runbook} lacks ${part}`);
+  }
+});
+
+test('an alert or a problem cites each runbook', () => {
+  const ofProblems = Object.values(problemRules).map(({ runbook }) => runbook.replace(/^runbooks\/|#.*/g, ''));
+  assert.deepEqual(readdirSync('docs/runbooks').sort(), [...new Set([...alerts.map(runbookOf), ...ofProblems])].sort());
 });
 
 /** Why the command line would reject a command; undefined: it accepts its words. */
@@ -62,11 +79,11 @@ test('runbooks contain commands that exist', async () => {
   const root = await program(machineIo);
   assert.equal(problemOf(root, 'opengslb status --everything'), 'status has no option --everything');
   assert.equal(problemOf(root, 'opengslb explain'), 'explain needs other arguments');
-  const problems = alerts.flatMap((alert) => {
-    const text = read(`docs/runbooks/${runbookOf(alert)}`);
+  const problems = readdirSync('docs/runbooks').flatMap((page) => {
+    const text = read(`docs/runbooks/${page}`);
     const lines = [...text.matchAll(/^opengslb .*$|(?<=`)opengslb [^`]+(?=`)/gm)].map(([line]) => line);
-    assert(lines.length > 0 || /^(?:dig|journalctl)/m.test(text), runbookOf(alert));
-    return lines.flatMap((line) => problemOf(root, line) ?? []).map((problem) => `${runbookOf(alert)}: ${problem}`);
+    assert(lines.length > 0 || /^(?:dig|journalctl)/m.test(text), page);
+    return lines.flatMap((line) => problemOf(root, line) ?? []).map((problem) => `${page}: ${problem}`);
   });
   assert.deepEqual(problems, []);
 });
