@@ -14,7 +14,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'The request is not valid HTTP or JSON, or its path cannot be decoded',
     'Correct it; percent-encode the path as UTF-8',
   ],
-  'request-invalid': ['A field or parameter is invalid', 'Correct those that `error` names'],
+  'request-invalid': ['A field or parameter is invalid', 'Correct the fields that `error` names'],
   'token-missing': ['The request has no token', 'Send `Authorization: Bearer TOKEN`, or set `OPENGSLB_TOKEN`'],
   'token-rejected': [
     'The token of an identity provider is not accepted; the error has the cause',
@@ -52,8 +52,8 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Enroll the agent, join the overwatch, or set the values again',
   ],
   'unknown-peer': ['No peer has this name or fingerprint', '`opengslb peers list` lists the peers'],
-  'peer-unreachable': ['This node could not pass a request on to its peer', 'Send it to that overwatch, or repair the connection'],
-  'unknown-node': ['No node of this kind has this name', 'The path without the name lists them'],
+  'peer-unreachable': ['This node could not pass a request on to its peer', 'Send the request directly to that overwatch, or repair the connection'],
+  'unknown-node': ['No node of this kind has this name', 'Request the path without the name to list the nodes'],
   'unknown-entry': ['The audit log has no entry with this id, or retention has deleted it', 'See `GET /api/v1/audit-logs`'],
   'latency-unused': ['The service does not use latencies of clients', 'Set `routing_algorithm: learned_latency`, or add a geo mapping'],
   'unknown-mapping': ['The network has no mapping', 'See `opengslb geo list`'],
@@ -65,11 +65,11 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'The service or the configuration has no such region, or the service has several',
     'Name one of `GET /api/v1/regions`',
   ],
-  'method-not-allowed': ['The route does not support the method', 'Use one from the header `Allow`'],
+  'method-not-allowed': ['The route does not support the method', 'Use a method from the header `Allow`'],
   'request-timeout': ['The client did not complete the request, or disconnected', 'Send it again, without a pause'],
   'log-dropped': [
     'The events were deleted; `error` has the oldest position and time',
-    'Ask for later ones. The settings of `log` set what is kept',
+    'Ask for later events. The settings of `log` set what is kept',
   ],
   'agent-name-taken': [
     'Another host uses the name, with another certificate',
@@ -93,8 +93,8 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   'domain-exists': ['The domain already exists', 'Change it, or use another name'],
   'key-tag-taken': ['Another key of the zone has the same tag', 'Generate another key'],
   'key-unrelated': [
-    "A peer's key does not succeed the active key. No API request causes this",
-    'The key whose DS is at the parent replaces the other. Without a DS, stop one overwatch, move its `secrets/dnssec` and log away, and start it',
+    "A peer's key is not a successor of the active key. No API request causes this",
+    'The key whose DS is at the parent replaces the other key. Without a DS, stop one overwatch, move its `secrets/dnssec` and log away, and start it',
   ],
   'no-key': ['The zone has no key yet', "Wait for a peer's key, or set `overwatch.dnssec.bootstrap: true` on exactly one overwatch"],
   'cluster-server': [
@@ -108,7 +108,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   'region-exists': ['The region already exists', 'Change it, or use another name'],
   'rotation-announced': [
     'The parent may already have the new DS record',
-    'Check that all its nameservers return the old one, then use `force`',
+    'Check that all its nameservers return the old DS record, then use `force`',
   ],
   'rotation-in-progress': ['Another rotation of the zone is running', 'Wait; `opengslb dnssec status` shows the next step'],
   'rotation-past-ds': ['The parent has the new DS record, so the rotation cannot be cancelled', 'Let it complete, then start another'],
@@ -131,10 +131,10 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   'static-server': ['The configuration defines this server', 'Change the file and reload; until then, drain it with an override'],
   'gossip-key-rejected': [
     'The key is invalid, or the change would separate members from each other',
-    'Add a valid key on all members before you use it, and remove the old one last',
+    'Add a valid key on all members before you use it, and remove the old key last',
   ],
   'certificate-superseded': [
-    'The agent has replaced this certificate, or the new one is not signed with the current one',
+    'The agent has replaced this certificate, or the new certificate is not signed with the current certificate',
     'Delete certificate and key on the host, or revoke the agent and enroll it again',
   ],
   'too-many-agents': ['The limit of 20,000 agents is reached', 'Enroll new agents at another overwatch'],
@@ -153,7 +153,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Correct the check or the server, or use `force` with a reason',
   ],
   'would-break-zone': [
-    'With `guards.protect_zones`: the change would remove the mail or all records of a zone, delegate its names, or add a wrong value',
+    'With `guards.protect_zones`: the change would remove the mail records or all records of a zone, delegate its names, or add a wrong value',
     'Correct the change, or use `force` with a reason',
   ],
   'would-empty-service': [
@@ -170,7 +170,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   ],
   'unsupported-by-peer': [
     'A peer runs a release without this type of record, or has not responded since the start of this node',
-    'Upgrade or start the peer, or remove one that is gone for good',
+    'Upgrade or start the peer, or remove the peer if it will never return',
   ],
   'would-change-allowed-regions': [
     'The move of a country or provider may change where its clients can be served',
@@ -184,29 +184,29 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'The zone is still served and needs its keys',
     'Remove the zone from the configuration and its DS from the parent first, or start a rotation',
   ],
-  'body-too-large': ['The body is larger than 64 KiB', 'Send a smaller one'],
+  'body-too-large': ['The body is larger than 64 KiB', 'Send a smaller body'],
   'media-type-unsupported': ['The body is not JSON', 'Send `Content-Type: application/json`'],
   'check-inconsistent': [
     'The timeout or retry interval of the health check is longer than its interval',
-    'Shorten it, or lengthen the interval',
+    'Shorten the timeout or retry interval, or lengthen the interval',
   ],
   'configuration-inconsistent': [
-    'Settings contradict each other, or a change made at run time',
-    'Correct them, or reset the change, such as with `opengslb domains reset NAME`',
+    'Settings contradict each other, or contradict a change made at run time',
+    'Correct the settings, or reset the change, such as with `opengslb domains reset NAME`',
   ],
-  'no-service-proven': ['The agent proved the token of no service', 'Give it the tokens of `overwatch.agent_tokens`'],
+  'no-service-proven': ['The agent has no valid token for any service', 'Give the agent the tokens of `overwatch.agent_tokens`'],
   'idempotency-key-reused': ['The key was used for another command in the last 24 hours', 'Use a new key'],
   'server-network': [
     'The address is not allowed for servers',
     'Add its network to `overwatch.server_networks`, or list the server in the configuration',
   ],
-  'upgrade-required': ['The route requires a WebSocket', 'Open one, or use `GET /api/v1/events`'],
+  'upgrade-required': ['The route requires a WebSocket', 'Open a WebSocket, or use `GET /api/v1/events`'],
   'too-many-requests': [
     'The rate limit is reached, or too many event streams or reads of the log are active',
     'Wait for `Retry-After`; close unused streams',
   ],
   'too-many-commands': ['Too many commands are waiting', 'Repeat it later with the same idempotency key'],
-  'headers-too-large': ['The URL and the headers are larger than 80 KiB', 'Send fewer or shorter ones'],
+  'headers-too-large': ['The URL and the headers are larger than 80 KiB', 'Send fewer or shorter headers'],
   'internal-error': [
     'An error in the program, or the node cannot store a key or a secret',
     "Follow the remedy in the response. Report any other error with the node's log output",
@@ -223,11 +223,11 @@ export const chapters: readonly Chapter[] = [
     title: 'Event log',
     note: '`log-unavailable` and `log-dropped` are listed above. [Backup and restore](backup-and-restore.md) describes the commands.',
     codes: {
-      'log-in-use': ['Another process has opened the directory', 'Stop it, or wait until it ends'],
+      'log-in-use': ['Another process has opened the directory', 'Stop the other process, or wait until it ends'],
       'log-too-new': ['A newer version wrote the log', 'Install that version, or a later one'],
       'log-broken': [
         'The hash chain or the positions are inconsistent, or differ from a published head',
-        'Restore a backup. Without one, `opengslb log repair --dry-run` shows what can be kept',
+        'Restore a backup. Without a backup, `opengslb log repair --dry-run` shows what can be kept',
       ],
       'log-tail-lost': [
         'The disk lost events that were synced',
@@ -237,7 +237,7 @@ export const chapters: readonly Chapter[] = [
       'log-closed': ['The log does not exist or is closed, or the file is no readable export', 'Check the path and the kind of file'],
       'log-before-head': [
         'The log ends before the head that `log verify` was given',
-        'Use the last head from before the copy was made. If this is that head, events are missing: restore another backup',
+        'Use the last head from before the copy was made. If you already gave that head, events are missing: restore another backup',
       ],
     },
   },
@@ -254,7 +254,7 @@ export const chapters: readonly Chapter[] = [
         'Find it with `ss -lnptu` and stop it, or use another address or port',
       ],
       '*-address-not-permitted': ['Ports below 1024 require a capability', 'Grant `CAP_NET_BIND_SERVICE`, or use a higher port'],
-      '*-address-not-available': ['No interface has the address', 'Use one that `ip address` lists'],
+      '*-address-not-available': ['No interface has the address', 'Use an address that `ip address` lists'],
       '*-listen-failed': ['Another error of the system', 'Check the setting that the message names'],
     },
   },
@@ -297,15 +297,15 @@ export const chapters: readonly Chapter[] = [
     codes: {
       'state-unavailable': ['`agent.state_dir` cannot be used', "Let the agent's user write there"],
       'state-exposed': ["Other users can read or write the agent's state", "Restrict it to the agent's user"],
-      'state-damaged': ['A file of the state is invalid', 'Restore it, or remove it and lose its drains or pins'],
+      'state-damaged': ['A file of the state is invalid', 'Restore the file. If you remove the file instead, the agent forgets the drains or trusted certificates in it'],
       'control-socket-in-use': ['Another agent listens on the control socket', 'Stop it, or set another `agent.control_socket`'],
       'control-socket-unusable': [
         'The control socket cannot be created',
         "Set `agent.control_socket` to a short path in a folder of the agent's user",
       ],
       'malformed-request': ['The agent does not understand the command', "Use the command line of the agent's release"],
-      'not-draining': ['No command has drained this', 'If the drain file did, remove it'],
-      'drained-as-a-whole': ['The service drains with all services of the agent', 'End the drain of the whole agent'],
+      'not-draining': ['The agent or service was not drained by a command', 'If the drain file causes the drain, remove that file'],
+      'drained-as-a-whole': ['The whole agent is drained, so the drain of one service cannot end alone', 'End the drain of the whole agent'],
       'drain-unsupported': ['The agent of a Kubernetes cluster does not drain', 'Drain its region on an overwatch'],
       'engine-address-invalid': [
         'The address of the engine is malformed or unknown, or needs SSH or TLS',
@@ -317,7 +317,7 @@ export const chapters: readonly Chapter[] = [
       ],
       'engine-permission-denied': [
         'The user may not open the socket',
-        "Add it to the socket's group, usually `docker`, and restart the process",
+        "Add the user to the socket's group, usually `docker`, and restart the process",
       ],
       'engine-stopped': ['No engine listens on the socket', 'Start the engine'],
       'engine-timeout': ['The engine did not answer in time', 'Check its load and log'],
@@ -421,7 +421,7 @@ export const chapters: readonly Chapter[] = [
         'Another node has written with a newer fencing token',
         'Nothing after a change of the lease holder. If the lease store was replaced, delete the TXT records that the message names',
       ],
-      'dns-update-lease-ended': ['The lease ended before the write', 'Nothing: the next holder writes it'],
+      'dns-update-lease-ended': ['The lease ended before the write', 'Nothing: the next holder of the lease writes the records'],
       'dns-update-records-changed': ['Records changed after they were read', 'If it repeats, find the other program that writes the name'],
       'dns-update-change-invalid': ['A name is too long, or has too many addresses', 'Shorten or exclude the name, or lower `answers`'],
       'dns-update-failed': ['The nameserver did not execute the update', 'Check its log, and that it may write its zone files'],

@@ -34,6 +34,6 @@ test('failures.md lists every guarantee with its law, and every scenario', () =>
 });
 
 test('simulation.md lists every action', () => {
-  const listed = rowsOf('docs/simulation.md').flatMap(([action = '']) => /^`([a-z_]+):/.exec(action)?.[1] ?? []);
+  const listed = rowsOf('docs/reference/simulation.md').flatMap(([action = '']) => /^`([a-z_]+):/.exec(action)?.[1] ?? []);
   assert.deepEqual(listed, actionNames);
 });
