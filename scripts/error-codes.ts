@@ -52,7 +52,10 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Enroll the agent, join the overwatch, or set the values again',
   ],
   'unknown-peer': ['No peer has this name or fingerprint', '`opengslb peers list` lists the peers'],
-  'peer-unreachable': ['This node could not pass a request on to its peer', 'Send the request directly to that overwatch, or repair the connection'],
+  'peer-unreachable': [
+    'This node could not pass a request on to its peer',
+    'Send the request directly to that overwatch, or repair the connection',
+  ],
   'unknown-node': ['No node of this kind has this name', 'Request the path without the name to list the nodes'],
   'unknown-entry': ['The audit log has no entry with this id, or retention has deleted it', 'See `GET /api/v1/audit-logs`'],
   'latency-unused': ['The service does not use latencies of clients', 'Set `routing_algorithm: learned_latency`, or add a geo mapping'],
@@ -297,7 +300,10 @@ export const chapters: readonly Chapter[] = [
     codes: {
       'state-unavailable': ['`agent.state_dir` cannot be used', "Let the agent's user write there"],
       'state-exposed': ["Other users can read or write the agent's state", "Restrict it to the agent's user"],
-      'state-damaged': ['A file of the state is invalid', 'Restore the file. If you remove the file instead, the agent forgets the drains or trusted certificates in it'],
+      'state-damaged': [
+        'A file of the state is invalid',
+        'Restore the file. If you remove the file instead, the agent forgets the drains or trusted certificates in it',
+      ],
       'control-socket-in-use': ['Another agent listens on the control socket', 'Stop it, or set another `agent.control_socket`'],
       'control-socket-unusable': [
         'The control socket cannot be created',
@@ -305,7 +311,10 @@ export const chapters: readonly Chapter[] = [
       ],
       'malformed-request': ['The agent does not understand the command', "Use the command line of the agent's release"],
       'not-draining': ['The agent or service was not drained by a command', 'If the drain file causes the drain, remove that file'],
-      'drained-as-a-whole': ['The whole agent is drained, so the drain of one service cannot end alone', 'End the drain of the whole agent'],
+      'drained-as-a-whole': [
+        'The whole agent is drained, so the drain of one service cannot end alone',
+        'End the drain of the whole agent',
+      ],
       'drain-unsupported': ['The agent of a Kubernetes cluster does not drain', 'Drain its region on an overwatch'],
       'engine-address-invalid': [
         'The address of the engine is malformed or unknown, or needs SSH or TLS',

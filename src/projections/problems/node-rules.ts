@@ -122,9 +122,7 @@ export const nodeRules = {
       if (!groups || configuration === undefined || latencyLearningOf(configuration).providers !== undefined) return [];
       const moved = `${(100 * groups.movedShare).toFixed(1)} % of the demand, and save ${groups.savedMs.toFixed(1)} ms on average over all clients`;
       const gain =
-        groups.movedShare === 0
-          ? 'so far the setting would move no clients'
-          : `with the setting, measured groups would move ${moved}`;
+        groups.movedShare === 0 ? 'so far the setting would move no clients' : `with the setting, measured groups would move ${moved}`;
       const text = `without latency_learning.providers, measured latencies count only for their own network; ${gain}`;
       return [{ subject: thisNode, title: 'Measured latencies reach few clients', text, command: 'opengslb geo advice' }];
     },
