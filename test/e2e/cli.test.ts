@@ -293,7 +293,7 @@ describe('the command line', () => {
    * a parent zone (delegation.test.ts), an old nameserver (test/integration/zones-compare.test.ts), or Windows (`npm run torture -- windows-service`).
    */
   const notRunHere =
-    /^opengslb (init|invite (overwatch|agent|cluster)|join|context (add|share)|peers remove|backup|restore|overwatch|monitor|monitors|notify|failover|geo (advice|move)|service|demo|deploy|sync|replay 'postgres:|bundle --log|log export|log import|log repair|(un)?drain web-1|drain on|drain off|agent|agents show|agents revoke|agents forget|agents replace-token|agents rekey|tokens (create|revoke)|zones (check|compare|add|remove)|agents cordon|agents uncordon|gossip-key list|gossip-key install|gossip-key use|gossip-key remove|dnssec (ds|dnskey|rotate|ds-seen|abort|remove|sync|identity))(?![a-z])|--follow|^opengslb diff .*--all| 03:\d\d|> \/etc|<\(/;
+    /^opengslb (init|invite (overwatch|agent|cluster)|join|config (set-address|certificate)|context (add|share)|peers remove|backup|restore|overwatch|monitor|monitors|notify|failover|geo (advice|move)|service|demo|deploy|sync|replay 'postgres:|bundle --log|log export|log import|log repair|(un)?drain web-1|drain on|drain off|agent|agents show|agents revoke|agents forget|agents replace-token|agents rekey|tokens (create|revoke)|zones (check|compare|add|remove)|agents cordon|agents uncordon|gossip-key list|gossip-key install|gossip-key use|gossip-key remove|dnssec (ds|dnskey|rotate|ds-seen|abort|remove|sync|identity))(?![a-z])|--follow|^opengslb diff .*--all| 03:\d\d|> \/etc|<\(/;
 
   /** For drains of regions and shifts. */
   async function addNameWithTwoRegions(): Promise<void> {

@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { appendFile, chmod, cp, mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
@@ -12,7 +11,7 @@ import { join } from 'node:path';
 import { after, describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { until } from '../support/until.ts';
 import { saying, startMonitorProcess } from './monitor-process.ts';
 import {
@@ -115,6 +114,31 @@ async function prove(document: string, proofs: Readonly<Record<string, (line: st
 
 const provedIn = (file: string) => async () => assert(existsSync(join(root, 'test/e2e', file)), file);
 
+/** Adds the settings of the page to a running overwatch, and takes them away again. */
+async function proveRemoteApi(machine: Machine): Promise<void> {
+  const file = machine.at('etc/opengslb/config.yaml');
+  const before = await readFile(file, 'utf8');
+  const [block = ''] = await blocksOf('docs/remote-api.md', 'yaml');
+  const { api } = parse(block.replaceAll('/var/lib/', machine.at('var/lib/')));
+  const [settings, port] = [parse(before), await freePort()];
+  await writeFile(file, stringify({ ...settings, api: { ...settings.api, ...api, address: `127.0.0.1:${port}` } }));
+  const issue = (line: string) => machine.type(`${line} --config /etc/opengslb/config.yaml`);
+  const reach = (name: string) =>
+    machine.type(`curl -fsS --noproxy '*' --cacert ${api.tls.cert_path} --connect-to ::127.0.0.1: https://${name}:${port}/api/v1/live`);
+  const restart = () => machine.stop().then(machine.start);
+  await prove('docs/remote-api.md', {
+    'sudo opengslb config certificate ow1.example.com 192.0.2.53': issue,
+    [`sudo systemctl restart ${unit}`]: () => restart().then(() => reach('ow1.example.com')),
+    'sudo opengslb config certificate ns1.gslb.example.com': async (line) => {
+      await assert.rejects(reach('ns1.gslb.example.com'));
+      await issue(line);
+      for (const name of ['ns1.gslb.example.com', 'ow1.example.com']) await reach(name);
+    },
+  });
+  await writeFile(file, before);
+  await restart();
+}
+
 describe('the pages about the installation', () => {
   const machines: Machine[] = [];
   let agent: ChildProcess | undefined;
@@ -200,8 +224,8 @@ describe('the pages about the installation', () => {
       [`sudo systemctl enable --now ${unit}`]: async () => {
         for (const machine of [first, second]) await machine.start();
       },
-      "export OPENGSLB_TOKEN=$(sudo sed -n 's/^OPENGSLB_ADMIN_TOKEN=//p' /etc/opengslb/environment)": (line) =>
-        first.type(`unset OPENGSLB_TOKEN; ${line}; opengslb overrides list`),
+      "export OPENGSLB_TOKEN=$(sudo sh -c '. /etc/opengslb/environment; echo $OPENGSLB_ADMIN_TOKEN')": (line) =>
+        first.type(`unset OPENGSLB_TOKEN OPENGSLB_ADMIN_TOKEN; ${line}; opengslb overrides list`),
       'opengslb status': (line) => until('the status is good', () => onBoth(line).catch(() => undefined)),
       'sudo systemctl enable --now opengslb-agent': async () => {
         const file = web.at('etc/opengslb/agent.yaml');
@@ -258,19 +282,7 @@ describe('the pages about the installation', () => {
         await writeFile(file, text);
       },
     });
-    await prove('docs/remote-api.md', {
-      'sudo openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 365 -subj /CN=ow1.example.com -addext "subjectAltName=DNS:ow1.example.com,IP:192.0.2.53" -keyout /etc/opengslb/api.key -out /etc/opengslb/api.crt':
-        async (line) => {
-          await machine.type(line);
-          const certificate = new X509Certificate(await readFile(machine.at('etc/opengslb/api.crt')));
-          assert(certificate.checkHost('ow1.example.com') && certificate.checkIP('192.0.2.53'));
-        },
-      "sudo openssl req -x509 -key /var/lib/opengslb/credentials/api.key -out /var/lib/opengslb/credentials/api.crt -days 36500 -subj /CN=opengslb-authority -addext 'nameConstraints=permitted;DNS:invalid' -addext subjectAltName=IP:192.0.2.54,IP:127.0.0.1":
-        async (line) => {
-          await machine.type(line.replaceAll('/var/lib/opengslb/credentials', '/etc/opengslb'));
-          assert(new X509Certificate(await readFile(machine.at('etc/opengslb/api.crt'))).checkIP('192.0.2.54'));
-        },
-    });
+    await proveRemoteApi(machine);
     await prove('docs/monitors.md', {
       'opengslb monitor --config config/monitor.yaml': async () => {}, // this file starts the node below
       'opengslb monitors show shop --since 1h': provedIn('monitor.test.ts'),

@@ -1,6 +1,5 @@
 /** Overwatches of `init` and `join`, with a folder and a loopback address in place of each host, and a process in place of its unit. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -86,18 +85,10 @@ export async function overwatchHosts(addresses: Record<string, string>, { dnsPor
       nodes.get(host)?.interrupt('SIGKILL');
       await nodes.get(host)?.finished;
     },
-    /** Runs the commands of the manual for a new address, up to the restart. */
-    move(host: string, to: string): void {
-      const [, commands] = /^## The address has changed\n.*?^# on ns1\n(.*?)^systemctl restart/ms.exec(
-        read('docs/replace-an-overwatch.md'),
-      );
-      const script = commands
-        .replaceAll('192\\.0\\.2\\.53', addresses[host].replaceAll('.', '\\.'))
-        .replaceAll('192.0.2.54', to)
-        .replaceAll('/etc/opengslb/config.yaml', 'node.yaml')
-        .replaceAll('~/.config/', '')
-        .replaceAll('/var/lib/opengslb', 'data');
-      execFileSync('sh', ['-ec', script], { cwd: at(host), stdio: 'pipe' });
+    /** Runs the command of the manual for a new address, without the restart. */
+    async move(host: string, to: string): Promise<void> {
+      const [line] = /(?<=^opengslb )config set-address .*/m.exec(read('docs/replace-an-overwatch.md'));
+      await run(host, ...line.replace('192.0.2.53', addresses[host]).replace('192.0.2.54', to).split(' '), '--config', 'node.yaml');
       addresses[host] = to;
     },
     output: (host: string) => nodes.get(host)?.output() ?? '',

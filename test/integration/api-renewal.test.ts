@@ -16,6 +16,7 @@ import { issueServerCertificate, makeAuthority } from '../../src/cluster/identit
 import { keyPem, pemOf } from '../../src/cluster/identity/own-certificate.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';
+import { program } from '../e2e/overwatch-process.ts';
 import { a, oneDomain, unchecked } from '../support/given.ts';
 import { missing } from '../support/programs.ts';
 import { runApi } from '../support/running-api.ts';
@@ -51,10 +52,18 @@ function credentials(context: TestContext) {
   };
 }
 
-/** Runs the manual's command for a new address. */
-function replaceAuthority(folder: string): void {
-  const [command = ''] = /openssl req -x509 -key .*/.exec(readFileSync('docs/remote-api.md', 'utf8')) ?? [];
-  execFileSync('sh', ['-c', command.replaceAll('/var/lib/opengslb/credentials', folder)], { stdio: 'pipe' });
+/** Runs `opengslb config` for a node with these credentials, and returns the exit code. */
+function configure(folder: string, line: string): number | null {
+  writeFileSync(join(folder, 'node.yaml'), 'api: { address: "127.0.0.1:8080", tls: { cert_path: api.crt, key_path: api.key } }');
+  const options = { cwd: folder, env: { XDG_CONFIG_HOME: folder } };
+  return spawnSync(process.execPath, [program, 'config', ...line.split(' '), '--config', 'node.yaml'], options).status;
+}
+
+const replaceAuthority = (folder: string) => assert.equal(configure(folder, 'certificate 192.0.2.54 ns1.example.com'), 0);
+
+function writeWithOpenssl(folder: string, options: string): void {
+  const words = `req -x509 -key api.key -out api.crt -addext subjectAltName=IP:127.0.0.1 ${options}`;
+  execFileSync('openssl', words.split(' '), { cwd: folder, stdio: 'pipe' });
 }
 
 test('the API renews its certificate for clients that keep api.crt, each time for at most 825 days', async (context) => {
@@ -119,6 +128,7 @@ test('GnuTLS trusts a node that doubts its clock, and one with a new address', g
   replaceAuthority(folder);
   assert.equal(isTrustedByGnutls(served(today), paths.cert_path, '192.0.2.54'), true);
   assert.equal(isTrustedByGnutls(served(today), paths.cert_path, '192.0.2.55'), false);
+  assert.equal(isTrustedByGnutls(served(today), paths.cert_path, 'ns1.example.com'), true);
 });
 
 test('a restart keeps the certificate, and needs no file for it', (context) => {
@@ -157,10 +167,29 @@ test('the authority certifies no other address and no name', (context) => {
   }
 });
 
-test("the manual's command for a new address makes an authority too", (context) => {
+test('`config certificate` makes an authority too', (context) => {
   const { served, verify, folder } = credentials(context);
   served(today);
   replaceAuthority(folder);
   const chain = served(today);
   assert.deepEqual([new X509Certificate(chain).ca, verify(chain, Date.now(), '192.0.2.54')], [false, 'stdin: OK']);
+});
+
+for (const [origin, options] of [
+  ['`init` of 0.2.0', '-subj /CN=opengslb-overwatch-ns1 -addext basicConstraints=CA:false'],
+  ['the manual of 0.3.0', '-subj /CN=opengslb-authority -addext nameConstraints=permitted;DNS:invalid'],
+])
+  test(`a move replaces a certificate as from ${origin}`, (context) => {
+    const { served, verify, folder } = credentials(context);
+    writeWithOpenssl(folder, options);
+    assert.equal(configure(folder, 'set-address 127.0.0.1 127.0.0.2'), 0);
+    assert.equal(verify(served(today), today, '127.0.0.2'), 'stdin: OK');
+  });
+
+test("no command replaces the operator's certificate", (context) => {
+  const { folder, paths } = credentials(context);
+  writeWithOpenssl(folder, '-subj /CN=ns1.example.com');
+  const before = readFileSync(paths.cert_path, 'utf8');
+  assert.deepEqual([configure(folder, 'set-address 127.0.0.1 127.0.0.2'), configure(folder, 'certificate')], [0, 1]);
+  assert.equal(readFileSync(paths.cert_path, 'utf8'), before);
 });

@@ -1,18 +1,15 @@
 /** Follows the section of `docs/replace-an-overwatch.md` about a new address, with an agent whose file names only the old one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { makeAuthority } from '../../src/cluster/identity/certificate.ts';
-import { keyPem, pemOf } from '../../src/cluster/identity/own-certificate.ts';
-import { addresses, blocksOf, sectionsOf, service, zone } from './installation.ts';
-import { createOperator, dataFolder, type Operator } from './operator.ts';
+import { addresses, sectionsOf, service, zone } from './installation.ts';
+import { createOperator, type Operator } from './operator.ts';
 
 const moved = '192.0.2.54';
-const [, sed, , ...commands] = blocksOf(sectionsOf('docs/replace-an-overwatch.md', 'The address has changed'), 'sh').split('\n');
 
 async function install(seed: number): Promise<Operator> {
   const operator = createOperator(seed);
   const { run } = operator;
-  await run('ns1', `init --zone ${zone} --address ${addresses.ns1} --server-network 192.0.2.0/24`);
+  await run('ns1', `init --zone ${zone} --address ${addresses.ns1} --server-network 192.0.2.0/24 --api-network 203.0.113.0/24`);
   operator.write('ns1', 'gslb.yaml', JSON.stringify({ regions: [{ name: 'eu' }], domains: [{ name: service, regions: ['eu'] }] }));
   await run('ns1', 'apply gslb.yaml');
   await run('ns1', 'invite overwatch');
@@ -26,17 +23,10 @@ async function joinAgent({ run }: Operator): Promise<void> {
   await run('web1', `join TOKEN --address ${addresses.web1}`);
 }
 
-/** The world has neither `sed` nor `openssl`, so this has their effect. The recovery campaign runs them. */
-async function move({ hosts, edit, write, follow }: Operator): Promise<void> {
+async function move({ hosts, follow }: Operator): Promise<void> {
   hosts.ns1.move([moved]);
-  const [, script, paths] = /^sed -i '(.*)' (.*)/.exec(sed);
-  const [, from, to, flags] = script.split('/');
-  for (const path of paths.split(' ')) edit('ns1', path.replace('~', '/root'), new RegExp(from, flags), to);
   hosts.ns1.boot();
-  const authority = await hosts.client.call(async (io) => makeAuthority(io.randomness, 'ns1', [moved, '127.0.0.1']));
-  write('ns1', `${dataFolder}/credentials/api.crt`, pemOf(authority));
-  write('ns1', `${dataFolder}/credentials/api.key`, keyPem(authority.privateKey));
-  await follow(`\`\`\`sh\n${commands.join('\n')}\`\`\``);
+  await follow(sectionsOf('docs/replace-an-overwatch.md', 'The address has changed'));
 }
 
 async function assertFollowed({ untilShown, untilDig, eventually, json }: Operator): Promise<void> {
@@ -69,4 +59,31 @@ test('an agent follows although it reaches the peer only after the move', async 
   await move(operator);
   resume();
   await assertFollowed(operator);
+});
+
+test('the same command corrects the file of an agent, and a backup from before the move', async () => {
+  const operator = await install(3);
+  const { run, systemctl } = operator;
+  await joinAgent(operator);
+  await run('ns1', 'backup ns1.tar.gz');
+  await move(operator);
+  await operator.loseData('ns1');
+  await run('ns1', 'restore ns1.tar.gz');
+  const output = await run('ns1', `config set-address ${addresses.ns1} ${moved}`);
+  await operator.start('ns1');
+  const ofAgent = await run('web1', /on its host: opengslb (.*)/.exec(output)[1]);
+  await systemctl('web1', /systemctl .*/.exec(ofAgent)[0]);
+  await assertFollowed(operator);
+  assert(!(await run('web1', 'agent status')).includes(addresses.ns1));
+});
+
+test('a context that follows its peers gets a certificate with a further name from another overwatch', async () => {
+  const { run, world } = await install(4);
+  const token = (await run('ns1', 'tokens create ci --role operator')).trim();
+  const [add] = /(?<=opengslb )context add .*/.exec(await run('ns1', 'context share'));
+  await run('client', `${add} --token ${token}`);
+  await run('ns1', 'config certificate ns1.example.com');
+  await world.pass(30_000);
+  await run('ns1', 'peers list');
+  await run('client', 'status --all');
 });

@@ -25,7 +25,7 @@ const reachRemedy =
 const timeoutRemedy =
   'if the node runs, it may be busy: repeat the command, or raise --timeout. Otherwise check the firewall, and the address in --api, OPENGSLB_API or the context';
 const renewRemedy =
-  'renew the certificate of api.tls on the node. A self-signed one, as from init or join: "openssl req -x509 -key KEY_PATH -out CERT_PATH -days 36500 -subj /CN=opengslb-authority -addext \'nameConstraints=permitted;DNS:invalid\' -addext subjectAltName=IP:ADDRESS,IP:127.0.0.1"; see docs/remote-api.md';
+  'renew the certificate of api.tls on the node. If init or join wrote the certificate, run "opengslb config certificate" there; see docs/remote-api.md';
 const trustRemedy = 'set NODE_EXTRA_CA_CERTS to a PEM file with the certificate, or with that of its authority';
 
 /** Operating system and TLS errors: readable text, and the remedy if it is not to start or select a node. */

@@ -56,7 +56,10 @@ async function verify(io: Io, { endpoint, pin }: PinnedEndpoint, timeoutMs: numb
 export function requireAnnounced({ overwatches: [own] }: OverwatchList): void {
   if (own?.api !== null) return;
   const message = `${printable(own.name)} has no self-signed API certificate for its overwatch.nameserver_address`;
-  throw new ProgramError(message, 'renew the certificate after a move, or write the context by hand: see docs/remote-api.md');
+  throw new ProgramError(
+    message,
+    'run "opengslb config certificate" on that overwatch, or write the context by hand: see docs/remote-api.md',
+  );
 }
 
 export function warnOfMissing({ overwatches }: OverwatchList, warn: Warn): void {

@@ -54,7 +54,7 @@ export function parsedBy<T>(schema: z.ZodType<T>, expected: string): (text: stri
 }
 
 const anyAddress = parsedBy(address, 'an IP address such as 192.0.2.53');
-const reachable = parsedBy(
+export const reachable = parsedBy(
   address.refine((text) => text !== '0.0.0.0' && text !== '::'),
   'the IP address at which others reach this host, such as 192.0.2.53',
 );
@@ -107,7 +107,7 @@ export async function asked<T>(io: Io, flag: string, question: string, parse: (t
 }
 
 /** That of the systemd units. */
-const defaultConfig = (env: NodeJS.ProcessEnv, mode: Mode): string =>
+export const defaultConfig = (env: NodeJS.ProcessEnv, mode: Mode): string =>
   hostPath(`/etc/opengslb/${mode === 'agent' ? 'agent' : 'config'}.yaml`, env);
 
 /** The data directories that the unit works with, the default first. None: no unit is started. */

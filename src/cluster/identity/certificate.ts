@@ -41,6 +41,7 @@ import {
   Validity,
   Version,
 } from '@peculiar/asn1-x509';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Randomness } from '../../platform/host/randomness.ts';
 import { identityLimits } from './limits.ts';
 
@@ -140,21 +141,27 @@ export function makeCertificate(
 }
 
 const authorityName = 'opengslb-authority';
-/** The only domain that an authority permits. No host has a name in it (RFC 6761 section 6.4). */
+/** The domain that every authority permits. No host has a name in it (RFC 6761 section 6.4). */
 const unusedDomain = 'invalid';
 const serverName = 'opengslb-api';
 /** RFC 5280 section 4.1.2.5. */
 export const noExpiry = Date.UTC(9999, 11, 31, 23, 59, 59);
 
-/** What clients of the API of one overwatch trust. It is valid at any time, and for these IP addresses only. */
-export function makeAuthority(randomness: Randomness, id: string, addresses: readonly string[]): OwnCertificate {
+/**
+ * What clients of the API of one overwatch trust. It is valid at any time, and only for these IP addresses and DNS names, and the names
+ * below them. `names` must contain an address: otherwise the authority could certify every address.
+ */
+export function makeAuthority(randomness: Randomness, id: string, names: readonly string[], privateKey?: KeyObject): OwnCertificate {
+  const addresses = names.filter((name) => canonicalAddress(name) !== undefined);
+  const domains = names.filter((name) => !addresses.includes(name)).map((dNSName) => ({ dNSName }));
   const networks = addresses.map((address) => ({ iPAddress: `${address}/${address.includes(':') ? 128 : 32}` }));
-  const permitted = [{ dNSName: unusedDomain }, ...networks].map((name) => new GeneralSubtree({ base: new GeneralName(name) }));
+  const alternatives = [...addresses.map((iPAddress) => ({ iPAddress })), ...domains].map((name) => new GeneralName(name));
+  const permitted = [{ dNSName: unusedDomain }, ...domains, ...networks].map((name) => new GeneralSubtree({ base: new GeneralName(name) }));
   const extensions = [
     extension(id_ce_basicConstraints, new BasicConstraints({ cA: true, pathLenConstraint: 0 })),
     extension(id_ce_keyUsage, new KeyUsage(KeyUsageFlags.digitalSignature | KeyUsageFlags.keyCertSign)),
     extension(id_ce_nameConstraints, new NameConstraints({ permittedSubtrees: new GeneralSubtrees(permitted) })),
-    extension(id_ce_subjectAltName, new SubjectAlternativeName(addresses.map((iPAddress) => new GeneralName({ iPAddress }))), false),
+    extension(id_ce_subjectAltName, new SubjectAlternativeName(alternatives), false),
     extension(id_ce_extKeyUsage, new ExtendedKeyUsage([id_kp_serverAuth]), false),
     // A replacement has the same name.
     extension(id_ce_subjectKeyIdentifier, new SubjectKeyIdentifier(randomness.bytes(20)), false),
@@ -163,7 +170,7 @@ export function makeAuthority(randomness: Randomness, id: string, addresses: rea
     notBefore: 0,
     notAfter: noExpiry,
     extensions,
-    privateKey: randomness.privateKey('P-256'),
+    privateKey: privateKey ?? randomness.privateKey('P-256'),
   });
 }
 
@@ -172,7 +179,13 @@ export function isOwnAuthority({ ca, subject, issuer, publicKey }: X509Certifica
   return ca && subject === issuer && subject.startsWith(`CN=${authorityName}`) && isP256(publicKey);
 }
 
-/** For the addresses of the authority, and with its key. */
+/** Returns the DNS names of a certificate, and its IP addresses in canonical form. */
+export function alternativeNamesOf(certificate: X509Certificate): readonly string[] {
+  const names = extensionsOf(certificate, id_ce_subjectAltName, SubjectAlternativeName).flatMap((each) => [...each]);
+  return names.flatMap(({ dNSName, iPAddress }) => dNSName ?? canonicalAddress(iPAddress ?? '') ?? []);
+}
+
+/** For the names of the authority, and with its key. */
 export function issueServerCertificate(
   randomness: Randomness,
   authority: X509Certificate,

@@ -275,7 +275,7 @@ function readKey(host: Host, path: string): KeyObject | undefined {
   );
 }
 
-function keyIn(text: string): KeyObject | undefined {
+export function keyIn(text: string): KeyObject | undefined {
   try {
     const key = createPrivateKey(text);
     return isP256(createPublicKey(key)) ? key : undefined;

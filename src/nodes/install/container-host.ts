@@ -30,7 +30,7 @@ function agentOf(node: NewNode): NewNode {
   return { ...node, ports, config: join(dirname(node.config), 'agent.yaml'), dataDir: `${node.dataDir}-agent` };
 }
 
-const traefikFolder = ({ dataDir }: NewNode): string => `${dataDir}-traefik`;
+export const traefikFolder = ({ dataDir }: Pick<NewNode, 'dataDir'>): string => `${dataDir}-traefik`;
 
 /** Throws unless the files beside those of the overwatch can be created. */
 export async function checkContainerHost(host: Host, node: NewNode): Promise<void> {

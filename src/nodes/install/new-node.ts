@@ -42,7 +42,7 @@ export const credentialsOf = ({ dataDir }: NewNode): string => join(dataDir, 'cr
 export const listenAddress = ({ listen, ports }: NewNode, port: PortName): string => joinHostPort(listen, ports[port]);
 
 /** Where programs of this host reach the node. */
-export const localAddress = ({ listen }: NewNode): string => (['0.0.0.0', '::'].includes(listen) ? '127.0.0.1' : listen);
+export const localAddress = ({ listen }: Pick<NewNode, 'listen'>): string => (['0.0.0.0', '::'].includes(listen) ? '127.0.0.1' : listen);
 
 export function gossipAddresses(node: NewNode): { readonly bind_address: string; readonly advertise_address?: string } {
   const advertised = node.listen === node.address ? {} : { advertise_address: joinHostPort(node.address, node.ports.gossip) };
@@ -88,6 +88,12 @@ async function tryListening(network: Network, host: string, port: number): Promi
   await once(server, 'listening');
   await once(server.close(), 'close');
 }
+
+export const isAddressOfHost = (network: Network, address: string): Promise<boolean> =>
+  tryListening(network, address, 0).then(
+    () => true,
+    () => false,
+  );
 
 const metricsPorts = { first: 9090, last: 9099 };
 

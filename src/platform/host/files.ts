@@ -8,6 +8,7 @@ type Calls =
   | 'copyFileSync'
   | 'createReadStream'
   | 'existsSync'
+  | 'fchmodSync'
   | 'fstatSync'
   | 'fsyncSync'
   | 'lchownSync'

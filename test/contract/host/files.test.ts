@@ -111,6 +111,7 @@ function callsOf(files: Files, descriptors: number[]) {
     chmod: ({ path, mode }) => files.chmodSync(path, mode),
     copy: ({ path, other, yes }) => files.statSync(path).isFile() && files.copyFileSync(path, other, yes ? constants.COPYFILE_EXCL : 0),
     exists: ({ path }) => files.existsSync(path),
+    fchmod: onOpen((descriptor, { mode }) => files.fchmodSync(descriptor, mode)),
     fstat: onOpen((descriptor) => statusOf(files.fstatSync(descriptor))),
     link: ({ path, other }) => files.linkSync(path, other),
     list: ({ path }) => files.readdirSync(path, { withFileTypes: true }).map((entry) => [entry.name, entry.isFile(), entry.isDirectory()]),

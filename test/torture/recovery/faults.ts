@@ -69,7 +69,7 @@ export function createFaults({ hosts, addresses, shortenTimes, delegate }: Insta
       shortenTimes(seat);
     },
     async move({ seat }) {
-      hosts.move(seat, newAddress(seat));
+      await hosts.move(seat, newAddress(seat));
       backups[seat] = [];
     },
   };

@@ -10,6 +10,7 @@ import { style } from '../../terminal/colours.ts';
 import { laterLines } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
+import { certificateCommand, setAddressCommand } from './config-address.ts';
 import { configExportCommand } from './config-export.ts';
 import { configMigrateCommand } from './config-migrate.ts';
 import { configReloadCommand } from './config-reload.ts';
@@ -26,7 +27,9 @@ export function configCommand(io: Io): Command {
     )
     .addCommand(configMigrateCommand(io))
     .addCommand(configExportCommand(io))
-    .addCommand(configReloadCommand(io));
+    .addCommand(configReloadCommand(io))
+    .addCommand(setAddressCommand(io))
+    .addCommand(certificateCommand(io));
 }
 
 interface ValidateOptions {

@@ -1,5 +1,5 @@
 /** Writes values as YAML, as people write configuration files: small maps and lists on one line. */
-import { Document, isMap, isScalar, parseDocument, type Scalar, visit } from 'yaml';
+import { Document, isMap, isNode, isScalar, parseDocument, type Scalar, visit } from 'yaml';
 
 const lineCharactersMax = 120;
 
@@ -24,6 +24,23 @@ export function withYamlValues(text: string, values: readonly (readonly [path: r
   const document = parseDocument(text);
   for (const [path, value] of values) document.setIn(path, value);
   return document.toString({ lineWidth: 0 });
+}
+
+/**
+ * Replaces one text value, and keeps every other byte of the file. Returns undefined unless the value is written literally at that path.
+ * A value at or below an anchor is not replaced either, because its aliases would change with it.
+ */
+export function withReplacedText(text: string, path: readonly (string | number)[], before: string, after: string): string | undefined {
+  const document = parseDocument(text);
+  const nodes = path.map((_, index) => document.getIn(path.slice(0, index + 1), true));
+  const scalar = nodes.at(-1);
+  if (!isScalar(scalar) || scalar.value !== before || !scalar.range || nodes.some((node) => isNode(node) && node.anchor)) return undefined;
+  const [start, end] = scalar.range;
+  const source = text.slice(start, end);
+  if (!source.includes(before)) return undefined;
+  // Without quotes, a text that ends with a colon is a key.
+  const written = source === before && after.endsWith(':') ? JSON.stringify(after) : after;
+  return text.slice(0, start) + source.replace(before, () => written) + text.slice(end);
 }
 
 function keyAt(document: Document, path: string): Scalar | undefined {

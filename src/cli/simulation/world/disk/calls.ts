@@ -99,6 +99,11 @@ export function sync(session: Session, descriptor: number): void {
   syncInode(session.seen, inode);
 }
 
+export function setModeOfOpen(session: Session, descriptor: number, mode: number): void {
+  const { inode } = fileToChange(session, descriptor, 'fchmod');
+  operate(session, { of: inode, access: { ...inode.access, mode } });
+}
+
 export function makeFolder(session: Session, path: string, mode = 0o777): void {
   const call = beginChange(session, { syscall: 'mkdir', path });
   const entry = freeEntry(session, path, call);

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { constants, type PathLike } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { Files } from '../../../../platform/host/files.ts';
-import { close, link, open, read, remove, rename, setAccess, symlink, sync, truncate, unsupported, write } from './calls.ts';
+import { close, link, open, read, remove, rename, setAccess, setModeOfOpen, symlink, sync, truncate, unsupported, write } from './calls.ts';
 import { fileBytes } from './content.ts';
 import {
   bufferOf,
@@ -58,6 +58,7 @@ function directCalls(session: Session) {
     createReadStream: (path: PathLike, options?: unknown) =>
       Readable.from(chunksOf(session, decodedText(path), optionsOf(options, 'highWaterMark').highWaterMark)),
     existsSync: (path: PathLike) => !String(path).includes('\0') && find(session, decodedText(path), 'follow') !== undefined,
+    fchmodSync: (descriptor: number, mode: number) => setModeOfOpen(session, descriptor, mode & 0o7777),
     fstatSync: (descriptor: number) => statusOfOpen(session, descriptor),
     fsyncSync: (descriptor: number) => sync(session, descriptor),
     lchownSync: (path: PathLike, uid: number, gid: number) => setAccess(session, decodedText(path), 'lchown', { uid, gid }),

@@ -1,0 +1,127 @@
+/**
+ * `opengslb config set-address` and `opengslb config certificate`: change the files of an installed node on this host, and print the
+ * steps that remain. Neither command needs a running node, or restarts one.
+ */
+import { dirname, join } from 'node:path';
+import type { Command } from 'commander';
+import { shellCommand } from '../../../base/shell-command.ts';
+import { address } from '../../../base/values/addresses.ts';
+import { domainName } from '../../../base/values/scalars.ts';
+import { type AddressChange, type Move, movedSettings, planAddressChange } from '../../../nodes/install/address-change.ts';
+import { apiAddressesOf, certificateChanges, readApiCertificate } from '../../../nodes/install/api-certificate.ts';
+import { traefikFolder } from '../../../nodes/install/container-host.ts';
+import { type FileChange, writeChanges } from '../../../nodes/install/file-changes.ts';
+import { isAddressOfHost } from '../../../nodes/install/new-node.ts';
+import { readWrittenSettings, type WrittenSettings } from '../../../nodes/install/written-settings.ts';
+import { readSettingsFile } from '../../contexts/settings-file.ts';
+import { settingsPath } from '../../contexts/settings-path.ts';
+import type { Io } from '../../io.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, printJson } from '../../terminal/node-flags.ts';
+import { defaultConfig, parsedBy, reachable } from '../../terminal/node-setup.ts';
+import { plain } from '../../terminal/table.ts';
+
+interface Flags {
+  readonly config?: string;
+  readonly dryRun?: true;
+  readonly json?: true;
+}
+
+const withFlags = (command: Command): Command =>
+  command
+    .option('--config <file>', 'configuration file (default: /etc/opengslb/config.yaml)')
+    .option('--dry-run', 'preview without changes')
+    .option('--json', 'output as JSON');
+
+const settingsOf = (io: Io, { config }: Flags) => readWrittenSettings(io, io.system.resolve(config ?? defaultConfig(io.env, 'overwatch')));
+
+export function setAddressCommand(io: Io): Command {
+  return withFlags(commandWith('set-address', "Change the address in a node's files", 'opengslb config set-address 192.0.2.53 192.0.2.54'))
+    .argument('<old>', 'previous IP address of the node', reachable)
+    .argument('<new>', 'new IP address of the node', reachable)
+    .action(async (from: string, to: string, flags: Flags) => {
+      if (from === to) throw new CommandFailure('the old and the new address are the same', exitCodes.usage, 'correct one of them');
+      const [settings, move] = [settingsOf(io, flags), { from, to }];
+      const change = planAddressChange(io, settings, move);
+      const steps = [...(await stepsBeforeRestart(io, change, move)), ...stepsFromRestart(io, settings, change, move)];
+      complete(io, [...change.files, ...movedContexts(io, move)], steps, flags);
+    });
+}
+
+/** A name that ends with a number is a mistyped address. */
+const certifiedName = parsedBy(
+  address.or(domainName.refine((name) => !/(?:^|\.)\d+$/.test(name))),
+  'a DNS name such as ns1.example.com, or an IP address',
+);
+
+export function certificateCommand(io: Io): Command {
+  const collect = (text: string, before: readonly string[] = []) => [...before, certifiedName(text)];
+  return withFlags(commandWith('certificate', 'Issue the certificate of the API', 'opengslb config certificate ns1.example.com'))
+    .argument('[names...]', 'further DNS names and IP addresses at which clients reach the API', collect)
+    .action((names: readonly string[], flags: Flags) => {
+      const settings = settingsOf(io, flags);
+      const present = readApiCertificate(io, settings);
+      const files = certificateChanges(io, settings, present, [...present.names, ...apiAddressesOf(settings), ...names]);
+      const restart = present.origin === 'missing' ? ['If api.tls is new in the configuration, restart the node.'] : [];
+      complete(io, files, files.length === 0 ? [] : [...restart, copyStep(present.file), 'Back up the node again.'], flags);
+    });
+}
+
+/** A context that follows its peers gets the new address from them, together with the new certificate. */
+function movedContexts(io: Io, move: Move): readonly FileChange[] {
+  const { path: file, contexts } = readSettingsFile(io, settingsPath(io.system, io.env), io.env);
+  if (contexts.size === 0) return [];
+  const endpoints = readWrittenSettings(io, file).all.filter(
+    ({ path: [, name, key] }) => key === 'endpoints' && !contexts.get(String(name))?.followsPeers,
+  );
+  return movedSettings(io.files, file, endpoints, move);
+}
+
+const copyStep = (file: string): string =>
+  `Give clients a new copy of ${file}. A context of "opengslb context add" fetches the certificate from another overwatch; if there is none, run "opengslb context share".`;
+
+async function stepsBeforeRestart(io: Io, { listens, moved, kept, certificate }: AddressChange, { from, to }: Move): Promise<string[]> {
+  const steps: string[] = [];
+  if (listens && !(await isAddressOfHost(io.network, to)))
+    steps.push(`Give this host the address ${to}. Do not restart the node before that: it could not start.`);
+  if (moved.includes('api.address') && !moved.includes('api.allowed_networks'))
+    steps.push(`Check that api.allowed_networks contains ${to}: commands on this host connect from that address.`);
+  if (certificate?.origin === 'operator')
+    steps.push(`${certificate.file} is your own certificate, and stays. If it names ${from}, get a certificate for ${to} from its issuer.`);
+  if (certificate?.origin === 'missing') steps.push(`${certificate.file} does not exist. Restore the backup, and repeat this command.`);
+  return [...steps, ...kept.map((place) => `${place} still has ${from}. Edit the setting if its target has moved too.`)];
+}
+
+function stepsFromRestart(io: Io, settings: WrittenSettings, { moved, certificate }: AddressChange, { from, to }: Move): string[] {
+  const textOf = (name: string) => settings.all.find((setting) => setting.name === name)?.text;
+  const mode = textOf('mode') ?? (moved.some((name) => name.startsWith('agent.')) ? 'agent' : 'overwatch');
+  const steps = [`Restart the node. With systemd: ${shellCommand`systemctl restart opengslb-${mode}`}`];
+  if (certificate?.origin === 'opengslb') steps.push(copyStep(certificate.file));
+  if (mode !== 'overwatch') return steps;
+  const ofAgent = shellCommand`opengslb config set-address ${from} ${to} --config ${join(dirname(settings.file), 'agent.yaml')}`;
+  const ofTraefik = join(traefikFolder({ dataDir: textOf('overwatch.data_dir') ?? '' }), 'rfc2136.server');
+  if (moved.includes('dns.listen_address') && io.files.existsSync(ofTraefik))
+    steps.push(`Replace ${from} with ${to} in ${ofTraefik}, and restart Traefik.`);
+  const announcesAddress = textOf('overwatch.nameserver_address') !== undefined;
+  if (!announcesAddress) steps.push(`Run this command on each other overwatch whose file names ${from}.`);
+  // Behind NAT, a new listen address must not become glue.
+  if (!announcesAddress || moved.includes('overwatch.nameserver_address'))
+    steps.push(`In the parent zone, change each glue record with ${from} to ${to}.`);
+  return [
+    ...steps,
+    `On other hosts, replace ${from} in the contexts that you wrote by hand.`,
+    `For each agent whose file names ${from}, run on its host: ${ofAgent}`,
+    'Back up the node again.',
+  ];
+}
+
+function complete(io: Io, files: readonly FileChange[], steps: readonly string[], { dryRun, json }: Flags): void {
+  if (!dryRun) writeChanges(io.files, files);
+  const lines = [
+    ...files.flatMap(({ file, changes }) => [`${dryRun ? 'Would write' : 'Wrote'} ${file}`, ...changes.map((line) => `  ${line}`)]),
+    ...(files.length === 0 ? ['The files need no change.'] : []),
+    ...(steps.length === 0 ? [] : ['', 'Remaining steps:', ...steps.map((step, index) => `  ${index + 1}. ${step}`)]),
+  ];
+  if (json) printJson(io, { dry_run: dryRun === true, files: files.map(({ file, changes }) => ({ file, changes })), steps });
+  else io.stdout.write(`${lines.map(plain).join('\n')}\n`);
+}
