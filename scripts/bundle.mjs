@@ -7,6 +7,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { licenseNotice } from './licenses/license-notice.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const source = join(root, 'src');
@@ -73,10 +74,5 @@ for (const path of [commandLine, ...threads]) {
 /** The licenses of what the bundles contain, which must be distributed with them. */
 const inputs = results.flatMap(({ metafile }) => Object.keys(metafile.inputs));
 const packages = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
-const licenses = [...packages].sort().map((folder) => {
-  const read = (name) => readFileSync(join(root, folder, name), 'utf8').trim();
-  const { name, version, license } = JSON.parse(read('package.json'));
-  const texts = readdirSync(join(root, folder)).filter((file) => /^(licen[cs]e|notice|copyright)/i.test(file));
-  return [`${name} ${version} (${license})`, ...texts.map(read)].join('\n\n');
-});
+const licenses = [...packages].sort().map((folder) => licenseNotice(join(root, folder)));
 writeFileSync(join(bundles, 'licenses.txt'), `${licenses.join('\n\n\n')}\n`);

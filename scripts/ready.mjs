@@ -61,6 +61,7 @@ const sourceFiles = () => [
   ...filesBelow(join(root, 'src')),
   ...['tsconfig.json', 'tsconfig.build.json', 'tsconfig.types.json', 'package-lock.json'].map((name) => join(root, name)),
   ...bundlers,
+  ...filesBelow(join(root, 'scripts', 'licenses')),
 ];
 
 function reasonToBuild(sources) {

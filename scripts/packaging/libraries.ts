@@ -1,6 +1,7 @@
 /** The npm packages that the program contains, from package-lock.json. */
-import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { isLegalFile, licenseNotice } from '../licenses/license-notice.mjs';
 import { root } from '../ready.mjs';
 import type { Architecture } from './release.ts';
 import { type NpmPackage, unpackFromNpm } from './tools.ts';
@@ -23,7 +24,6 @@ export interface Library extends NpmPackage, Locked {
 const ofDashboard = ['d3-array', 'd3-geo', 'internmap', 'preact', 'topojson-client', 'uplot', 'world-atlas'].map(
   (name) => `node_modules/${name}`,
 );
-const licenseFile = /^(?:licen[cs]e|notice|copying|copyright)/i;
 
 export function librariesFor({ cpu }: Architecture): readonly Library[] {
   const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as { packages: Record<string, Locked> };
@@ -47,18 +47,13 @@ export async function copyLibraries(architecture: Architecture, folder: string):
 
 function isNeeded(path: string, library: string, { cpu }: Architecture): boolean {
   const name = basename(path);
-  if (!statSync(path).isDirectory()) return licenseFile.test(name) || /(?:\.[cm]?js|\.json|(?<!musl)\.node)$/.test(name);
+  if (!statSync(path).isDirectory()) return isLegalFile(name) || /(?:\.[cm]?js|\.json|(?<!musl)\.node)$/.test(name);
   if (dirname(path) === library) return !/^(?:\..*|node_modules|tests?|docs?|examples?|benchmarks?)$/.test(name);
   return basename(dirname(path)) !== 'prebuilds' || name === `linux-${cpu}`;
 }
 
-/** The name of each library with its license texts. `folder` has the copies. */
+/** The name of each library with its license texts. The copies in `folder` lack READMEs, so only the fetched binaries are read there. */
 export function licenseTexts(architecture: Architecture, folder: string): string {
-  const entries = librariesFor(architecture).map(({ name, version, license, path, dev }) => {
-    const place = join(dev ? root : folder, path);
-    const files = readdirSync(place).filter((file) => licenseFile.test(file));
-    const texts = files.sort().map((file) => readFileSync(join(place, file), 'utf8').trim());
-    return [`${name} ${version} (${license})`, ...texts].join('\n\n');
-  });
+  const entries = librariesFor(architecture).map(({ path, cpu }) => licenseNotice(join(cpu === undefined ? root : folder, path)));
   return `${entries.join('\n\n\n')}\n`;
 }

@@ -5,10 +5,11 @@
  *     npm run package -- deb --architecture amd64       only these
  *     npm run package -- image-files --output FOLDER    what the image contains, for the Dockerfile
  *
+ * SHA256SUMS lists the packages of this run. The builder signs that file afterwards, so this script never has a key.
  * SOURCE_DATE_EPOCH replaces the time of the commit.
  */
 import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -51,7 +52,9 @@ async function dateOfCommit(): Promise<Date> {
   return new Date(Number(seconds) * 1_000);
 }
 
-async function writePackages(build: Build, selected: readonly Format[], output: string): Promise<void> {
+/** Returns a line in the format of `sha256sum` for each package. */
+async function writePackages(build: Build, selected: readonly Format[], output: string): Promise<string> {
+  let sums = '';
   const work = mkdtempSync(join(tmpdir(), 'opengslb-packaging-'));
   const name = `opengslb_${manifest.version}_${build.architecture.name}`;
   try {
@@ -60,8 +63,9 @@ async function writePackages(build: Build, selected: readonly Format[], output: 
     for (const { ending, write } of selected) {
       const file = ending === '' ? output : join(output, name + ending);
       await write(build, join(work, 'prefix'), join(work, `work${ending}`), file);
-      if (ending !== '') console.log(`${createHash('sha256').update(readFileSync(file)).digest('hex')}  ${name}${ending}`);
+      if (ending !== '') sums += `${createHash('sha256').update(readFileSync(file)).digest('hex')}  ${name}${ending}\n`;
     }
+    return sums;
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
@@ -76,7 +80,13 @@ async function main(): Promise<void> {
   const [date, output] = [await dateOfCommit(), resolve(values.output ?? '')];
   process.umask(0o022);
   mkdirSync(output, { recursive: true });
-  for (const architecture of targets) await writePackages({ architecture, date }, selected, output);
+  const sumsFile = join(output, 'SHA256SUMS');
+  // The list and the signature of an earlier build do not match the new packages.
+  for (const file of [sumsFile, `${sumsFile}.asc`]) rmSync(file, { force: true });
+  let sums = '';
+  for (const architecture of targets) sums += await writePackages({ architecture, date }, selected, output);
+  if (sums !== '') writeFileSync(sumsFile, sums);
+  process.stdout.write(sums);
 }
 
 await main().catch((error: Error) => {

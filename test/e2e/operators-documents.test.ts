@@ -300,6 +300,11 @@ describe('the pages about the installation', () => {
       'sudo apt install buildah debian-archive-keyring libcap2-bin mmdebstrap': async () => {}, // .ci/run runs this and the next
       'sudo npm run package': async () => {},
       'sudo apt install ./opengslb_0.4.0_amd64.deb': install,
+      'sudo chown -R "$(id -u)" release': provedIn('../installation/packages.test.ts'),
+      'gpg --local-user packages@example.com --armor --detach-sign release/SHA256SUMS': provedIn('../installation/packages.test.ts'),
+      'gpg --export packages@example.com > builder.gpg': provedIn('../installation/packages.test.ts'),
+      'gpgv --keyring ./builder.gpg SHA256SUMS.asc SHA256SUMS && grep -F opengslb_0.4.0_amd64.deb SHA256SUMS | sha256sum --check':
+        provedIn('../installation/packages.test.ts'),
       'sudo rm -rf /usr/local/lib/opengslb': provedIn('../installation/packages.test.ts'),
       "sudo sh -c 'umask 022; tar --directory /usr/local --extract --file opengslb_0.4.0_amd64.tar.gz'": install,
       'npm pack': provedIn('../installation/npm-package.test.ts'),

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { filesBelow } from '../../scripts/ready.mjs';
+import { read } from '../house/source.ts';
 import { packageFile, packagesMissing } from '../support/packages.ts';
 import { missing } from '../support/programs.ts';
 
@@ -51,6 +52,25 @@ describe('the packages', { skip: packagesMissing }, () => {
     assert.ok(inDashboard?.includes('preact'));
     const unlisted = inDashboard?.filter((name) => !listed.some((each: string) => each.startsWith(`${name} `)));
     assert.deepEqual(unlisted, [], 'add a new package of the dashboard to scripts/packaging/libraries.ts');
+  });
+
+  test('can be signed and verified with the commands of the manual', { skip: missing('gpg') || missing('gpgv') }, async (context) => {
+    const deb = basename(packageFile('.deb'));
+    const built = dirname(packageFile('.deb'));
+    const blocks = read('docs/packages.md').match(/(?<=```sh\n)[^`]*SHA256SUMS[^`]*/g) ?? [];
+    const [sign, verify] = blocks.map((block) => block.replace('sudo ', '').replace(/opengslb_\S+\.deb/, deb));
+    const withKeys = (lines: string) => type(`export LC_ALL=C GNUPGHOME=$PWD/keys\n${lines}`);
+    const verifyAfter = (change: string) => withKeys(`rm -rf host; cp -r release host; cp builder.gpg host; cd host; ${change}\n${verify}`);
+    assert.match(await type(`cd ${built}; sha256sum --check --strict SHA256SUMS`), /\.deb: OK\n.*\.tar\.gz: OK\n/);
+    await type(`mkdir -m 700 keys release; cp ${built}/SHA256SUMS ${built}/${deb} release`);
+    context.after(() => withKeys('gpgconf --kill gpg-agent'));
+    for (const name of ['other', 'packages'])
+      await withKeys(`gpg --batch --passphrase '' --quick-generate-key ${name}@example.com ed25519`);
+    await withKeys(sign);
+    assert.equal(await verifyAfter(':'), `${deb}: OK\n`);
+    await assert.rejects(verifyAfter(`echo >> ${deb}`), /did NOT match/);
+    await assert.rejects(verifyAfter(`echo >> ${deb}; sha256sum ${deb} > SHA256SUMS`), /BAD signature/);
+    await assert.rejects(verifyAfter('gpg --yes --local-user other@example.com --armor --detach-sign SHA256SUMS'), /No public key/);
   });
 
   test('have a man page for each command, with the options and examples of its subcommands', {

@@ -14,7 +14,7 @@ const unpack =
 export async function tryPackages(folder: string, say: (sentence: string) => void): Promise<object> {
   const [first = '', second = ''] = readdirSync(folder).map((clone) => join(folder, clone, 'release'));
   const names = readdirSync(first);
-  assert.equal(names.length, 6);
+  assert.equal(names.length, 7, 'six packages and SHA256SUMS');
   const different = names.filter((name) => !readFileSync(join(first, name)).equals(readFileSync(join(second, name))));
   assert.deepEqual(different, [], 'files that differ between the builds');
   say(`${names.length} files are equal`);
