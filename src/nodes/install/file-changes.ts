@@ -15,7 +15,7 @@ export interface FileChange {
 }
 
 /** After an interruption, each file has either its old or its new content. */
-export function writeChanges(files: Files, changes: readonly FileChange[]): void {
+export function writeFileChanges(files: Files, changes: readonly FileChange[]): void {
   for (const { file, content } of changes) {
     try {
       writeFile(files, files.existsSync(file) ? files.realpathSync(file) : file, content);

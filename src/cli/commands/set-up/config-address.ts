@@ -10,7 +10,7 @@ import { domainName } from '../../../base/values/scalars.ts';
 import { type AddressChange, type Move, movedSettings, planAddressChange } from '../../../nodes/install/address-change.ts';
 import { apiAddressesOf, certificateChanges, readApiCertificate } from '../../../nodes/install/api-certificate.ts';
 import { traefikFolder } from '../../../nodes/install/container-host.ts';
-import { type FileChange, writeChanges } from '../../../nodes/install/file-changes.ts';
+import { type FileChange, writeFileChanges } from '../../../nodes/install/file-changes.ts';
 import { isAddressOfHost } from '../../../nodes/install/new-node.ts';
 import { readWrittenSettings, type WrittenSettings } from '../../../nodes/install/written-settings.ts';
 import { readSettingsFile } from '../../contexts/settings-file.ts';
@@ -116,7 +116,7 @@ function stepsFromRestart(io: Io, settings: WrittenSettings, { moved, certificat
 }
 
 function complete(io: Io, files: readonly FileChange[], steps: readonly string[], { dryRun, json }: Flags): void {
-  if (!dryRun) writeChanges(io.files, files);
+  if (!dryRun) writeFileChanges(io.files, files);
   const lines = [
     ...files.flatMap(({ file, changes }) => [`${dryRun ? 'Would write' : 'Wrote'} ${file}`, ...changes.map((line) => `  ${line}`)]),
     ...(files.length === 0 ? ['The files need no change.'] : []),
