@@ -9,7 +9,7 @@ import { build, filesBelow, install, root } from './ready.mjs';
 
 install();
 const folder = join(root, 'test', 'bench');
-const files = filesBelow(folder).filter((path) => dirname(path) === folder);
+const files = filesBelow(folder).filter((path) => dirname(path) === folder && path.endsWith('.ts'));
 const benches = new Map(files.map((path) => [basename(path, '.ts'), path]));
 const [name, ...rest] = process.argv.slice(2);
 const path = benches.get(name);

@@ -1,6 +1,6 @@
 /**
  * A model of providers and their resolvers in the simulated world: how much of the latency that geolocation leaves does `learned_latency`
- * remove in a day? `docs/performance.md` has the parameters and the result.
+ * remove in a day? `test/bench/README.md` has the parameters and the result.
  *
  *     npm run bench -- providers [--scale 0.1] [--hours 6] [SETTING=JSON ...]
  *

@@ -1,6 +1,6 @@
 /**
  * The clients of the model: providers, their networks and resolvers, and the true latency of each network to each region. All of it is
- * invented, and the addresses exist only in the simulated world. `docs/performance.md` lists the parameters.
+ * invented, and the addresses exist only in the simulated world. `test/bench/README.md` lists the parameters.
  */
 
 import { type AddressLength, clientPrefixes, networkText } from '../../../src/base/network-bits.ts';

@@ -1,4 +1,4 @@
-/** The example of test/world/README.md is a scenario, and the results in docs/performance.md cover every scenario. */
+/** The example of test/world/README.md is a scenario, and the results in test/bench/README.md cover every scenario. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
@@ -8,7 +8,7 @@ const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.m
 
 describe('the documentation of test/world', () => {
   test('has results of exactly the existing scenarios', () => {
-    const rows = [...read('docs/performance.md').matchAll(/^\| `([a-z0-9-]+)` \| \d+ \|/gm)].map(([, name]) => name);
+    const rows = [...read('test/bench/README.md').matchAll(/^\| `([a-z0-9-]+)` \| \d+ \|/gm)].map(([, name]) => name);
     assert.deepEqual(rows.sort(), Object.keys(scenarios).sort());
   });
 
