@@ -104,8 +104,8 @@ const served = await build({ ...shared, format: 'esm', splitting: true, entryNam
 const nameOf = (ending) => basename(served.outputFiles.find(({ path }) => /dashboard-\w+\.\w+$/.test(path) && path.endsWith(ending)).path);
 const files = served.outputFiles.map(({ path, contents }) => [basename(path), Buffer.from(contents)]);
 const index = pageWith({
-  style: `<link rel="stylesheet" href="/dashboard/${nameOf('.css')}">\n`,
-  script: `<script type="module" src="/dashboard/${nameOf('.js')}"></script>\n`,
+  style: `<link rel="stylesheet" href="dashboard/${nameOf('.css')}">\n`,
+  script: `<script type="module" src="dashboard/${nameOf('.js')}"></script>\n`,
 });
 
 const single = await build({ ...shared, format: 'iife', plugins: [substitutes, withoutMap] });

@@ -20,6 +20,10 @@ const compiler = join(modules, '@typescript', 'native', 'bin', 'tsc');
 const output = join(root, 'dist');
 const bundlers = ['dashboard.mjs', 'bundle.mjs'].map((name) => join(root, 'scripts', name));
 const buildStamp = join(output, '.opengslb-built');
+const manualRenderer = join(root, 'scripts', 'manual.mjs');
+const manualStamp = join(output, '.opengslb-rendered');
+/** The renderer lists its sources here, because links lead it to files outside docs/. */
+export const manualSourcesList = join(output, '.manual-sources');
 
 /** Returns all files below a folder as absolute paths in a stable order; none if the folder does not exist. */
 export function filesBelow(folder) {
@@ -103,14 +107,13 @@ export function install() {
 /** Removes compiled files without a source, which could still be imported. */
 function removeOrphans() {
   for (const path of filesBelow(output)) {
-    if (!/\.js(\.map)?$/.test(path) || ['dashboard', 'bundles'].includes(relative(output, dirname(path)))) continue;
+    if (!/\.js(\.map)?$/.test(path) || ['dashboard', 'bundles', 'manual'].includes(relative(output, dirname(path)))) continue;
     const source = join(root, 'src', relative(output, path).replace(/\.js(\.map)?$/, '.ts'));
     if (!existsSync(source)) rmSync(path);
   }
 }
 
-export function build() {
-  const sources = digestOf(sourceFiles());
+function compile(sources) {
   const reason = reasonToBuild(sources);
   if (reason === undefined) return;
   console.error(`opengslb: building (tsc -p tsconfig.build.json): ${reason}`);
@@ -123,6 +126,27 @@ export function build() {
   // npx sets this mode only when it first uses this folder, not after a later build.
   chmodSync(join(output, 'cli', 'main.js'), 0o755);
   writeFileSync(buildStamp, `${sources}\n`);
+}
+
+function manualDigest() {
+  const listed = (contentOf(manualSourcesList)?.split('\n') ?? []).map((name) => join(root, name)).filter((path) => existsSync(path));
+  const renderer = [manualRenderer, ...filesBelow(join(root, 'scripts', 'manual'))];
+  return digestOf(new Set([...filesBelow(join(root, 'docs')), ...listed, ...renderer, join(root, 'package.json')]));
+}
+
+/** The manual has a stamp of its own, so that a changed page costs no compilation. The renderer imports some of the `sources`. */
+function renderManual(sources) {
+  if (contentOf(manualStamp) === `${sources} ${manualDigest()}`) return;
+  if (contentOf(manualStamp)?.startsWith(sources)) console.error('opengslb: rendering the manual: pages have changed');
+  rmSync(manualStamp, { force: true });
+  run(process.execPath, [manualRenderer], 'manual.mjs failed. Correct the errors above.');
+  writeFileSync(manualStamp, `${sources} ${manualDigest()}\n`);
+}
+
+export function build() {
+  const sources = digestOf(sourceFiles());
+  compile(sources);
+  renderManual(sources);
 }
 
 if (process.argv[1] !== undefined && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {

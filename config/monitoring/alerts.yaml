@@ -10,6 +10,7 @@ groups:
         annotations:
           summary: Prometheus cannot read the metrics of {{ $labels.instance }}
           runbook: docs/runbooks/node-down.md
+          manual: opengslb manual runbooks/node-down
       - alert: OpengslbNoHealthyServer
         expr: opengslb_service_candidates{tier="healthy"} == 0 unless on (instance) (max by (instance) (opengslb_problems{code=~"service-affected|service-impaired",severity="critical"}) == 0)
         for: 1m
@@ -18,6 +19,8 @@ groups:
         annotations:
           summary: "{{ $labels.service }} has no healthy server"
           runbook: docs/runbooks/no-healthy-server.md
+          manual: opengslb manual runbooks/no-healthy-server
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/no-healthy-server.html
       - alert: OpengslbAnswersFail
         expr: sum by (instance, domain) (increase(opengslb_dns_queries_total{status="SERVFAIL"}[5m])) > 0
         for: 1m
@@ -26,6 +29,8 @@ groups:
         annotations:
           summary: Clients receive SERVFAIL for {{ $labels.domain }}
           runbook: docs/runbooks/answers-fail.md
+          manual: opengslb manual runbooks/answers-fail
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/answers-fail.html
       - alert: OpengslbLogNotWritable
         expr: opengslb_log_unsynced_events > 0
         for: 2m
@@ -34,6 +39,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write its event log"
           runbook: docs/runbooks/log-not-writable.md
+          manual: opengslb manual runbooks/log-not-writable
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/log-not-writable.html
       - alert: OpengslbZoneWithoutKey
         expr: opengslb_dnssec_zones_without_key > 0
         for: 5m
@@ -42,6 +49,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks the DNSSEC key of a zone, and answers SERVFAIL for that zone"
           runbook: docs/runbooks/zone-without-key.md
+          manual: opengslb manual runbooks/zone-without-key
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/zone-without-key.html
       - alert: OpengslbServerUnhealthy
         expr: opengslb_unhealthy_servers > 0
         for: 5m
@@ -50,6 +59,8 @@ groups:
         annotations:
           summary: A server of {{ $labels.service }} is unhealthy
           runbook: docs/runbooks/server-unhealthy.md
+          manual: opengslb manual runbooks/server-unhealthy
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/server-unhealthy.html
       - alert: OpengslbOverwatchesDisagree
         expr: max by (service) (opengslb_service_candidates{tier="healthy"}) != min by (service) (opengslb_service_candidates{tier="healthy"})
         for: 5m
@@ -58,6 +69,7 @@ groups:
         annotations:
           summary: Overwatches count different numbers of healthy servers for {{ $labels.service }}
           runbook: docs/runbooks/overwatches-disagree.md
+          manual: opengslb manual runbooks/overwatches-disagree
       - alert: OpengslbPeerDrift
         expr: opengslb_peer_drift == 1
         for: 5m
@@ -66,6 +78,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and {{ $labels.peer }} have different settings or data of the kind {{ $labels.section }}"
           runbook: docs/runbooks/peer-drift.md
+          manual: opengslb manual runbooks/peer-drift
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-drift.html
       - alert: OpengslbPeerUnreachable
         expr: opengslb_peer_connected == 0 or opengslb_peer_compared == 0
         for: 5m
@@ -74,6 +88,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot exchange changes or compare its data with the overwatch {{ $labels.peer }}"
           runbook: docs/runbooks/peer-unreachable.md
+          manual: opengslb manual runbooks/peer-unreachable
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-unreachable.html
       - alert: OpengslbAgentStale
         expr: opengslb_overwatch_stale_agents_total > 0
         for: 5m
@@ -82,6 +98,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} receives no heartbeats from some agents"
           runbook: docs/runbooks/agent-stale.md
+          manual: opengslb manual runbooks/agent-stale
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/agent-stale.html
       - alert: OpengslbAgentRejected
         expr: sum by (instance, reason) (increase(opengslb_overwatch_agent_auth_failures_total[10m])) > 0
         labels:
@@ -89,6 +107,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects an agent: {{ $labels.reason }}"
           runbook: docs/runbooks/agent-rejected.md
+          manual: opengslb manual runbooks/agent-rejected
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/agent-rejected.html
       - alert: OpengslbObservationsLost
         expr: increase(opengslb_observations_dropped_total[10m]) > 0
         labels:
@@ -96,6 +116,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lost results of health checks or heartbeats"
           runbook: docs/runbooks/observations-lost.md
+          manual: opengslb manual runbooks/observations-lost
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/observations-lost.html
       - alert: OpengslbChecksLate
         expr: opengslb_check_delay_seconds > 0
         for: 2m
@@ -104,6 +126,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} runs checks late ({{ $labels.cause }}), so it detects failures late"
           runbook: docs/runbooks/checks-late.md
+          manual: opengslb manual runbooks/checks-late
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/checks-late.html
       - alert: OpengslbConfigurationRejected
         expr: increase(opengslb_config_reloads_total{result="failure"}[10m]) > 0
         labels:
@@ -111,6 +135,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejected its configuration file and keeps the previous one"
           runbook: docs/runbooks/configuration-rejected.md
+          manual: opengslb manual runbooks/configuration-rejected
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/configuration-rejected.html
       - alert: OpengslbWorkerCrashed
         expr: increase(opengslb_dns_worker_crashes_total[10m]) > 0 or increase(opengslb_dns_failures_total[10m]) > 0
         labels:
@@ -118,6 +144,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} had an internal error while it answered DNS"
           runbook: docs/runbooks/worker-crashed.md
+          manual: opengslb manual runbooks/worker-crashed
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/worker-crashed.html
       - alert: OpengslbKeySyncFails
         expr: time() - opengslb_dnssec_key_sync_last_success_timestamp_seconds > 7200
         for: 10m
@@ -126,6 +154,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot fetch the DNSSEC keys of {{ $labels.peer }}"
           runbook: docs/runbooks/peer-unreachable.md
+          manual: opengslb manual runbooks/peer-unreachable
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-unreachable.html
       - alert: OpengslbKeyRejected
         expr: increase(opengslb_dnssec_keys_rejected_total[10m]) > 0
         labels:
@@ -133,6 +163,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and {{ $labels.peer }} sign a zone with unrelated keys"
           runbook: docs/runbooks/key-rejected.md
+          manual: opengslb manual runbooks/key-rejected
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/key-rejected.html
       - alert: OpengslbDsRecordMissing
         expr: time() - last_over_time(opengslb_dnssec_key_stage_timestamp_seconds{stage="announced"}[15m]) > 2 * 86400
         labels:
@@ -140,6 +172,8 @@ groups:
         annotations:
           summary: The parent of {{ $labels.zone }} does not publish the DS record of key {{ $labels.key_tag }}
           runbook: docs/runbooks/ds-record-missing.md
+          manual: opengslb manual runbooks/ds-record-missing
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/ds-record-missing.html
       - alert: OpengslbExportDelayed
         expr: opengslb_export_waiting_seconds > 300
         for: 5m
@@ -148,6 +182,8 @@ groups:
         annotations:
           summary: Events of {{ $labels.instance }} do not reach PostgreSQL ({{ $labels.exporter }})
           runbook: docs/runbooks/export-delayed.md
+          manual: opengslb manual runbooks/export-delayed
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/export-delayed.html
       - alert: OpengslbRecordsBlocked
         expr: opengslb_publisher_record_sets{state="blocked"} > 0
         for: 10m
@@ -156,6 +192,8 @@ groups:
         annotations:
           summary: "{{ $labels.publisher }} cannot publish some records"
           runbook: docs/runbooks/records-blocked.md
+          manual: opengslb manual runbooks/records-blocked
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/records-blocked.html
       - alert: OpengslbLeaseUnconfirmed
         expr: opengslb_lease_confirmed == 0
         for: 5m
@@ -164,6 +202,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach the store of the lease {{ $labels.lease }}"
           runbook: docs/runbooks/lease-unconfirmed.md
+          manual: opengslb manual runbooks/lease-unconfirmed
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/lease-unconfirmed.html
       - alert: OpengslbMonitorDown
         expr: opengslb_monitor_status{status="down"} unless on (monitor) opengslb_monitor_maintenance == 1
         for: 1m
@@ -172,6 +212,8 @@ groups:
         annotations:
           summary: "{{ $labels.name }} is down"
           runbook: docs/runbooks/monitor-down.md
+          manual: opengslb manual runbooks/monitor-down
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/monitor-down.html
       - alert: OpengslbClusterFailing
         expr: opengslb_problems{code=~"cluster-failing|cluster-names-rejected"} > 0
         for: 5m
@@ -180,6 +222,8 @@ groups:
         annotations:
           summary: "Names of a Kubernetes cluster do not reach {{ $labels.instance }}: {{ $labels.code }}"
           runbook: docs/runbooks/cluster-failing.md
+          manual: opengslb manual runbooks/cluster-failing
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/cluster-failing.html
       - alert: OpengslbNameNotServed
         expr: opengslb_problems{code=~"route-failing|certificate-missing",severity="critical"} > 0
         for: 5m
@@ -188,6 +232,8 @@ groups:
         annotations:
           summary: "The Traefik of {{ $labels.instance }} does not serve a name: {{ $labels.code }}"
           runbook: docs/runbooks/name-not-served.md
+          manual: opengslb manual runbooks/name-not-served
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/name-not-served.html
       - alert: OpengslbCredentialExpiring
         expr: opengslb_problems{code=~"token-expiring|certificate-expiring",severity="warning"} > 0
         labels:
@@ -195,6 +241,8 @@ groups:
         annotations:
           summary: "A token or certificate of {{ $labels.instance }} expires soon: {{ $labels.code }}"
           runbook: docs/runbooks/credential-expiring.md
+          manual: opengslb manual runbooks/credential-expiring
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/credential-expiring.html
       - alert: OpengslbContainerExposed
         expr: opengslb_problems{code="container-exposed"} > 0
         labels:
@@ -202,6 +250,8 @@ groups:
         annotations:
           summary: A container that {{ $labels.instance }} routes can be reached without Traefik
           runbook: docs/runbooks/container-exposed.md
+          manual: opengslb manual runbooks/container-exposed
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/container-exposed.html
       - alert: OpengslbDelegationBroken
         expr: opengslb_problems{code="delegation-differs",severity="critical"} > 0
         for: 2m
@@ -210,6 +260,8 @@ groups:
         annotations:
           summary: Resolvers fail for a zone of {{ $labels.instance }}, because of its delegation
           runbook: docs/runbooks/delegation-wrong.md
+          manual: opengslb manual runbooks/delegation-wrong
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/delegation-wrong.html
       - alert: OpengslbDelegationWrong
         expr: opengslb_problems{code=~"delegation-differs|delegation-unchecked",severity="warning"} > 0
         for: 5m
@@ -218,6 +270,8 @@ groups:
         annotations:
           summary: "The delegation of a zone of {{ $labels.instance }} has a fault: {{ $labels.code }}"
           runbook: docs/runbooks/delegation-wrong.md
+          manual: opengslb manual runbooks/delegation-wrong
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/delegation-wrong.html
       - alert: OpengslbRegionLossNotSurvived
         expr: opengslb_readiness_problems{problem!="single_region"} > 0
         for: 5m
@@ -226,6 +280,8 @@ groups:
         annotations:
           summary: "If {{ $labels.region }} failed, clients would have no working address or overload another region: {{ $labels.problem }}"
           runbook: docs/runbooks/region-loss-not-survived.md
+          manual: opengslb manual runbooks/region-loss-not-survived
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/region-loss-not-survived.html
       - alert: OpengslbOverrideForgotten
         expr: time() - last_over_time(opengslb_overrides_oldest_timestamp_seconds[15m]) > 3 * 86400
         labels:
@@ -233,3 +289,5 @@ groups:
         annotations:
           summary: An override of {{ $labels.service }} has been active for three days
           runbook: docs/runbooks/override-forgotten.md
+          manual: opengslb manual runbooks/override-forgotten
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/override-forgotten.html

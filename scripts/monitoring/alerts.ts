@@ -2,6 +2,7 @@
  * Defines the alerts from which config/monitoring/alerts.yaml is generated. Each alert has a runbook in docs/runbooks/, and example series
  * that make the alert fire.
  */
+import { manualCommandOf, pageFileOf } from '../../src/base/manual-page.ts';
 
 export interface Alert {
   /** Without the prefix `Opengslb`. */
@@ -330,6 +331,14 @@ export function runbookOf({ name, sharesRunbookOf }: Alert): string {
   return `${(sharesRunbookOf ?? name).replace(/(?!^)[A-Z]/g, '-$&').toLowerCase()}.md`;
 }
 
+/** The link leads to the manual on the metrics listener of the node, so only an alert about one running node has a link. */
+function runbookAnnotations(alert: Alert) {
+  const runbook = `docs/runbooks/${runbookOf(alert)}`;
+  const hasNode = alert.name !== 'NodeDown' && !/^\w+ by \((?![^)]*\binstance\b)/.test(alert.expression);
+  const url = `http://{{ $labels.instance }}/manual/${pageFileOf(runbook)}`;
+  return { runbook, manual: manualCommandOf(runbook), ...(hasNode && { runbook_url: url }) };
+}
+
 /** The rule as Prometheus reads it. */
 export function ruleOf(alert: Alert) {
   const { name, expression, severity, summary } = alert;
@@ -338,6 +347,6 @@ export function ruleOf(alert: Alert) {
     expr: expression,
     ...(alert.for !== undefined && { for: alert.for }),
     labels: { severity },
-    annotations: { summary: summary.replace(/\$(\w+)/g, '{{ $labels.$1 }}'), runbook: `docs/runbooks/${runbookOf(alert)}` },
+    annotations: { summary: summary.replace(/\$(\w+)/g, '{{ $labels.$1 }}'), ...runbookAnnotations(alert) },
   };
 }

@@ -20,8 +20,8 @@ export interface Library extends NpmPackage, Locked {
   readonly path: string;
 }
 
-/** Development packages whose code is in the dashboard's script. */
-const ofDashboard = ['d3-array', 'd3-geo', 'internmap', 'preact', 'topojson-client', 'uplot', 'world-atlas'].map(
+/** Development packages whose code is in the scripts of the dashboard and of its manual. */
+const ofDashboard = ['d3-array', 'd3-geo', 'internmap', 'minisearch', 'preact', 'topojson-client', 'uplot', 'world-atlas'].map(
   (name) => `node_modules/${name}`,
 );
 

@@ -10,10 +10,11 @@ import { hasOldWords } from '../base/compatibility/mode.ts';
 import { formatTime } from '../base/format-time.ts';
 import type { Clock } from '../platform/clock.ts';
 import { limitConnections } from '../platform/connection-limit.ts';
+import { builtManual } from '../platform/manual/built-manual.ts';
 import { addChangeHeaders } from './execute-command.ts';
 import { authenticateRequests } from './http/authentication.ts';
 import { acceptOldParameters, oldResponseTo, returnOldWords } from './http/compatibility.ts';
-import { dashboardPages } from './http/dashboard-pages.ts';
+import { dashboardPages, manualPages } from './http/dashboard-pages.ts';
 import { connectionError, errorOf, handleErrors, rawResponse, securityHeaders, sendError } from './http/errors.ts';
 import { apiLimits } from './http/limits.ts';
 import { encodeLongLists } from './http/long-lists.ts';
@@ -92,6 +93,7 @@ export function createApi(options: ApiOptions): Api {
   if (hasOldWords(options.compatibility)) returnOldWords(api);
   // Before routes are collected for the OpenAPI document, because pages are not part of the API.
   if (options.dashboard !== undefined) dashboardPages(api, options.dashboard);
+  manualPages(api, builtManual);
   const context = {
     ...options,
     routes: collectRoutes(api),

@@ -5,9 +5,11 @@
  */
 
 import { Command, Option, type OutputConfiguration } from 'commander';
+import { manualCommandOf } from '../base/manual-page.ts';
 import { ignoreFileModes } from '../platform/file-modes.ts';
 import type { Time } from '../platform/host/time.ts';
 import { version } from '../platform/version.ts';
+import { pageOfCommand } from './command-pages.ts';
 import type { Io } from './io.ts';
 import { relatedLine } from './related-commands.ts';
 import { addCompatibility, pathOf } from './terminal/compatibility.ts';
@@ -89,6 +91,7 @@ const commandGroups = (io: Io, commandLine: CommandLineRunner | undefined): Grou
   'This client:': {
     context: async () => (await import('./terminal/context.ts')).contextCommand(io),
     completion: async () => (await import('./commands/completion.ts')).completionCommand(io),
+    manual: async () => (await import('./commands/manual.ts')).manualCommand(io),
     version: async () => (await import('./commands/version.ts')).versionCommand(io),
   },
 });
@@ -126,6 +129,7 @@ export async function program(io: Io, args: readonly string[] = [], commandLine?
   for (const command of withAllBelow(root))
     if (command.options.some(({ flags }) => flags.endsWith('<moment>'))) command.addHelpText('after', momentsHelp);
   for (const command of withAllBelow(root)) addRelatedCommands(command);
+  for (const command of withAllBelow(root)) addManualPage(command);
   addCompatibility(io, root, withAllBelow(root));
   for (const command of withAllBelow(root))
     command.exitOverride().configureOutput(commanderOutput(io)).showHelpAfterError('(use --help for usage)');
@@ -146,6 +150,11 @@ function commanderOutput(io: Io): OutputConfiguration {
 function addRelatedCommands(command: Command): void {
   const line = relatedLine(pathOf(command));
   if (line !== undefined) command.addHelpText('after', `\n${line}`);
+}
+
+function addManualPage(command: Command): void {
+  const page = pageOfCommand(pathOf(command));
+  if (page !== undefined) command.addHelpText('after', `Manual: ${manualCommandOf(page)}`);
 }
 
 /** Any command may read a file with a mode check, such as `cli.yaml`. The help lists the option where a configuration is read. */

@@ -39,7 +39,11 @@ export async function openPage(browser: Browser, url: string, options: Parameter
 
 /** Fails if axe-core finds a serious or critical violation. */
 export async function assertAccessible(page: Page): Promise<void> {
-  const { violations } = await page.evaluate<axe.AxeResults>(`${axe.source}; axe.run({ resultTypes: ['violations'] })`);
+  // axe cannot fetch the style sheet of a file, and its attempt would count as an error of the page.
+  const preload = !page.url().startsWith('file:');
+  const { violations } = await page.evaluate<axe.AxeResults>(
+    `${axe.source}; axe.run({ resultTypes: ['violations'], preload: ${preload} })`,
+  );
   const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
   assert.deepEqual(
     serious.map(({ id, nodes }) => `${page.url()}: ${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`),

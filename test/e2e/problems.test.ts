@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { builtDashboard } from '../../src/api/http/dashboard-pages.ts';
+import { manualCommandOf } from '../../src/base/manual-page.ts';
 import { runSteps } from '../../src/base/steps.ts';
 import { createClient } from '../../src/cli/client/client.ts';
 import { fetchStatus } from '../../src/cli/client/node-status.ts';
@@ -16,7 +17,7 @@ import { machineIo } from '../../src/cli/machine-io.ts';
 import { problemMetrics } from '../../src/nodes/features/problems/metrics.ts';
 import { createExposition } from '../../src/outputs/metrics/exposition.ts';
 import { machine } from '../../src/platform/host/machine.ts';
-import { problemCodes, problemsOf } from '../../src/projections/problems/problems.ts';
+import { problemCodes, problemRules, problemsOf } from '../../src/projections/problems/problems.ts';
 import { a, oneDomain, unchecked } from '../support/given.ts';
 import { healthyState, type ProblemCase, problemCases } from '../support/problem-cases.ts';
 import { type RunningApi, runApi } from '../support/running-api.ts';
@@ -156,6 +157,8 @@ describe('problems', withBrowser, () => {
         assert.ok([...problems, ...causes].some((each) => each.severity === severity && (each.code === code || each.key !== undefined)));
         const isLine = (each: string) => each.startsWith(severity) && each.includes(line.replace('ENDPOINT', url));
         if (line !== '') assert.ok(status.stdout.split('\n').some(isLine), status.stdout);
+        const runbookLine = `runbook: ${manualCommandOf(problemRules[code].runbook)}\n`;
+        if (line !== '') assert.ok(status.stdout.includes(runbookLine), status.stdout);
         for (const [, text] of status.stdout.matchAll(/^(?:critical|warning|notice) +(.*)/gm))
           assert.ok(all.stdout.includes(text), all.stdout);
         const isCritical = problems.some((each) => each.severity === 'critical');

@@ -11,6 +11,7 @@ const files = {
   clusters: 'test/unit/commands/agents/clusters.test.ts',
   connections: 'test/unit/platform/connection-limit.test.ts',
   events: 'test/unit/engine/audit/security-events.test.ts',
+  manual: 'test/e2e/manual.test.ts',
   browser: 'test/e2e/dashboard.test.ts',
   dashboard: 'test/unit/api/http/dashboard-pages.test.ts',
   delays: 'test/integration/publishers/delayed-writers.test.ts',
@@ -393,6 +394,10 @@ export const threatModel: Evidence<keyof typeof files> = {
       },
     ],
     'A position in the LAN': [
+      {
+        claim: 'The manual obeys api.allowed_networks, and no request for it reaches another file',
+        tests: { manual: ['both listeners serve the manual without a token, and no file outside it'] },
+      },
       {
         claim: "Without API tokens, only programs on the overwatch's host can make changes; clients of a proxy on that host cannot",
         tests: { tokens: ['allows other hosts to read only'], proxy: ['has read-only access if the proxy adds no header'] },

@@ -26,6 +26,7 @@ const borders: Readonly<Record<string, readonly string[]>> = {
     'src/cli/simulation/read-scenario.ts',
     'src/cli/simulation/world/process.ts',
     'src/cli/simulation/world/systemd.ts',
+    'src/platform/manual/',
     'src/platform/version.ts',
   ],
   'the scheduler of the simulated world': ['src/cli/simulation/world/scheduler.ts'],

@@ -181,6 +181,9 @@ describe('the tarball', () => {
       'config/minimal.yaml',
       'replay-fixtures/outage.ndjson',
       'docs/cli.md',
+      'dist/manual/index.html',
+      'dist/manual/pages.json',
+      'dist/manual/search.js',
       'dist/cli/deployment/services.d.ts',
       'dist/bundles/licenses.txt',
     ];

@@ -33,6 +33,12 @@ describe('the packages', { skip: packagesMissing }, () => {
     assert.match(await type('linked/bin/opengslb version'), /^opengslb /);
   });
 
+  test('contain the manual, for a terminal and for a browser', async () => {
+    const { markdown, url } = JSON.parse(await type('deb/usr/bin/opengslb manual runbooks/node-down --json'));
+    assert.match(markdown, /^# /);
+    assert.match(readFileSync(new URL(url), 'utf8'), /<h1 /);
+  });
+
   test('contain libraries that load', async () => {
     const names = "Object.keys(require('./package.json').dependencies)";
     await type(`cd local/lib/opengslb; bin/node -e "${names}.forEach((name) => require(name))"`);

@@ -23,11 +23,13 @@ function expected(alert: Alert, series: string) {
   const all = labelsIn(series);
   const kept = /^(?:sum|max) by \(([^)]*)\)/.exec(expr)?.[1]?.split(', ');
   const own = kept === undefined ? all : Object.fromEntries(Object.entries(all).filter(([label]) => kept.includes(label)));
-  const summary = annotations.summary.replace(/\{\{ \$labels\.(\w+) \}\}/g, (_text, label: string) => {
-    assert(own[label] !== undefined, `${name} names the label ${label}, which its expression does not keep`);
-    return own[label];
-  });
-  return { alertname: name, alerts: [{ exp_labels: { ...own, ...labels }, exp_annotations: { ...annotations, summary } }] };
+  const expand = (text: string) =>
+    text.replace(/\{\{ \$labels\.(\w+) \}\}/g, (_text, label: string) => {
+      assert(own[label] !== undefined, `${name} names the label ${label}, which its expression does not keep`);
+      return own[label];
+    });
+  const expanded = Object.fromEntries(Object.entries(annotations).map(([key, text]) => [key, expand(text)]));
+  return { alertname: name, alerts: [{ exp_labels: { ...own, ...labels }, exp_annotations: expanded }] };
 }
 
 interface Case {

@@ -12,7 +12,7 @@ import type { WebhookSettings } from '../../src/outputs/notifications/webhook.ts
 import { virtualClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import type { Cause, Level } from '../../src/projections/causes/causes.ts';
-import { problemsOf } from '../../src/projections/problems/problems.ts';
+import { problemRules, problemsOf } from '../../src/projections/problems/problems.ts';
 import { healthyState, problemCases } from '../support/problem-cases.ts';
 
 const start = Date.UTC(2026, 0, 1);
@@ -391,7 +391,10 @@ test('escapes text for chats', async () => {
   await pass(2 * minute);
   assert.deepEqual(
     messages.map(({ body }) => body.text),
-    ['🔴 a: eu &lt;!channel&gt; fails', '🟢 a: resolved after 1m: eu &lt;!channel&gt; fails'],
+    [
+      '🔴 a: eu &lt;!channel&gt; fails (runbook: opengslb manual runbooks/no-healthy-server)',
+      '🟢 a: resolved after 1m: eu &lt;!channel&gt; fails',
+    ],
   );
 });
 
@@ -483,6 +486,7 @@ test('only a webhook with `problems` receives other problems than causes, once f
     `a: ${vantage('va')} resolved, ${vantage('vb')} resolved`,
   ]);
   assert.deepEqual([last.kind, last.event, last.text], ['problem', 'problem', 'vantage point vb unreachable: timeout (at a)']);
+  assert.equal(last.runbook, `docs/${problemRules['vantage-point-unreachable'].runbook}`);
 });
 
 test('sends no problem of a start before the servers are checked', async () => {

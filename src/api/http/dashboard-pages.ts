@@ -1,11 +1,13 @@
 /**
  * Serves the dashboard: the page at `/`, and its script and style below `/dashboard/`. They are built with the program, contain no data,
  * and are kept in memory. The page uses the API as any other client does, with the token that its user enters.
+ * Its links lead to the manual below `/manual/`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { acceptsGzip, createManualResponder } from '../../platform/manual/manual-responder.ts';
 import type { Api } from './server.ts';
 
 /** Where the build puts the files. The same from `src/` and `dist/`. */
@@ -61,8 +63,19 @@ export function dashboardPages(api: Api, folder: string): void {
     };
     api.get(isPage ? '/' : `/dashboard/${name}`, { config: { access: 'network' } }, (request, reply) => {
       void reply.headers(headers);
-      if (!/\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(request.headers['accept-encoding'] ?? '')) return reply.send(plain);
+      if (!acceptsGzip(request.headers)) return reply.send(plain);
       return reply.header('content-encoding', 'gzip').send(gzip);
+    });
+  }
+}
+
+/** The manual needs no token: a link cannot carry one, and a reader may be looking for the reason why a token fails. */
+export function manualPages(api: Api, folder: string): void {
+  const respond = createManualResponder(folder);
+  for (const path of ['/manual', '/manual/*']) {
+    api.get(path, { config: { access: 'network' } }, async (request, reply) => {
+      const { status, headers, body } = await respond(request.url, request.headers);
+      return reply.code(status).headers(headers).send(body);
     });
   }
 }

@@ -1,6 +1,10 @@
 /** Problems as lines of `status` and `status --all`. */
+
+import { manualCommandOf } from '../../base/manual-page.ts';
 import type { SeenProblem } from '../client/problems/problems.ts';
+import type { Io } from '../io.ts';
 import { style } from './colours.ts';
+import { laterLines } from './compatibility.ts';
 import { plain } from './table.ts';
 
 /** Longer lists are for `--json`: the status fits on a screen. */
@@ -8,11 +12,16 @@ export const problemsShown = 10;
 
 const severityStyles = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
 
+export function runbookLines(io: Io, runbook: string | undefined): readonly string[] {
+  return runbook === undefined ? [] : laterLines(io, [`runbook: ${manualCommandOf(runbook)}`]);
+}
+
 /** `all`: the number of nodes that responded. */
-export function problemLines({ severity, subject, text, command, nodes }: SeenProblem, all: number): readonly string[] {
+export function problemLines(io: Io, { severity, subject, text, command, runbook, nodes }: SeenProblem, all: number): readonly string[] {
   const where = nodes.length === all || nodes[0] === subject ? '' : ` (only at ${nodes.join(', ')})`;
   return [
     `${severityStyles[severity](severity.padEnd(8))}  ${plain(`${subject === '' ? '' : `${subject}: `}${text}${where}`)}`,
     ...(command === undefined ? [] : [`          ${style.dim(plain(command))}`]),
+    ...runbookLines(io, runbook).map((line) => `          ${style.dim(plain(line))}`),
   ];
 }

@@ -1,5 +1,6 @@
 /** Small elements that several views share. */
 import { type ComponentChildren, Fragment } from 'preact';
+import { citationPattern, manualCommandOf, pageFileOf } from '../../base/manual-page.ts';
 import type { RequestError } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { type PageAddress, pageAddressText } from './page-address.ts';
@@ -44,8 +45,39 @@ export function Name({ of }: { readonly of: string }) {
 export function Failure({ error: { message, remedy } }: { readonly error: Pick<RequestError, 'message' | 'remedy'> }) {
   return (
     <div class="failure" role="alert">
-      <strong>{message}</strong>
-      {remedy !== undefined && <p>{remedy}</p>}
+      <strong>
+        <LinkedText of={message} />
+      </strong>
+      {remedy !== undefined && (
+        <p>
+          <LinkedText of={remedy} />
+        </p>
+      )}
     </div>
+  );
+}
+
+/** A report is one file with its script inside, and has no manual beside it. */
+const hasManual = () => location.protocol !== 'file:' && document.querySelector('script[src]') !== null;
+
+/** The manual opens in another tab, so that the dashboard stays in view. */
+export function ManualLink({ page, text }: { readonly page: string; readonly text: string }) {
+  const command = manualCommandOf(page);
+  if (!hasManual()) return <code>{command}</code>;
+  return (
+    <a href={`manual/${pageFileOf(page)}`} target="_blank" rel="noopener" title={`In a terminal: ${command}`}>
+      {text}
+    </a>
+  );
+}
+
+export function ManualIndexLink() {
+  return hasManual() ? <ManualLink page="docs/README.md" text="Manual" /> : null;
+}
+
+/** Shows a text in which each cited page is a link. */
+export function LinkedText({ of }: { readonly of: string }) {
+  return (
+    <>{of.split(citationPattern).map((part, index) => (index % 2 === 0 ? part : <ManualLink key={index} page={part} text={part} />))}</>
   );
 }

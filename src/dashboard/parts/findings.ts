@@ -27,8 +27,10 @@ export interface Finding {
   /** The first affected services, and the number of all. */
   readonly services?: { readonly names: readonly string[]; readonly count: number };
   readonly remedy?: Remedy | undefined;
-  /** Where to read on: a command, and a page of the manual. */
-  readonly references?: readonly string[];
+  readonly command?: string | undefined;
+  readonly runbook?: string;
+  /** The runbook for the services that a cause affects, which have no row of their own. */
+  readonly servicesRunbook?: string | undefined;
   readonly link?: { readonly to: PageAddress; readonly text: string } | undefined;
 }
 
@@ -99,19 +101,21 @@ const serviceTitles = { critical: 'without a healthy server', warning: 'with a w
 function findingsOfCode(listed: readonly ListedProblem[], count: number, list: ProblemList, now: number): readonly Finding[] {
   const [first] = listed;
   if (first === undefined || first.code === 'service-affected') return [];
-  const { code, severity, subject, text } = first;
+  const { code, severity, subject, text, runbook } = first;
   const key = `${code}:${severity}`;
   if (code === 'service-drained')
-    return [{ key, severity, title: `The drain of a region moves clients of ${countText(count, 'service')}` }];
+    return [{ key, severity, title: `The drain of a region moves clients of ${countText(count, 'service')}`, runbook }];
   if (code === 'service-impaired') {
     const services = { names: listed.map((problem) => problem.subject), count };
     const title = `${countText(count, 'service')} ${serviceTitles[severity]}`;
-    return [{ key, severity, title, detail: count === 1 ? text : `${subject}: ${text}`, services }];
+    return [{ key, severity, title, detail: count === 1 ? text : `${subject}: ${text}`, services, runbook }];
   }
   return listed.map((problem, index) => {
     const { cause } = problem;
     if (cause === undefined) return findingOfProblem(problem, `${key}:${index}`, index === listed.length - 1 ? count - listed.length : 0);
-    return findingOfCause(cause, now, list.problems.find((each) => each.service !== undefined && each.subject === cause.subject)?.text);
+    const ofName = list.problems.find((each) => each.service !== undefined && each.subject === cause.subject);
+    const affected = list.problems.find((each) => each.code === 'service-affected' && each.service?.causes.includes(cause.key));
+    return { ...findingOfCause(cause, now, ofName?.text), runbook, servicesRunbook: affected?.runbook };
   });
 }
 
@@ -127,7 +131,8 @@ function findingOfProblem(
     title: unlisted === 0 ? title : `${title}, and ${unlisted.toLocaleString('en')} more`,
     effect: text,
     detail: text.includes(remedy) ? undefined : remedy,
-    references: command === undefined ? [runbook] : [command, runbook],
+    command,
+    runbook,
     link: links[code]?.(subject),
   };
 }
@@ -238,7 +243,13 @@ function actionsOf({ key, kind, subject, agent, names }: ShownCause): Pick<Findi
 
 function findingsOfPeer({ name, connection, causes: [cause] = [] }: PeerView, now: number): readonly Finding[] {
   if (cause === undefined || connection !== 'connected') return [];
-  const finding = { key: `peer:${name}`, severity: cause.severity, effect: 'Its clients may receive other answers', link: overwatches };
+  const finding = {
+    key: `peer:${name}`,
+    severity: cause.severity,
+    effect: 'Its clients may receive other answers',
+    link: overwatches,
+    runbook: 'docs/runbooks/overwatches-disagree.md',
+  };
   if (cause.kind === 'view') return [{ ...finding, title: titleOf(cause, now), detail: effectOf(cause) }];
   return [{ ...finding, title: `Overwatch ${name} disagrees`, detail: `Only there, ${cause.text}` }];
 }

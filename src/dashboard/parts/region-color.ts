@@ -1,4 +1,4 @@
-/** Each region has the same colour on every page. The colours are tokens of `base.css`, and none of them is that of a status. */
+/** Each region has the same colour on every page. The colours are defined in `tokens.css`, and none of them is that of a status. */
 
 const colors = 8;
 

@@ -10,6 +10,7 @@
  *     otherwise                                        fine
  */
 import { createContext } from 'preact';
+import { manualCommandOf } from '../../base/manual-page.ts';
 import type { Overview } from '../../history/overview.ts';
 import { type LiveNode, RequestError } from '../sources/history-source.ts';
 import type { Call } from '../sources/routes.ts';
@@ -75,7 +76,7 @@ export function useSituation(isConnected: boolean, isWanted: boolean): Situation
     return { ...shown, isOutdated: true, headline };
   }
   if (live !== undefined && (!isConnected || error?.reason === 'unreachable')) {
-    const detail = 'This page shows the last known state, and connects again by itself.';
+    const detail = `This page shows the last known state, and connects again by itself. Runbook: ${manualCommandOf('docs/runbooks/node-down.md')}`;
     return { ...shown, isOutdated: true, headline: { key: 'lost', title: `No connection to ${source.node}`, detail } };
   }
   if (error !== undefined)

@@ -9,7 +9,8 @@ import { checksOf } from './checks.ts';
 import { type HistorySource, type LiveNode, RequestError } from './history-source.ts';
 import { type Call, type ChangeRequest, type Route, requestTargetOf } from './routes.ts';
 
-const prefix = '/api/v1';
+/** The path is relative to the page, because a proxy may serve the node below a path. */
+const prefix = 'api/v1';
 /** Delay before the stream connects again, doubled after each failure. */
 const retryMs = { first: 500, last: 15_000 };
 const checksMax = 1_000;
@@ -140,7 +141,7 @@ function followChanges(
   onConnection: (isOpen: boolean) => void,
 ): () => void {
   const protocols = ['opengslb.events', ...(token === undefined ? [] : [`opengslb.token.${base64url(token)}`])];
-  const url = `${location.origin.replace(/^http/, 'ws')}${prefix}/events/stream?touched=${mode === 'overwatch'}&type=configuration.applied`;
+  const url = `${new URL(prefix, location.href).href.replace(/^http/, 'ws')}/events/stream?touched=${mode === 'overwatch'}&type=configuration.applied`;
   let delay = retryMs.first;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let socket: WebSocket | undefined;

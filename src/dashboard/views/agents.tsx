@@ -4,7 +4,7 @@ import type { ServerConnections } from '../../api/operations/connections.ts';
 import { groupBy } from '../../base/maps.ts';
 import { type AgentRow, agentTones, loadAgents, pastAgents, sumConnections } from '../parts/agent-list.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Failure, Name, PageLink } from '../parts/elements.tsx';
+import { Failure, LinkedText, Name, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { amountText, Filters, Headline, matches, Pending, Pill, useOperator, useRows } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
@@ -151,7 +151,9 @@ function Row({ agent, connections, onChoose }: RowProps) {
       <th scope="row">
         <Name of={name} />
         {notes.map((note) => (
-          <small key={note}>{note}</small>
+          <small key={note}>
+            <LinkedText of={note} />
+          </small>
         ))}
       </th>
       <td data-label="Status">

@@ -1,6 +1,6 @@
 /** The first page without a source: asks for an API token, or for a file. The token is kept by this tab only, and never part of a URL. */
 import { useState } from 'preact/hooks';
-import { Failure } from '../parts/elements.tsx';
+import { Failure, ManualIndexLink } from '../parts/elements.tsx';
 import type { RequestError } from '../sources/history-source.ts';
 import { OpenFile } from './open-file.tsx';
 
@@ -27,6 +27,7 @@ export function Entrance({ error, onNode, onFile }: EntranceProps) {
       <p>
         <OpenFile text="Open a bundle" onFile={onFile} /> to look at a recorded incident, without a server
       </p>
+      <ManualIndexLink />
     </main>
   );
 }

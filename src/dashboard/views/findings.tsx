@@ -2,7 +2,7 @@
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { entryText } from '../../history/change-text.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Failure, Name, PageLink, ServiceLink } from '../parts/elements.tsx';
+import { Failure, LinkedText, ManualLink, Name, PageLink, ServiceLink } from '../parts/elements.tsx';
 import { type Finding, findingsOf, type Remedy } from '../parts/findings.ts';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
@@ -105,12 +105,20 @@ function Row({ finding, onRemedy }: ActionsProps & { readonly finding: Finding }
   );
 }
 
-function Facts({ finding: { effect, detail, references, services, remedy } }: { readonly finding: Omit<Finding, 'severity'> }) {
+function Facts({ finding }: { readonly finding: Omit<Finding, 'severity'> }) {
+  const { effect, detail, command, runbook, servicesRunbook, services, remedy } = finding;
   return (
     <>
-      {effect !== undefined && <p class="effect">{effect}</p>}
-      {detail !== undefined && <p class="detail">{detail}</p>}
-      {references !== undefined && <p class="detail">{references.join(' · ')}</p>}
+      {effect !== undefined && (
+        <p class="effect">
+          <LinkedText of={effect} />
+        </p>
+      )}
+      {detail !== undefined && (
+        <p class="detail">
+          <LinkedText of={detail} />
+        </p>
+      )}
       {remedy?.kind === 'undo' && <ChangeText id={remedy.change} />}
       {services !== undefined && (
         <p class="names">
@@ -118,6 +126,13 @@ function Facts({ finding: { effect, detail, references, services, remedy } }: { 
             <ServiceLink key={name} name={name} />
           ))}
           {services.count > namesMax && <span>and {(services.count - namesMax).toLocaleString('en')} more</span>}
+        </p>
+      )}
+      {runbook !== undefined && (
+        <p class="references">
+          <ManualLink page={runbook} text="Runbook" />
+          {servicesRunbook !== undefined && <ManualLink page={servicesRunbook} text="Runbook for the services" />}
+          {command !== undefined && <code>{command}</code>}
         </p>
       )}
     </>

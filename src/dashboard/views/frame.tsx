@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Failure, PageLink } from '../parts/elements.tsx';
+import { Failure, ManualIndexLink, PageLink } from '../parts/elements.tsx';
 import { StatusMark } from '../parts/marks.tsx';
 import { PeerNotices } from '../parts/peers.tsx';
 import { type Situation, SituationContext, useSituation } from '../parts/situation.ts';
@@ -49,6 +49,7 @@ export function Frame({ isConnected, children }: FrameProps) {
                 <StatusMark of={tone} /> <PageLink to={{ page: 'overview' }} text={toneTexts[tone]} />
               </span>
             )}
+            <ManualIndexLink />
             {children}
           </span>
         </header>

@@ -1,7 +1,7 @@
 /** This overwatch and the others: which are reachable, which disagree about what and since when, and the remedy. */
 import { type Difference, excerptsOf, unlistedSubject } from '../../history/node-differences.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Failure, Name, ServiceLink } from '../parts/elements.tsx';
+import { Failure, LinkedText, Name, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import {
@@ -88,7 +88,9 @@ function CurrentOverwatches({ node }: { readonly node: LiveNode }) {
             </header>
             <p class="of">{detail}</p>
             {notes.map((note) => (
-              <p key={note}>{note}</p>
+              <p key={note}>
+                <LinkedText of={note} />
+              </p>
             ))}
           </article>
         ))}
@@ -190,7 +192,7 @@ function FindingCard({ finding, nodes }: { readonly finding: Finding; readonly n
       </table>
       <p class="more">
         {hidden > 0 && `And ${hidden.toLocaleString('en')} more. `}
-        {remedy}
+        <LinkedText of={remedy} />
       </p>
     </section>
   );

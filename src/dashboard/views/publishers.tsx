@@ -1,6 +1,6 @@
 /** The publishers of an overwatch: whether the answers are in the other systems, and what to do if not. */
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Failure } from '../parts/elements.tsx';
+import { Failure, LinkedText } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { type Mark, StatusMark } from '../parts/marks.tsx';
 import { countText } from '../parts/time-text.ts';
@@ -25,7 +25,7 @@ export function PublishersPage() {
               <p>{summary}</p>
               {problems.map(({ message, remedy }) => (
                 <p key={message}>
-                  {message}: {remedy}
+                  <LinkedText of={`${message}: ${remedy}`} />
                 </p>
               ))}
             </span>

@@ -1,7 +1,7 @@
 /** Whether the other regions would carry the busiest recorded demand after the loss of each region. */
 import type { RegionLossAnswer } from '../../api/operations/readiness.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Failure, PageLink, ServiceLink } from '../parts/elements.tsx';
+import { Failure, LinkedText, PageLink, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { amountText, Headline, LoadMeter, loadText, Meter, OnlyNow, Pending, Pill } from '../parts/page-elements.tsx';
 import { regionColor } from '../parts/region-color.ts';
@@ -77,7 +77,10 @@ function Sentences({ title, texts }: { readonly title: string; readonly texts: r
       <h2>{title}</h2>
       <ul>
         {texts.map((text) => (
-          <li key={text}>{text.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={part}>{part}</code>))}.</li>
+          <li key={text}>
+            {text.split('`').map((part, index) => (index % 2 === 0 ? <LinkedText key={part} of={part} /> : <code key={part}>{part}</code>))}
+            .
+          </li>
         ))}
       </ul>
     </section>

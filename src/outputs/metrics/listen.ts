@@ -1,5 +1,5 @@
 /**
- * The HTTP listener for `/metrics` and `/health` (liveness). It is separate from the API, because other machines
+ * The HTTP listener for `/metrics`, `/health` (liveness) and `/manual/`. It is separate from the API, because other machines
  * connect to it and its data is not confidential.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -8,6 +8,8 @@ import { limitConnections } from '../../platform/connection-limit.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { ListenError, openHttpListener } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
+import { builtManual } from '../../platform/manual/built-manual.ts';
+import { createManualResponder, type ManualResponder } from '../../platform/manual/manual-responder.ts';
 import type { Metrics } from './metrics.ts';
 
 /** All limits of this listener (I9). */
@@ -37,7 +39,8 @@ async function listenMetrics(network: Network, metrics: ReadableMetrics, listenA
   const { requestMsMax } = limits;
   const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
   const paths = new Map(Object.entries({ '/health': () => undefined, ...probes }));
-  const server = createServer(timeouts, (request, response) => void answer(metrics, paths, request, response));
+  const manual = createManualResponder(builtManual);
+  const server = createServer(timeouts, (request, response) => void answer(metrics, paths, manual, request, response));
   limitConnections(server, limits.connectionsMax);
   return openHttpListener(network, server, 'metrics', listenAddress);
 }
@@ -62,16 +65,21 @@ export async function serveMetrics(
 async function answer(
   metrics: ReadableMetrics,
   probes: ReadonlyMap<string, () => string | undefined>,
-  { method, url = '/' }: IncomingMessage,
+  manual: ManualResponder,
+  { method, url = '/', headers }: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const path = url.replace(/\?.*$/s, '');
   const plain = { 'content-type': 'text/plain; charset=utf-8' };
   const probe = probes.get(path);
-  if (path !== '/metrics' && probe === undefined) {
-    response.writeHead(404, plain).end(`Not found. Available paths: ${['/metrics', ...probes.keys()].join(', ')}\n`);
+  const isManual = `${path}/`.startsWith('/manual/');
+  if (path !== '/metrics' && !isManual && probe === undefined) {
+    response.writeHead(404, plain).end(`Not found. Available paths: ${['/metrics', ...probes.keys(), '/manual/'].join(', ')}\n`);
   } else if (method !== 'GET' && method !== 'HEAD') {
     response.writeHead(405, { ...plain, allow: 'GET, HEAD' }).end('Only GET and HEAD are allowed.\n');
+  } else if (isManual) {
+    const page = await manual(path, headers);
+    response.writeHead(page.status, page.headers).end(page.body);
   } else if (probe !== undefined) {
     const failure = probe();
     response.writeHead(failure === undefined ? 200 : 503, plain).end(failure ?? 'OK');

@@ -1,8 +1,10 @@
 /** Notifications about causes: the bodies for programs, and the summary for all other templates. */
 import { formatTime } from '../../base/format-time.ts';
+import { manualCommandOf } from '../../base/manual-page.ts';
 import type { CauseChange, NotifiedCause } from './cause-changes.ts';
 import { digestOfParts } from './monitor-changes.ts';
 import { alertTiming } from './monitor-templates.ts';
+import { runbookOfCause } from './notified-problems.ts';
 import { countedWords, endedSeverities, type Notice, outageText, type Summary, symbols } from './summary.ts';
 
 export interface CauseMessage {
@@ -56,6 +58,7 @@ function json(message: CauseMessage): object {
         counts: change.counts ?? null,
         names: change.names ?? [],
         link: linkOf(message, change) ?? null,
+        runbook: runbookOfCause(change),
       };
     }),
   };
@@ -82,6 +85,7 @@ function summary(message: CauseMessage): Summary {
       text: `${only ? `${overwatch}: ` : ''}${change.isReminder ? 'still firing: ' : ''}${words}`,
       since: change.outage,
       link: linkOf(message, change),
+      manual: statusOf(change) === 'firing' ? manualCommandOf(runbookOfCause(change)) : undefined,
     };
   });
   return { source: overwatch, title, notices };
@@ -105,7 +109,7 @@ function alertmanager(message: CauseMessage): object {
     const link = linkOf(message, change);
     const alert = (cause: NotifiedCause, endsAt: number) => ({
       labels: { ...cause.labels, alertname: alertNames[cause.event] ?? cause.event, severity: severityOf(cause), cause: cause.key },
-      annotations: { summary: cause.text },
+      annotations: { summary: cause.text, runbook: runbookOfCause(cause), manual: manualCommandOf(runbookOfCause(cause)) },
       // The first sender's clock may be ahead.
       startsAt: formatTime(Math.min(cause.outage, sentAt - 1)),
       endsAt: formatTime(endsAt),

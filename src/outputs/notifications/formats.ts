@@ -27,8 +27,10 @@ function fitting<Item>(items: readonly Item[], sizeMax: number, sizeOf: (item: I
   return end === -1 ? [...items] : [...items.slice(0, end), more(`and ${items.length - end} more`)];
 }
 
-function lineOf({ symbol, text, link }: Notice, escaped = asText, linked = asText): string {
-  return `${symbol} ${escaped(oneLine(text))}${link === undefined ? '' : ` ${linked(link)}`}`;
+const runbookNote = (manual: string | undefined) => (manual === undefined ? '' : ` (runbook: ${manual})`);
+
+function lineOf({ symbol, text, link, manual }: Notice, escaped = asText, linked = asText): string {
+  return `${symbol} ${escaped(oneLine(text))}${link === undefined ? '' : ` ${linked(link)}`}${escaped(runbookNote(manual))}`;
 }
 
 /** Discord accepts 2,000 characters, Mattermost 4,000. */
@@ -62,9 +64,9 @@ const cardBytesMax = 18_000;
 export function teams({ title, notices }: Summary): Content {
   const run = (text: string, style = {}) => ({ type: 'TextRun', text: text.replace(/\{(?=\{)/g, '{\u200b'), ...style });
   const block = (...inlines: readonly object[]) => ({ type: 'RichTextBlock', inlines });
-  const blocks = notices.map(({ symbol, text, link }) => {
+  const blocks = notices.map(({ symbol, text, link, manual }) => {
     const details = link === undefined ? [] : [run(' Details', { selectAction: { type: 'Action.OpenUrl', url: asciiLink(link) } })];
-    return block(run(`${symbol} ${oneLine(text)}`), ...details);
+    return block(run(`${symbol} ${oneLine(text)}${runbookNote(manual)}`), ...details);
   });
   const bytesOf = (item: object) => Buffer.byteLength(JSON.stringify(item));
   const body = [block(run(oneLine(title), { weight: 'Bolder' })), ...fitting(blocks, cardBytesMax, bytesOf, (text) => block(run(text)))];
@@ -95,12 +97,18 @@ export function ntfy({ title, notices }: Summary): Content {
  * else a monitor that was degraded would cause no call when it goes down.
  */
 export function pagerduty({ source, notices }: Summary, routingKey: string | undefined): readonly Content[] {
-  return notices.flatMap(({ key, severity, ended, text, since, link }) => {
+  return notices.flatMap(({ key, severity, ended, text, since, link, manual }) => {
     const event = (action: 'trigger' | 'resolve', of: Severity, fields = {}) =>
       jsonContent({ routing_key: routingKey, event_action: action, dedup_key: `opengslb-${digestOfParts(key)}-${of}`, ...fields });
     const resolved = ended.map((each) => event('resolve', each));
     if (severity === undefined) return resolved;
-    const payload = { summary: oneLine(text, 1_024), source, severity, timestamp: formatTime(since) };
+    const payload = {
+      summary: oneLine(text, 1_024),
+      source,
+      severity,
+      timestamp: formatTime(since),
+      ...(manual !== undefined && { custom_details: { manual } }),
+    };
     const links = link === undefined ? [] : [{ href: asciiLink(link), text: 'Details' }];
     return [event('trigger', severity, { payload, links, client: 'opengslb' }), ...resolved];
   });

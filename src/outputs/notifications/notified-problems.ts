@@ -3,9 +3,9 @@
  * and so is what the causes tell.
  */
 import type { Level } from '../../projections/causes/causes.ts';
-import { type Problem, type ProblemCode, type Problems, problemCodes } from '../../projections/problems/problems.ts';
+import { type Problem, type ProblemCode, type Problems, problemCodes, problemRules } from '../../projections/problems/problems.ts';
 import { counted, thisNode } from '../../projections/problems/words.ts';
-import type { NotifiableCause } from './cause-changes.ts';
+import type { NotifiableCause, NotifiedCause } from './cause-changes.ts';
 import { type SentCauses, shortenedCause } from './sent-causes.ts';
 
 const incompleteCode: ProblemCode = 'problems-incomplete';
@@ -70,6 +70,21 @@ export function missingCauses(sender: Omit<Sender, 'sent'>): NotifiableCause {
 
 function keyOfCode(code: ProblemCode, node: string): string {
   return commonCodes.includes(code) ? `problem:${code}` : `problem:${code}@${node}`;
+}
+
+type NamedCause = Pick<NotifiedCause, 'key' | 'event'>;
+
+function codeOfCause({ key, event }: NamedCause): ProblemCode | undefined {
+  if (event === 'problem') return problemCodes.find((code) => code === key.split(/[:@]/)[1]);
+  if (event === 'shift_rolled_back') return 'shift-rolled-back';
+  return event === 'no_healthy_server' ? 'service-affected' : 'servers-failed';
+}
+
+/** The record of a sent cause may come from a peer with a later release, whose code is unknown here. */
+export function runbookOfCause(cause: NamedCause): string {
+  if (cause.event === 'test') return 'docs/notifications.md';
+  const code = codeOfCause(cause);
+  return code === undefined ? 'docs/problems.md' : `docs/${problemRules[code].runbook}`;
 }
 
 /** Problems that were sent keep their keys, and warnings take no room from critical ones. The rest becomes one. */

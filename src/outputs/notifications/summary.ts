@@ -17,6 +17,8 @@ export interface Notice {
   readonly text: string;
   readonly since: number;
   readonly link: string | undefined;
+  /** The command that prints the runbook. */
+  readonly manual?: string | undefined;
 }
 
 export interface Summary {

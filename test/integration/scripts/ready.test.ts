@@ -1,7 +1,7 @@
 /** `scripts/ready.mjs` with the real npm and compiler, on a small project with the same structure. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -38,6 +38,10 @@ cpSync(join(repository, 'scripts'), join(project, 'scripts'), { recursive: true 
 for (const name of ['tsconfig.build.json', 'tsconfig.types.json']) cpSync(join(repository, name), join(project, name));
 // The small project has no dashboard and no packages to bundle.
 for (const name of ['dashboard', 'bundle']) write(`scripts/${name}.mjs`, '');
+write(
+  'scripts/manual.mjs',
+  "import { appendFileSync, writeFileSync } from 'node:fs'; appendFileSync('runs', '.'); writeFileSync('dist/.manual-sources', 'SECURITY.md');",
+);
 write('part/package.json', { name: 'part', version: '1.0.0' });
 write('tsconfig.json', { compilerOptions: { module: 'nodenext', target: 'ES2023', types: [], rewriteRelativeImportExtensions: true } });
 write('src/cli/main.ts', "import { word } from '../word.ts';\nconsole.log(word);\n");
@@ -88,6 +92,15 @@ describe('ready --build', () => {
     write('src/word.ts', "export const word: string = 'two';\n");
     assert.deepEqual(said('--build'), ['opengslb: building (tsc -p tsconfig.build.json): sources have changed']);
     assert.equal(output(), 'two\n');
+  });
+
+  test('renders the manual without compiling if a page or a linked file has changed', () => {
+    for (const name of ['docs/new.md', 'SECURITY.md']) {
+      write('runs', '');
+      write(name, '# Changed');
+      assert.deepEqual([said('--build'), said('--build')], [['opengslb: rendering the manual: pages have changed'], []]);
+      assert.equal(readFileSync(join(project, 'runs'), 'utf8'), '.');
+    }
   });
 
   test('deletes output whose source was removed', () => {

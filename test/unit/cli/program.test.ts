@@ -27,6 +27,11 @@ test('describes every command in one short line, with an example', () => {
   }
 });
 
+test('ends the help of every command with its page of the manual', () => {
+  for (const command of commands)
+    assert.match(helpOf(command), /\nManual: opengslb manual \S+\n$/, `add ${nameOf(command)} to src/cli/command-pages.ts`);
+});
+
 test('describes every option and argument', () => {
   for (const command of commands) {
     for (const { flags, description } of command.options) assert.notEqual(description, '', `${nameOf(command)} ${flags}`);

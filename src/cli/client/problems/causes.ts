@@ -97,7 +97,7 @@ export function criticalCount(lines: readonly SeenProblem[], nodes: readonly Nod
 const hasEvidence = ({ kind }: ShownCause): boolean => kind === 'view' || kind === 'held';
 
 function lineOf(cause: SeenCause): Line {
-  const { key, severity, text, counts, names, nodes, remedy } = cause;
+  const { key, severity, text, counts, names, nodes, remedy, runbook } = cause;
   const advice = hasEvidence(cause) && remedy !== undefined ? `. ${remedy}` : '';
   const examples = counts.names > 1 ? `: ${names.slice(0, 3).join(', ')}${counts.names > 3 ? ', ...' : ''}` : '';
   return {
@@ -107,5 +107,6 @@ function lineOf(cause: SeenCause): Line {
     command: shellCommand`opengslb explain ${names[0] ?? 'NAME'}`,
     nodes,
     causeKey: key,
+    ...(runbook !== undefined && { runbook }),
   };
 }

@@ -11,6 +11,7 @@ import { type Severity, severities } from '../../../projections/problems/severit
 import { thisNode } from '../../../projections/problems/words.ts';
 import { type NodeClient, unlessUnknown } from '../client.ts';
 import type { NodeOutcome } from '../many-nodes.ts';
+import type { NodeError } from '../node-error.ts';
 
 /** Older nodes and unreachable ones lack the optional fields. */
 export interface Problem
@@ -194,6 +195,8 @@ export function withOwnCommand(problem: Problem, endpoint: string, isFirst: bool
   return { ...problem, command: `${command} ${api}` };
 }
 
+const runbookOfFailure = ({ kind }: NodeError): string => (kind === 'rejected' ? 'docs/errors.md' : 'docs/runbooks/node-down.md');
+
 /** A service has one problem, the worst. */
 export function problemsOfNodes(outcomes: readonly NodeOutcome<Pick<NodeProblems, 'problems'>>[]): readonly SeenProblem[] {
   const seen = new Map<string, SeenProblem>();
@@ -203,7 +206,7 @@ export function problemsOfNodes(outcomes: readonly NodeOutcome<Pick<NodeProblems
     const { endpoint } = outcome;
     const problems: readonly Problem[] = outcome.ok
       ? outcome.value.problems.map((problem) => withOwnCommand(problem, endpoint, outcome === first))
-      : [{ severity: 'critical', subject: endpoint, text: outcome.error.message }];
+      : [{ severity: 'critical', subject: endpoint, text: outcome.error.message, runbook: runbookOfFailure(outcome.error) }];
     for (const problem of problems) {
       const key = keyOf(problem);
       const known = seen.get(key);

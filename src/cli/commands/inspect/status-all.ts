@@ -88,7 +88,7 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
     const parts = [
       nodeRows(outcomes),
       criticalLines,
-      restores(io, 'short-comparison') ? '' : problemText(answered, written, flags),
+      restores(io, 'short-comparison') ? '' : problemText(io, answered, written, flags),
       differenceRows([...ofSections, ...ofGuards, ...others]),
       noteLines(notes),
     ];
@@ -193,12 +193,12 @@ function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
 }
 
 /** Whatever `status` shows on any of the nodes, apart from what is `written` in other lines. */
-function problemText(nodes: readonly NodeProblems[], written: readonly Pick<Note, 'subject' | 'text'>[], flags: NodeFlags): string {
+function problemText(io: Io, nodes: readonly NodeProblems[], written: readonly Pick<Note, 'subject' | 'text'>[], flags: NodeFlags): string {
   const { lines, unlisted } = linesOfEach(nodes, problemsShown);
   const own = lines
     .map((line) => selectedAdvice(line, flags))
     .filter((line) => !written.some(({ subject, text }) => subject === line.subject && text === line.text));
-  return [...own.flatMap((line) => problemLines(line, nodes.length)), ...moreLine(unlisted, 'more problem')].join('\n');
+  return [...own.flatMap((line) => problemLines(io, line, nodes.length)), ...moreLine(unlisted, 'more problem')].join('\n');
 }
 
 function differenceRows(differences: readonly Difference[]): string {

@@ -31,7 +31,8 @@ import { addressDrainLines, drainLines, freezeLines, shiftLines } from '../../te
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
 import { overrideRows } from '../../terminal/override-rows.ts';
-import { problemLines, problemsShown } from '../../terminal/problem-lines.ts';
+import { problemLines, problemsShown, runbookLines } from '../../terminal/problem-lines.ts';
+import { remedyOf } from '../../terminal/remedies.ts';
 import { filledColumns, momentOf, plain } from '../../terminal/table.ts';
 import { monitorRows } from './monitors.ts';
 import { failIfUnavailable, statusOfAll, unavailableRemedy } from './status-all.ts';
@@ -54,10 +55,16 @@ export function statusCommand(io: Io): Command {
     .option('--all', 'comparison of all nodes and their peers; exit code 4 if they differ')
     .action((flags: StatusFlags) =>
       showStatus(io, flags).catch((error: unknown) => {
+        if (error instanceof NodeError && error.kind === 'unreachable') throw unreachableFailure(io, error);
         if (!(error instanceof CommandFailure) || error.remedy === undefined) throw error;
         throw new CommandFailure(error.message, error.exitCode, selectedSentence(error.remedy, flags));
       }),
     );
+}
+
+function unreachableFailure(io: Io, error: NodeError): CommandFailure {
+  const remedy = [remedyOf(error), ...runbookLines(io, 'docs/runbooks/node-down.md')].join('\n  ');
+  return new CommandFailure(error.message, exitCodes.unreachable, remedy);
 }
 
 async function showStatus(io: Io, flags: StatusFlags): Promise<void> {
@@ -109,7 +116,7 @@ async function statusOfNodes(io: Io, clients: readonly NodeClient[], flags: Stat
     });
   } else {
     const services = await servicesFor(first, withoutDrained(problems, nodes));
-    io.stdout.write(statusText(nodes, services, problems, clients.length - unavailable.length, clients.length, flags));
+    io.stdout.write(statusText(io, nodes, services, problems, clients.length - unavailable.length, clients.length, flags));
     // Scripts of 0.2.0 read standard output, and have no compatibility mode.
     for (const line of laterLines(
       io,
@@ -143,7 +150,7 @@ async function statusOfMonitors(io: Io, nodes: readonly NodeClient[], flags: Sta
   if (flags.json) printJson(io, { endpoint: client.endpoint, ...shown, unavailable, problems });
   else {
     const lines = unavailable.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));
-    lines.push(...problems.flatMap((problem) => problemLines(problem, nodes.length)));
+    lines.push(...problems.flatMap((problem) => problemLines(io, problem, nodes.length)));
     io.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(io, shown)].join('\n')}\n`);
   }
   failIfUnavailable(unavailable.length, nodes.length, exitCodes.unreachable);
@@ -179,6 +186,7 @@ async function servicesFor({ client, status, total }: NodeView, problems: readon
 
 /** What is wrong comes first, then the services, and last the details of the nodes. */
 function statusText(
+  io: Io,
   nodes: readonly [NodeView, ...NodeView[]],
   services: SomeServices,
   problems: readonly SeenProblem[],
@@ -194,7 +202,7 @@ function statusText(
   const counts = { failed: failedServices(problems, nodes), critical: criticalCount(lines, nodes), warnings: warningCount(lines, nodes) };
   const parts = [summary(counts, serviceCount, available, all)];
   parts.push(...drainLines(drains), ...addressDrainLines(ofAddresses), ...shiftLines(shifts), ...freezeLines(freezes), '');
-  for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(selectedAdvice(problem, flags), nodes.length));
+  for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(io, selectedAdvice(problem, flags), nodes.length));
   const more = Math.max(0, lines.length - problemsShown) + unlisted;
   const [asJson, ofServices] = ['opengslb status --json', 'opengslb state'].map((command) => selectedCommand(command, flags));
   if (more > 0) parts.push(`${counted(more, 'more problem')}: ${asJson}, or ${ofServices} for all services`);

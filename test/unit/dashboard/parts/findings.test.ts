@@ -174,7 +174,7 @@ test('shows a code of a later release, and how many problems of a code are not l
     runbook: 'docs/x.md',
   };
   const [finding] = findingsOf({ problems: [problem], counts: [{ code: 'new', severity: 'warning', count: 3 }], services: 1 }, 0);
-  assert.deepEqual([finding.title, finding.detail, finding.references], ['X is new, and 2 more', 'Wait.', ['docs/x.md']]);
+  assert.deepEqual([finding.title, finding.detail, finding.runbook], ['X is new, and 2 more', 'Wait.', 'docs/x.md']);
 });
 
 test('adds what only a peer sees', () => {

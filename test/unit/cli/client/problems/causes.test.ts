@@ -58,7 +58,7 @@ function rendered(view: ReturnType<typeof listOf>) {
   const problems = problemsOfNodes([{ endpoint: 'one', ok: true, value: view }]).map(released);
   const { lines, unlisted } = linesOf(problems, [view]);
   return {
-    lines,
+    lines: lines.map(released),
     unlisted,
     warnings: warningCount(lines, [view]),
     problems,

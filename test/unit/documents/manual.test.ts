@@ -1,0 +1,119 @@
+/** The rendered manual: its links, the pages that the program cites, its search, and the command that prints it. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path/posix';
+import { after, describe, test } from 'node:test';
+import { renderManual } from '../../../scripts/manual/render-manual.ts';
+import { createSearch } from '../../../scripts/manual/search.ts';
+import { citationPattern, pageFileOf } from '../../../src/base/manual-page.ts';
+import { manualCommand } from '../../../src/cli/commands/manual.ts';
+import { machineIo } from '../../../src/cli/machine-io.ts';
+import { problemCodes, problemRules } from '../../../src/projections/problems/problems.ts';
+import { filesBelow, read } from '../../house/source.ts';
+
+const manual = await renderManual('.');
+
+function exists(href: string, from = 'index.html'): boolean {
+  const [path, anchor] = href.split('#');
+  const content = manual.files.get(path ? join(dirname(from), path) : from);
+  return !href.startsWith('/') && content !== undefined && (anchor === undefined || String(content).includes(` id="${anchor}"`));
+}
+
+describe('the rendered manual', () => {
+  test('has no broken link, anchor or search result, and loads nothing from elsewhere', () => {
+    const links = [...manual.files]
+      .filter(([name]) => name.endsWith('.html'))
+      .flatMap(([name, html]) =>
+        Array.from(String(html).matchAll(/(?<!"external") (?:href|src|action)="(.*?)"/g), ([, href]) => [href, name]),
+      );
+    assert(links.length > 1_000);
+    const broken = [...links, ...manual.entries.map(({ href }) => [href])].filter(([href, from]) => !exists(href, from));
+    assert.deepEqual([...manual.brokenLinks, ...broken], []);
+  });
+
+  test('has each page and section that the program, its scripts and its examples cite', () => {
+    const paths = ['src', 'scripts', 'config'].flatMap((folder) => filesBelow(folder));
+    const cited = paths.flatMap((path) => (read(path).match(new RegExp(citationPattern, 'g')) ?? []).map((page) => [page, path]));
+    assert(cited.length > 100);
+    const runbooks = problemCodes.map((code) => [problemRules[code].runbook, code]);
+    assert.deepEqual(
+      [...cited, ...runbooks].filter(([page]) => !exists(pageFileOf(page))),
+      [],
+    );
+  });
+
+  test('needs only files that .dockerignore passes to the build of the image', () => {
+    const passed = read('.dockerignore').match(/(?<=^!).+/gm) ?? [];
+    assert.deepEqual(
+      manual.sources.filter((source) => !passed.some((path) => `${source}/`.startsWith(`${path}/`))),
+      [],
+    );
+  });
+
+  test('finds tasks, settings, alerts, misspelled words and each problem code among the first three results', () => {
+    const search = createSearch(manual.entries);
+    for (const [query, ...places] of [
+      ['how do I evacuate a region?', 'evacuating-a-region.html'],
+      ['rotating DNSSEC keys', 'dnssec.html'],
+      ['dns.return_last_healthy', 'configuration.html#row-'],
+      ['OpengslbNodeDown', 'runbooks/node-down.html'],
+      ['kuberentes', 'kubernetes.html'],
+      ...problemCodes.map((code) => [code, `problems.html#row-${code}`, pageFileOf(problemRules[code].runbook)]),
+    ]) {
+      const found = search(query)
+        .slice(0, 3)
+        .map(({ href }) => href);
+      assert(
+        found.some((href) => places.some((place) => href.startsWith(place))),
+        `${query}: ${found}`,
+      );
+    }
+    assert.deepEqual([search(''), search('(*'), search('qqqqzzzz')], [[], [], []]);
+  });
+});
+
+describe('a small manual', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'opengslb-manual-'));
+  after(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, 'docs/runbooks'), { recursive: true });
+  const section = '## `a.b_c` & Über\n\n[example](../../a.yaml)\n\n### Steps';
+  writeFileSync(join(folder, 'a.yaml'), 'a: <b>');
+  writeFileSync(
+    join(folder, 'docs/README.md'),
+    '# Index\n\n[a](gone.md) [b](runbooks/down.md#gone) [c](../..) <script><img/src=x></script>',
+  );
+  writeFileSync(join(folder, 'docs/runbooks/down.md'), `# Down\n\n${section}\n\n## Steps\n`);
+  const { files, brokenLinks } = await renderManual(folder);
+  writeFileSync(join(folder, 'pages.json'), files.get('pages.json'));
+
+  async function run(...words: string[]): Promise<string> {
+    let output = '';
+    const stdout = { write: (text: string) => (output += text) };
+    await manualCommand({ ...machineIo, stdout }, folder).parseAsync(words, { from: 'user' });
+    return output;
+  }
+
+  test('has the anchors of GitHub', () => {
+    assert.deepEqual(String(files.get('runbooks/down.html')).match(/(?<=<h\d id=")[^"]+/g), ['down', 'ab_c--über', 'steps', 'steps-1']);
+  });
+
+  test('reports broken links, and keeps markup as text', () => {
+    assert.deepEqual(brokenLinks, ['docs/README.md: gone.md', 'docs/README.md: ../..', 'docs/README.md: docs/runbooks/down.md#gone']);
+    assert.doesNotMatch(String(files.get('index.html')), /<script|<img\//);
+    assert.match(String(files.get('project/a.yaml.html')), /a: &#60;b&#62;/);
+  });
+
+  test('is printed by page or by section, with links that the command accepts', async () => {
+    assert.match(await run(), /^runbooks\/down +Down$/m);
+    assert.match(await run('runbooks/down'), /^# Down\n.*\n## Steps\n\nIn a browser: file:\S+\/runbooks\/down\.html\n$/s);
+    assert.equal(JSON.parse(await run('docs/runbooks/down.md#ab_c--über', '--json')).markdown, section.replace('../..', 'project'));
+    assert.match(await run('project/a.yaml'), /a: <b>/);
+  });
+
+  test('rejects an unknown page or section with a suggestion', async () => {
+    for (const page of ['down', 'runbooks/dwon', 'runbooks/down#gone'])
+      await assert.rejects(run(page), { exitCode: 2, remedy: /"opengslb manual runbooks\/down"/ });
+    await assert.rejects(run('constructor'), { exitCode: 2 });
+  });
+});
