@@ -38,6 +38,8 @@ export const siteNumbers = {
   secondRelease: 6,
   oldScripts: 7,
   newRecords: 8,
+  wayBack: 9,
+  fourthRelease: 10,
 } as const;
 
 export const portOf = (site: number, node: NodeName, listener: Listener): number =>

@@ -133,6 +133,7 @@ test('a token names the old overwatch with exit code 3, and its revocation too',
 test('the last agent and overwatch are upgraded, and no answer has failed or changed', async (context) => {
   await site.stop('agent-2');
   await site.start(checkout, 'agent-2');
+  await site.run(old, 'backup before-upgrade.tar.gz --config overwatch-2.yaml');
   await resolver.restart('overwatch-2', checkout);
   for (const agent of agents) await isEnrolled(site, checkout, agent);
   await assertAgreement(checkout);
@@ -157,4 +158,14 @@ test('both accept a token of one with its role, until the other revokes it', asy
   const { tokens } = await site.get<{ tokens: { name: string; status: string }[] }>('overwatch-2', '/tokens');
   assert.equal(tokens.find(({ name }) => name === 'ci')?.status, 'revoked');
   for (const node of overwatches) assert.ok(!JSON.stringify([site.output(node), await site.get(node, '/changes')]).includes(secret));
+});
+
+test('an overwatch goes back after "zones add", and fetches later changes from its upgraded peer', async () => {
+  await site.run(checkout, `zones add added.test --wait ${only(site, 'overwatch-1')}`);
+  await addNetwork('overwatch-2', '127.22.0.0/16');
+  await site.stop('overwatch-2');
+  await site.run(checkout, 'restore before-upgrade.tar.gz --config overwatch-2.yaml --force');
+  await site.start(old, 'overwatch-2');
+  await becomes(() => networksOn(site, 'overwatch-2'), ['127.20.0.0/16', '127.21.0.0/16', '127.22.0.0/16']);
+  await answers(site, overwatches, app, 1, 101, 102);
 });

@@ -135,7 +135,7 @@ async function unpackTo(
     return await readBackup(host, fileChunks(host, file), file, {
       async onHeader(header) {
         if (!force) await rejectAnotherNode(host.logs, folder, header.node);
-        writer = await host.logs.create(join(path, 'log'), header.node, startOf(header));
+        writer = await host.logs.create(join(path, 'log'), header.node, startOf(header), { withoutBlocks: isOfEarlierRelease(header) });
       },
       onFile({ name, bytes }) {
         makeSyncedFolder(host.files, dirname(join(path, name)));
@@ -173,8 +173,8 @@ function changeOwner(files: Files, path: string, uid: number, gid: number): void
   syncFolder(files, path);
 }
 
-/** Such a backup restores to the answers that its release gave, denials included. */
-function isOfEarlierRelease({ version }: BackupContents): boolean {
+/** Such a backup restores to the answers that its release gave, denials included, and to a log that its release can open. */
+function isOfEarlierRelease({ version }: Pick<BackupContents, 'version'>): boolean {
   return isOlderThan(version, '0.3');
 }
 
