@@ -201,7 +201,7 @@ describe('the command line', () => {
   test('exports all events or a range', async () => {
     const whole = await run('events', 'export', '--api', urls[0] as string);
     assert.equal(whole.code, 0);
-    assert.match(whole.stderr, /no hash chain/);
+    assert.equal(whole.stderr, '');
     const positions = whole.stdout
       .trim()
       .split('\n')

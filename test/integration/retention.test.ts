@@ -219,7 +219,7 @@ it('an overwatch that was stopped for long deletes old events, logs this, append
   assert.match(changes.stdout, new RegExp(`${app}: .*${a}`), changes.stderr);
   assert.match(changes.stderr, /only the changes of that time are stored/);
   assert.match(status.stdout, /opengslb [^,]+, log position \d+\n$/);
-  assert.match(status.stderr, new RegExp(`^log of .+: events since ${beginsText}\\S*\n`));
+  assert.doesNotMatch(status.stderr, /events since/);
   const { events, oldest } = told();
   assert.deepEqual([events, oldest], [4, { position: 5, at: now - 5 * dayMs }]);
   await withLog(async (log) => {

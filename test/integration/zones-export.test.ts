@@ -40,14 +40,16 @@ test('writes a zone file that BIND loads, with every record and the present addr
     stdout,
     /^; app\.example\.com\. is load-balanced: these are its present addresses.*\napp\.example\.com\.\t30\tIN\tA\t127\.0\.2\.1$/m,
   );
-  assert.match(stderr, /present addresses.*app\.example\.com/);
+  assert.equal(stderr, '');
 });
 
 test('names a load-balanced name without an address, and rejects what is no zone', async () => {
   assert.equal((await own.run('domains', 'add', `idle.${zone}`, 'regions=home')).code, 0);
-  const { stdout, stderr } = await own.run('zones', 'export', zone);
+  const { code, stdout, stderr } = await own.run('zones', 'export', zone);
+  assert.equal(code, 6);
   assert.match(stdout, /^; idle\.example\.com\. is load-balanced, and has no address at present/m);
   assert.match(stderr, /not exported.*: idle\.example\.com$/m);
+  assert.equal((await own.run('domains', 'remove', `idle.${zone}`)).code, 0);
   const rejected = await own.run('zones', 'export', `www.${zone}`);
   assert.deepEqual([rejected.code, rejected.stdout], [1, '']);
 });

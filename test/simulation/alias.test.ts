@@ -42,7 +42,9 @@ test('gives SERVFAIL and a critical problem for a target that never resolved, an
   for (const type of ['A', 'AAAA']) assert.equal(await dig('ns2', `a.b.${zone}`, type), 'SERVFAIL');
   assert((await overwatches.packetOf('ns2', `a.b.${zone}`, 'A')).includes('alias not resolved'));
   assert.equal(await dig('ns2', `b.${zone}`), 'NOERROR');
-  assert.match(await run('ns2', `zones export ${zone}`), /ALIAS of typo\.example\.net\., and has no address/);
+  const exported = await attempt('ns2', `zones export ${zone}`);
+  assert.equal(exported.code, 6);
+  assert.match(exported.stdout, /ALIAS of typo\.example\.net\., and has no address/);
   await world.pass(1_000);
   assert.deepEqual(await problemsOf('ns2'), ['critical']);
   await run('ns1', `records remove a.b.${zone} ALIAS --wait`);

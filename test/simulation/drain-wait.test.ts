@@ -51,7 +51,7 @@ test('follows a return on standard error, and fails for another drain; a removal
   assert.match((await opengslb(drain(quick, c))).stdout, /^safe to stop 192\.0\.2\.9;/m);
   const back = await opengslb(`drain ${quick} ${c} --end --wait --json`);
   assert.equal(JSON.parse(back.stdout).results.length, 3);
-  assert.deepEqual([back.code, back.stderr], [0, `${c} is healthy and has its share for ${quick}\n`]);
+  assert.deepEqual([back.code, back.stderr], [0, '']);
 
   await opengslb(`regions drain eu --service ${quick} --reason "power work" --force`);
   await opengslb(`drain ${quick} ${c} --reason disk --force`);

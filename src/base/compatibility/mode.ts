@@ -5,13 +5,14 @@
  *     value         words   refusals, exit codes and lines    defaults of a node
  *     2026-12-17    old     old                               those of `firstDefaults`
  *     2026-12-25    current old                               those of `secondDefaults`; requests without a key stay on the node
+ *     2026-12-26    current those of `thirdBehaviors`         current; `init` and `join` write only the settings of 0.2.0
  *
  * A script of the first release meets the same refusals as one of the second. But 0.2.0 had the first value, and its nodes must answer
  * and share the same after an upgrade, so that value does not get the defaults of the second.
  */
 
-export const oldReleases = ['2026-12-17', '2026-12-25'] as const;
-export const [firstRelease, secondRelease] = oldReleases;
+export const oldReleases = ['2026-12-17', '2026-12-25', '2026-12-26'] as const;
+export const [firstRelease, secondRelease, thirdRelease] = oldReleases;
 export type OldRelease = (typeof oldReleases)[number];
 
 /** Turns the mode on in the command line, and in a node like its setting `compatibility`. */

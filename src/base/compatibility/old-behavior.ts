@@ -1,6 +1,6 @@
 /**
- * What release 2026-12-25 did otherwise without being wrong. Commands that it did not have are not listed, because no script of that time
- * uses them.
+ * What earlier releases did otherwise without being wrong. Commands that a release did not have are not listed for it, because no script
+ * of that time uses them.
  */
 
 const changes = [
@@ -9,7 +9,7 @@ const changes = [
   ...['agents cordon', 'agents uncordon', 'agents revoke', 'gossip-key install', 'gossip-key use', 'gossip-key remove'],
 ];
 
-/** The commands of the command line that have each behavior in the compatibility mode. */
+/** The commands of the command line that have each behavior in the compatibility modes of the two releases 0.1.0. */
 export const oldBehaviors = {
   /** No `--force` is needed to lock out an agent, or to hide a wildcard. */
   'fewer-guards': ['gossip-key use', 'gossip-key remove', 'domains add', 'domains set', 'domains reset'],
@@ -31,7 +31,15 @@ export const oldBehaviors = {
   ],
 } as const satisfies Record<string, readonly string[]>;
 
-export type OldBehavior = keyof typeof oldBehaviors;
+/** The commands that have each behavior in the compatibility mode of 0.2.0. */
+export const thirdBehaviors = {
+  /** The new configuration lacks the guards, the metrics listener and the other settings that later releases write. */
+  'fewer-settings': ['init', 'join'],
+  /** `--wait` for the end of a drain or cordon ends when all overwatches have the change, also if the servers are not healthy. */
+  'unfollowed-return': ['drain', 'agents uncordon'],
+} as const satisfies Record<string, readonly string[]>;
+
+export type OldBehavior = keyof typeof oldBehaviors | keyof typeof thirdBehaviors;
 
 /** The kinds of commands that stayed on their node if the request had no idempotency key. */
 export const unsharedCommands: ReadonlySet<string> = new Set([

@@ -24,7 +24,7 @@ import { clientSettings } from '../contexts/settings.ts';
 import { movedPrimariesIn, movedPrimariesNotes } from '../drains/primary-text.ts';
 import type { Io } from '../io.ts';
 import { style } from './colours.ts';
-import { laterLines } from './compatibility.ts';
+import { laterLines, restores } from './compatibility.ts';
 import { confirmationRows, requireApplied, requireCurrentReleases, requireMember, waitForAll } from './confirmations.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { type FollowedMove, followMove, notComplete, notSafe, printStep } from './follow-move.ts';
@@ -156,7 +156,7 @@ export async function applyToNodes<Preview extends DryRun>(io: Io, flags: Change
     ...laterLines(io, shared),
     style.dim(`idempotency key ${key}`),
   ].join('\n');
-  const followed = wait ? follow : undefined;
+  const followed = wait && !(change.followsAside && restores(io, 'unfollowed-return')) ? follow : undefined;
   if (followed !== undefined && !change.followsAside) printStep(io, json, 'accepted', details, text);
   else if (json) printJson(io, details);
   else io.stdout.write(`${text}\n`);

@@ -208,6 +208,7 @@ export async function followMove(
         view = await nextView('DNS has all changes', Infinity);
     } while (view.moving !== undefined);
     if (view.failure !== undefined) throw view.failure;
+    if (move.isAside && !io.stderr.isTTY && view.claim?.isComplete) return;
     print(words.steps[1], ...lastStep(move, view.claim, idle?.result()));
   } finally {
     line.clear();

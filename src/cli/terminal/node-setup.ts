@@ -20,7 +20,7 @@ import { readSettingsFile } from '../contexts/settings-file.ts';
 import { settingsPath } from '../contexts/settings-path.ts';
 import { addContext } from '../contexts/use-context.ts';
 import type { Io } from '../io.ts';
-import { laterLines } from './compatibility.ts';
+import { laterLines, restores } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printJson, warn } from './node-flags.ts';
 import { plain } from './table.ts';
@@ -140,6 +140,7 @@ export async function newNodeOf(io: Io, mode: Mode, flags: SetupFlags): Promise<
   await checkHost(io, node, mode === 'agent' ? ['gossip'] : ['dns', 'api', 'peer', 'gossip']);
   if (flags.containers) await checkContainerHost(io, node);
   if (startsUnit(io, mode, node, flags)) newUnit(io.files, mode, io.systemd);
+  if (restores(io, 'fewer-settings')) return { ...node, hasFewerSettings: true };
   return mode === 'agent' ? node : { ...node, metricsAddress: await freeMetricsAddress(io.network, node) };
 }
 

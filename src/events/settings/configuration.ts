@@ -77,7 +77,10 @@ export const configuration = z.strictObject({
       enabled: z.boolean().default(false),
       /** TCP listen address. Set it if Prometheus runs on another host or in another container. */
       address: listenAddress.default('127.0.0.1:9090'),
-      /** Whether the node refuses to start if it cannot listen there. `false`: it logs an error. Default: true. */
+      /**
+       * Whether the node refuses to start if it cannot listen there. `false`: it logs an error. Without this setting, a node that finds
+       * `127.0.0.1:9090` taken first tries the ports up to 9099. Default: true.
+       */
       required: z.boolean().optional(),
       /**
        * Of an overwatch. `full`: series for each name and server. `summary`: their sums, and series only for up to 100 names that lack healthy

@@ -1,6 +1,6 @@
 /** Applies the tables of `compatibility/` to a configuration: old names of settings always, old defaults in the compatibility mode. */
 
-import { firstRelease, releaseIn, secondRelease } from '../../base/compatibility/mode.ts';
+import { compatibilityVariable, firstRelease, releaseIn, secondRelease, thirdRelease } from '../../base/compatibility/mode.ts';
 import { firstDefaults, oldSettings, secondDefaults } from '../../base/compatibility/old-inputs.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { defaultEngineAddress } from '../../base/values/engine-address.ts';
@@ -53,10 +53,17 @@ export function withCompatibility(
   environment: Environment,
 ): CompatibleConfiguration {
   const release = parsed.compatibility ?? releaseIn(environment);
+  if (release === thirdRelease) return withoutMode(parsed);
   if (release === secondRelease) return { configuration: withSecondDefaults(parsed, written), warnings: [] };
   // The first release had no monitor nodes.
   if (release === undefined || parsed.mode === 'monitor') return { configuration: parsed, warnings: [] };
   return withFirstDefaults(parsed, written);
+}
+
+/** The mode of 0.2.0 changes only commands. A node does not store the value, because a `join` of 0.2.0 or 0.3.0 would copy and reject it. */
+function withoutMode({ compatibility, ...configuration }: Configuration): CompatibleConfiguration {
+  const warning = `compatibility: ${thirdRelease} has no effect on a node. Set ${compatibilityVariable} for the scripts of that release instead.`;
+  return { configuration, warnings: compatibility === undefined ? [] : [warning] };
 }
 
 function withFirstDefaults(parsed: Configuration, written: Partial<Configuration>): CompatibleConfiguration {

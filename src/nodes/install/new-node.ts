@@ -3,11 +3,13 @@
  * before a join token is used up. Secrets are in the data directory, which systemd hands to the user of the unit, and in its backups.
  * The configuration only refers to them, and all users can read it.
  */
+
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { ProgramError } from '../../base/program-error.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
+import { metricsPorts } from '../../base/values/metrics-ports.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -22,6 +24,8 @@ export interface NewNode {
   readonly ports: Readonly<Record<PortName, number>>;
   /** Of an overwatch, on loopback. Omitted: no metrics. */
   readonly metricsAddress?: string | undefined;
+  /** Whether the configuration has only the settings that 0.2.0 wrote, for the compatibility mode. Default: false. */
+  readonly hasFewerSettings?: boolean;
   /** Absolute paths. */
   readonly config: string;
   readonly dataDir: string;
@@ -94,8 +98,6 @@ export const isAddressOfHost = (network: Network, address: string): Promise<bool
     () => true,
     () => false,
   );
-
-const metricsPorts = { first: 9090, last: 9099 };
 
 /** The first port is also that of Prometheus, which often runs on the host. */
 export async function freeMetricsAddress(network: Network, { listen, ports }: NewNode): Promise<string> {

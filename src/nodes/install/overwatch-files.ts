@@ -41,18 +41,24 @@ const comments = {
   'overwatch.dnssec.bootstrap': 'This node creates the keys of zones; its peers fetch them.',
 };
 
-/** Overwatches that join copy these, with all other settings that decide answers. */
-export const initialValidation = { retry_interval: '2s', recheck_region_after: 3, tls_resumption: true } as const;
+const fasterDetection = { retry_interval: '2s', recheck_region_after: 3 } as const;
 
-export function firstOverwatch(randomness: Randomness, zone: string, serverNetworks: readonly string[] | undefined): OverwatchSetup {
+/** Overwatches that join copy these, with all other settings that decide answers. */
+export const initialValidation = { ...fasterDetection, tls_resumption: true } as const;
+
+export function firstOverwatch(
+  randomness: Randomness,
+  zone: string,
+  serverNetworks: readonly string[] | undefined,
+  { hasFewerSettings }: Pick<NewNode, 'hasFewerSettings'> = {},
+): OverwatchSetup {
   const overwatch = {
     server_networks: serverNetworks,
-    validation: initialValidation,
-    latency_learning: { providers: true },
+    ...(hasFewerSettings ? { validation: fasterDetection } : { validation: initialValidation, latency_learning: { providers: true } }),
     gossip: { encryption_key: `${credentialsReference}gossip.key}` },
     dnssec: { bootstrap: true },
   };
-  const settings = { dns: { zones: [zone], return_last_healthy: true, return_drained: false }, overwatch };
+  const settings = { dns: { zones: [zone], ...(!hasFewerSettings && { return_last_healthy: true, return_drained: false }) }, overwatch };
   return { settings, secrets: { 'gossip.key': generateGossipKey(randomness) }, peers: [], nameserver: 'ns1' };
 }
 
@@ -63,7 +69,7 @@ export function overwatchFiles(
   { settings, secrets, peers, nameserver, replaced, apiNetworks = [] }: OverwatchSetup,
   identity?: OwnCertificate,
 ): OverwatchFiles {
-  const { name, address, dataDir } = node;
+  const { name, address, dataDir, hasFewerSettings } = node;
   const folder = credentialsOf(node);
   const local = localAddress(node);
   const api = makeAuthority(randomness, name, [...new Set([address, local])]);
@@ -100,14 +106,14 @@ export function overwatchFiles(
       nameserver_address: nameserver && address,
       peer_address: listenAddress(node, 'peer'),
       ...(peers.length > 0 && { peers }),
-      delegation: { check_interval: '10m', guard: true },
+      ...(!hasFewerSettings && { delegation: { check_interval: '10m', guard: true } }),
       ...overwatch,
-      dnssec: { ...overwatch?.dnssec, ds_requires_peers: true },
+      ...(!hasFewerSettings && { dnssec: { ...overwatch?.dnssec, ds_requires_peers: true } }),
       gossip: overwatch?.gossip && { ...gossipAddresses(node), ...overwatch.gossip },
     },
     metrics: node.metricsAddress && { enabled: true, address: node.metricsAddress, required: false },
-    log: { ...log, max_downtime: '180d' },
-    guards: { ...guards, ...initialGuards },
+    log: hasFewerSettings ? log : { ...log, max_downtime: '180d' },
+    guards: hasFewerSettings ? guards : { ...guards, ...initialGuards },
     ...others,
   };
   const endpoint = `https://${joinHostPort(local, node.ports.api)}`;

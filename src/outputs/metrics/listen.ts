@@ -2,7 +2,9 @@
  * The HTTP listener for `/metrics`, `/health` (liveness) and `/manual/`. It is separate from the API, because other machines
  * connect to it and its data is not confidential.
  */
+
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { metricsPorts } from '../../base/values/metrics-ports.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { limitConnections } from '../../platform/connection-limit.ts';
 import type { Network } from '../../platform/host/network.ts';
@@ -45,18 +47,35 @@ async function listenMetrics(network: Network, metrics: ReadableMetrics, listenA
   return openHttpListener(network, server, 'metrics', listenAddress);
 }
 
+const onLoopback = (port: number): string => `127.0.0.1:${port}`;
+
+/** All kinds of nodes have the same default address, which must not keep a second node on a host from starting. */
+async function listenOnFreePort(network: Network, metrics: ReadableMetrics, logger: Logger, probes: Probes): Promise<MetricsListener> {
+  for (let port: number = metricsPorts.first; ; port += 1) {
+    try {
+      const listener = await listenMetrics(network, metrics, onLoopback(port), probes);
+      const remedy = 'give each node of this host its own metrics.address, so that the ports do not depend on the order of the starts';
+      if (port !== metricsPorts.first) logger.warn({ address: onLoopback(port), remedy }, 'default metrics port taken, using another');
+      return listener;
+    } catch (error) {
+      if (port === metricsPorts.last || !(error instanceof ListenError) || error.reason !== 'address-in-use') throw error;
+    }
+  }
+}
+
 /** Undefined: the listener is not required, and cannot start. */
 export async function serveMetrics(
   network: Network,
   metrics: ReadableMetrics,
-  { address, required = true }: Configuration['metrics'],
+  { address, required }: Configuration['metrics'],
   logger: Logger,
   probes: Probes = {},
 ): Promise<MetricsListener | undefined> {
+  if (required === undefined && address === onLoopback(metricsPorts.first)) return listenOnFreePort(network, metrics, logger, probes);
   try {
     return await listenMetrics(network, metrics, address, probes);
   } catch (error) {
-    if (required || !(error instanceof ListenError)) throw error;
+    if (required !== false || !(error instanceof ListenError)) throw error;
     logger.error({ reason: error.message, remedy: error.remedy }, 'metrics are not served');
     return undefined;
   }

@@ -15,6 +15,7 @@ import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { hint } from '../../terminal/notes.ts';
 import { warnOfZones, zoneWarningsIn } from '../../terminal/zone-warnings.ts';
 import { type Plan, planText, replacedText } from './apply-text.ts';
 
@@ -81,9 +82,9 @@ async function readSource(io: Io, path: string | undefined, flags: ApplyFlags): 
   function readBody(name: string, withWebhooks: boolean): ApplyRequest['body'] {
     const { file, webhooks, notApplied, warnings, locate } = readAppliedFile(io, name, io.env, withWebhooks);
     for (const text of warnings) warn(io, text);
-    const hint = notApplied.includes('webhooks') ? '. --webhooks shares those of this file' : '';
+    const advice = notApplied.includes('webhooks') ? '. --webhooks shares those of this file' : '';
     if (notApplied.length > 0)
-      warn(io, `not applied, because each overwatch reads them from its own file: ${notApplied.join(', ')}${hint}`);
+      warn(io, `not applied, because each overwatch reads them from its own file: ${notApplied.join(', ')}${advice}`);
     ofFile = { notApplied, locate };
     const { regions, domains, zones } = file;
     return { regions, domains, webhooks, dns: zones && { zones: [...zones] } };
@@ -136,7 +137,7 @@ async function apply(io: Io, path: string | undefined, given: ApplyFlags): Promi
   const source = await readSource(io, path, given);
   const { regions = [], domains = [], dns } = source.body;
   const count = regions.reduce((sum, { servers }) => sum + servers.length, domains.length);
-  if (count >= manySubjects) warn(io, `sending ${count} domains and servers`);
+  if (count >= manySubjects) hint(io, `sending ${count} domains and servers`);
   const recordCount = (dns?.zones ?? []).reduce((sum, { records }) => sum + records.length, 0);
   const flags = count + recordCount >= manySubjects ? { timeout: '2m', ...given } : given;
   if (flags.check || (flags.dryRun && !flags.wait)) return dryRun(io, path, source, flags);

@@ -1,22 +1,32 @@
 /** `opengslb dnssec dnskey`: prints the keys of this installation as records, for another signer of the zone to publish. */
+
 import type { Command } from 'commander';
 import { getDnssecStatus, listDsRecords } from '../../../api/operations/dnssec.ts';
 import type { NodeClient } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { serviceName } from '../../terminal/change.ts';
-import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { plain } from '../../terminal/table.ts';
 
 export function dnskeyCommand(io: Io): Command {
   return withNodeFlags(commandWith('dnskey', 'Print DNSKEY records for another signer', 'opengslb dnssec dnskey --zone example.com'))
     .option('--zone <zone>', 'only this zone', serviceName)
+    .addHelpText('after', 'Exit codes: 0 success, 6 the key of a zone is missing or withheld.\n')
     .action(async (flags: NodeFlags & { readonly zone?: string }) => {
       const answer = await requestOne(io, flags, (client) => ownKeys(client, flags.zone));
-      if (flags.json) return printJson(io, answer);
-      if (answer.message !== undefined) warn(io, answer.message);
-      for (const { dnskey_record: record } of answer.dnskey_records) io.stdout.write(`${plain(record)}\n`);
+      if (flags.json) printJson(io, answer);
+      else for (const { dnskey_record: record } of answer.dnskey_records) io.stdout.write(`${plain(record)}\n`);
+      const missing = missingRecordsText(answer.dnskey_records, answer.message, flags.zone);
+      if (missing !== undefined) throw new CommandFailure(missing, exitCodes.unknown, 'find the cause with "opengslb status"');
     });
+}
+
+/** Returns why DS or DNSKEY records are missing, if any are. The message of the node may be about other zones than the selected one. */
+export function missingRecordsText(records: readonly unknown[], message: string | undefined, zone: string | undefined): string | undefined {
+  if (records.length === 0) return message ?? (zone === undefined ? 'no zone has a key' : `${zone} has no key`);
+  return zone === undefined ? message : undefined;
 }
 
 /** A node withholds the DS record of a zone while its peers have another key. That key may be replaced, so it is withheld here too. */

@@ -2,6 +2,7 @@
  * `opengslb dnssec`: shows DS records, zone keys and rotations, and controls rotations. A rotation starts on one
  * node, because there is one successor key. Parent confirmations and cancellations go to every node of the context.
  */
+
 import { type Command, InvalidArgumentError } from 'commander';
 import { getDnssecStatus, listDsRecords, listZoneKeys } from '../../../api/operations/dnssec.ts';
 import { abortRotation, confirmDs, removeZoneKeys, rotateZoneKey, syncZoneKeys } from '../../../api/operations/dnssec-changes.ts';
@@ -13,8 +14,9 @@ import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { reportIncomplete } from '../../terminal/notes.ts';
 import { ago, columns, minuteOf, plain } from '../../terminal/table.ts';
-import { dnskeyCommand } from './dnssec-dnskey.ts';
+import { dnskeyCommand, missingRecordsText } from './dnssec-dnskey.ts';
 
 type ShownKey = Answer<typeof listZoneKeys>['keys'][number];
 
@@ -53,10 +55,13 @@ export function dnssecCommand(io: Io): Command {
 
 function dsCommand(io: Io): Command {
   const description = 'Print DS records';
-  return withZone(commandWith('ds', description, 'opengslb dnssec ds --zone example.com')).action(async (flags: ZoneFlags) => {
+  const command = withZone(commandWith('ds', description, 'opengslb dnssec ds --zone example.com'));
+  command.addHelpText('after', 'In a script, set OPENGSLB_STRICT=true: a missing record then gives exit code 6.\n');
+  return command.action(async (flags: ZoneFlags) => {
     const answer = await requestOne(io, flags, (client) => client.call(listDsRecords, { query: { zone: flags.zone } }));
+    const missing = missingRecordsText(answer.ds_records, answer.message, flags.zone);
+    if (missing !== undefined) reportIncomplete(io, missing, { isInOutput: flags.json });
     if (flags.json) return printJson(io, answer);
-    printNote(io, answer);
     for (const { ds_record: record } of answer.ds_records) io.stdout.write(`${plain(record)}\n`);
   });
 }
@@ -139,6 +144,9 @@ function syncCommand(io: Io): Command {
   const description = 'Fetch keys from peers now';
   return withNodeFlags(commandWith('sync', description, 'opengslb dnssec sync')).action(async (flags: NodeFlags) => {
     const answer = await requestOne(io, flags, (client) => client.call(syncZoneKeys));
+    // The response of every release has the outcome only in this sentence.
+    if (/; failed: |^key sync is running/.test(answer.message))
+      reportIncomplete(io, 'not all peers have sent their keys', { isInOutput: true });
     if (flags.json) printJson(io, answer);
     else io.stdout.write(`${plain(answer.message)}\n`);
   });

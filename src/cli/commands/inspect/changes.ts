@@ -19,6 +19,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, countUpTo, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
+import { reportIncomplete } from '../../terminal/notes.ts';
 import { momentOf, plain } from '../../terminal/table.ts';
 
 /** As many as a node lists. */
@@ -148,7 +149,8 @@ async function listChanges(io: Io, clients: readonly NodeClient[], count: number
     (await fetchChanges(client, count, filter)).map((change) => ({ change, client })),
   );
   const [first, ...others] = valuesOf(outcomes);
-  for (const outcome of outcomes) if (!outcome.ok) warn(io, `the changes of ${outcome.endpoint} are not listed: ${outcome.error.message}`);
+  for (const outcome of outcomes)
+    if (!outcome.ok) reportIncomplete(io, `the changes of ${outcome.endpoint} are not listed: ${outcome.error.message}`);
   const all = [...first];
   for (const found of others.flat()) {
     if (all.some(({ change }) => change.id === found.change.id)) continue;

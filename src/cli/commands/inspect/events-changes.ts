@@ -1,4 +1,5 @@
 /** `opengslb events changes`: shows changed answers with their causes, requests and restarts, without the events that changed nothing. */
+
 import type { Command } from 'commander';
 import { durationText } from '../../../base/values/duration.ts';
 import { hasHealthyTier } from '../../../history/change-groups.ts';
@@ -11,6 +12,7 @@ import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { hint, reportIncomplete } from '../../terminal/notes.ts';
 import { beyondLogText, notRunningText, recomputedText } from '../../terminal/past.ts';
 import { momentOf, plain } from '../../terminal/table.ts';
 
@@ -32,13 +34,14 @@ export function eventChangesCommand(io: Io): Command {
       const timeline = await requestOne(io, flags, (client) =>
         timelineOf(client, { from: nodeMoment(io.time, from), to: nodeMoment(io.time, to, 'end'), service }),
       );
-      if (flags.json) return printJson(io, timeline);
       const { entries, omitted, not_running: notRunning } = timeline;
-      if (omitted > 0) warn(io, `${omitted} earlier changes are not shown; select a shorter period`);
+      if (omitted > 0)
+        reportIncomplete(io, `${omitted} earlier changes are not shown; select a shorter period`, { isInOutput: flags.json });
+      if (flags.json) return printJson(io, timeline);
       for (const period of timeline.recomputed ?? []) warn(io, recomputedText(period));
       if (timeline.beyond_log !== undefined) warn(io, beyondLogText(timeline.beyond_log));
       if (notRunning !== undefined) warn(io, notRunningText(notRunning));
-      else if (entries.length === 0) warn(io, 'nothing changed in this period');
+      else if (entries.length === 0) hint(io, 'nothing changed in this period');
       const unlisted = omitted === 0 ? unlistedOutagesText(timeline) : undefined;
       if (unlisted !== undefined) warn(io, unlisted);
       io.stdout.write(entries.map((entry) => `${entryText(entry)}\n`).join(''));

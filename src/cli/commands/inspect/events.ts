@@ -17,6 +17,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { hint, reportIncomplete } from '../../terminal/notes.ts';
 import { progress } from '../../terminal/progress.ts';
 import { eventChangesCommand } from './events-changes.ts';
 
@@ -79,7 +80,7 @@ function tailCommand(io: Io): Command {
         if (!flags.follow && more.next <= next) break;
         next = more.next;
       }
-      if (shown === 0) warn(io, 'no event matches the options');
+      if (shown === 0) hint(io, 'no event matches the options');
     });
 }
 
@@ -109,7 +110,8 @@ async function nextPage(io: Io, client: NodeClient, flags: TailFlags, from: numb
         throw error;
       });
       if (unreachable) warn(io, `${client.endpoint} responds again`);
-      if (page.oldest !== null && page.oldest > from) warn(io, `events ${from} to ${page.oldest - 1} were deleted from the log`);
+      if (page.oldest !== null && page.oldest > from)
+        reportIncomplete(io, `events ${from} to ${page.oldest - 1} were deleted from the log`);
       return page;
     } catch (error) {
       if (!(error instanceof NodeError) || error.kind === 'rejected') throw error;
@@ -136,7 +138,7 @@ function exportCommand(io: Io): Command {
     .action(async (flags: ExportFlags) => {
       const { from, to } = flags;
       const count = await requestOne(io, flags, (client) => writeEvents(io, client, from, to));
-      warn(io, `${count} events exported; "opengslb log verify" requires a log export, because this one has no hash chain`);
+      hint(io, `${count} events exported; "opengslb log verify" requires a log export, because this one has no hash chain`);
     });
 }
 
@@ -146,7 +148,7 @@ async function writeEvents(io: Io, client: NodeClient, from: number | undefined,
   let count = 0;
   try {
     for await (const { events, oldest, to: last } of eventPages(client, { from, to })) {
-      if (count === 0 && from === undefined && oldest !== null && oldest > 1) warn(io, `events before ${oldest} were deleted from the log`);
+      if (count === 0 && from === undefined && oldest !== null && oldest > 1) hint(io, `events before ${oldest} were deleted from the log`);
       await printAll(io, events);
       count += events.length;
       line.show(() => `exported ${count} events, up to position ${events.at(-1)?.position ?? 0} of ${last}`);

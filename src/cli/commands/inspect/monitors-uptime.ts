@@ -1,4 +1,5 @@
 /** `opengslb monitors uptime` and `incidents`: the history of monitors in a period. */
+
 import type { Command } from 'commander';
 import { durationText } from '../../../base/values/duration.ts';
 import type { Time } from '../../../platform/host/time.ts';
@@ -7,8 +8,9 @@ import { fetchIncidents, fetchStrips, fetchUptime, type PeriodQuery, type ShownU
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
+import { reportIncomplete } from '../../terminal/notes.ts';
 import { columns, minuteOf, momentOf, plain } from '../../terminal/table.ts';
 
 interface PeriodFlags extends NodeFlags {
@@ -31,7 +33,7 @@ async function nodeWithHistory(io: Io, flags: NodeFlags): ReturnType<typeof acti
   const found = await activeMonitors(await nodesOf(io, flags));
   const { state, holder = 'another node' } = found.shown.lease;
   if (state === 'standby' && found.shown.shared_history !== true) {
-    warn(io, `this node is a standby, and without PostgreSQL it knows only its own checks; ${plain(holder)} is active`);
+    reportIncomplete(io, `this node is a standby, and without PostgreSQL it knows only its own checks; ${plain(holder)} is active`);
   }
   return found;
 }

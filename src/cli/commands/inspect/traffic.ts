@@ -1,4 +1,5 @@
 /** `opengslb traffic`: the recorded DNS queries of all overwatches in a period. */
+
 import type { Command } from 'commander';
 import { getTrafficHistory } from '../../../api/operations/history/traffic.ts';
 import { durationText } from '../../../base/values/duration.ts';
@@ -7,8 +8,9 @@ import { unrecordedText } from '../../../history/traffic/unrecorded-text.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { reportIncomplete } from '../../terminal/notes.ts';
 import { columns, momentOf, plain } from '../../terminal/table.ts';
 
 interface TrafficFlags extends NodeFlags {
@@ -27,7 +29,8 @@ export function trafficCommand(io: Io): Command {
     .action(async (service: string | undefined, flags: TrafficFlags) => {
       const query = { service, from: nodeMoment(io.time, flags.from), to: nodeMoment(io.time, flags.to, 'end'), steps: rowsMax };
       const history = await requestOne(io, flags, (client) => client.call(getTrafficHistory, { query }));
-      for (const { name, reason } of history.overwatches.missing) warn(io, `the queries of ${plain(name)} are missing: ${plain(reason)}`);
+      for (const { name, reason } of history.overwatches.missing)
+        reportIncomplete(io, `the queries of ${plain(name)} are missing: ${plain(reason)}`);
       if (flags.json) printJson(io, history);
       else io.stdout.write(`${trafficText(history)}\n`);
     });

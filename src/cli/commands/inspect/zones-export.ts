@@ -1,4 +1,5 @@
 /** `opengslb zones export`: prints a zone as a file for other nameservers. */
+
 import type { Command } from 'commander';
 import { listZoneRecords } from '../../../api/operations/zones.ts';
 import { destinationNameOf } from '../../../dns/delegation/findings.ts';
@@ -9,6 +10,7 @@ import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { hint } from '../../terminal/notes.ts';
 
 export const incompleteZone =
   'the node may lack names of this zone: it is recovering, or a cluster has not reported; see "opengslb status"';
@@ -16,7 +18,7 @@ export const incompleteZone =
 export function zonesExportCommand(io: Io, parseZone: (text: string) => string): Command {
   return withNodeFlags(commandWith('export', 'Print a zone as a zone file', 'opengslb zones export example.com'))
     .argument('<zone>', 'zone name', parseZone)
-    .addHelpText('after', 'Exit codes: 0 success, 6 the node may lack names of the zone.\n')
+    .addHelpText('after', 'Exit codes: 0 success, 6 the file may lack names of the zone.\n')
     .action(async (zone: string, flags: NodeFlags) => {
       const served = await fetchZoneRecords(io, flags, zone);
       const { record_sets: sets, generated_at: at, complete } = served;
@@ -25,11 +27,10 @@ export function zonesExportCommand(io: Io, parseZone: (text: string) => string):
       const changing = sets.filter(({ source }) => source === 'load-balanced' || source === 'alias');
       const namesIn = (some: typeof sets): string => firstOf([...new Set(some.map(({ name }) => name.slice(0, -1)))]);
       const [fixed, empty] = [changing.filter(({ data }) => data.length > 0), changing.filter(({ data }) => data.length === 0)];
-      if (fixed.length > 0) warn(io, `exported with the present addresses, which a zone file does not keep current: ${namesIn(fixed)}`);
+      if (fixed.length > 0) hint(io, `exported with the present addresses, which a zone file does not keep current: ${namesIn(fixed)}`);
       if (empty.length > 0) warn(io, `not exported, because there is no address at present: ${namesIn(empty)}`);
-      if (complete) return;
-      warn(io, incompleteZone);
-      io.setExitCode(exitCodes.unknown);
+      if (!complete) warn(io, incompleteZone);
+      if (!complete || empty.length > 0) io.setExitCode(exitCodes.unknown);
     });
 }
 

@@ -15,7 +15,7 @@ import type { Answer, NodeClient } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { warn } from '../../terminal/node-flags.ts';
+import { reportIncomplete } from '../../terminal/notes.ts';
 import { plain } from '../../terminal/table.ts';
 
 interface CheckedName extends Omit<Answer<typeof findOrigins>, 'generated_at'> {
@@ -53,7 +53,7 @@ async function namesOf(io: Io, client: NodeClient, name: string | undefined): Pr
   const zones = (await client.call(listZones)).zones.filter((zone) => name === undefined || zone.name === name);
   for (const zone of zones) {
     if (zone.name_count > zone.names.length)
-      warn(io, `${zone.name} has ${zone.name_count} names; only the first ${zone.names.length} are compared`);
+      reportIncomplete(io, `${zone.name} has ${zone.name_count} names; only the first ${zone.names.length} are compared`);
   }
   const names = zones.flatMap((zone) => zone.names);
   if (names.length > 0) return names;

@@ -16,6 +16,7 @@ import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withOutput } from '../../terminal/new-file.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
+import { hint, reportIncomplete } from '../../terminal/notes.ts';
 import { progress } from '../../terminal/progress.ts';
 import { moment, plain } from '../../terminal/table.ts';
 
@@ -76,7 +77,7 @@ async function backUp(io: Io, file: string, flags: BackupFlags): Promise<void> {
   if (flags.json) printJson(io, { file, dataDir: folder, ...shown(contents) });
   else if (file !== '-') {
     io.stdout.write(`${style.good('saved')}: ${contentsText(file, contents)}`);
-    warn(io, 'the file contains private keys: encrypt it before it leaves this host');
+    hint(io, 'the file contains private keys: encrypt it before it leaves this host');
   }
 }
 
@@ -94,7 +95,7 @@ async function restore(io: Io, file: string, flags: RestoreFlags): Promise<void>
   const folder = await selectedFolder(io, flags).catch((error) => folderOfLostNode(io, flags, error));
   const onRestart = () => {
     line.clear();
-    warn(io, 'waiting for the running node to restart');
+    hint(io, 'waiting for the running node to restart');
   };
   const restored = await restoreBackup(io, file, {
     folder,
@@ -160,7 +161,10 @@ function rejectMissingKeys({ missingKeys: [first, ...others] }: BackupContents, 
 /** No failure: a node runs without them, and a job that stopped here would no longer save the keys and the log. */
 function warnOfMissingChanges(io: Io, { missingChanges }: BackupContents): void {
   for (const path of missingChanges)
-    warn(io, `the backup lacks a part of the past: ${path} is missing or damaged; keep your earlier backups, and copy it from one of them`);
+    reportIncomplete(
+      io,
+      `the backup lacks a part of the past: ${path} is missing or damaged; keep your earlier backups, and copy it from one of them`,
+    );
 }
 
 function warnOfLostRevocations(io: Io, { at }: BackupContents): void {

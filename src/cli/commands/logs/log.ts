@@ -15,6 +15,7 @@ import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
 import { withOutput } from '../../terminal/new-file.ts';
+import { hint } from '../../terminal/notes.ts';
 import { recordedPeriod, warnOfUncheckedEnd } from '../../terminal/past.ts';
 import { progress } from '../../terminal/progress.ts';
 import { moment, plain } from '../../terminal/table.ts';
@@ -92,7 +93,7 @@ async function runExport(io: Io, directory: string, flags: ExportFlags): Promise
   await withStoppedLog(io, directory, async (log) => {
     const options = await exportOptions(flags, log);
     await withOutput(io, output, (write) => writeChecked(io, exportText(io, log, options), write, isWholeLog(options)));
-    if (!isWholeLog(options)) io.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
+    if (!isWholeLog(options)) hint(io, 'a partial or redacted export cannot be verified or imported');
   });
 }
 

@@ -22,6 +22,7 @@ import { findingExitCode, jsonOutput } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
 import { warn } from '../../terminal/node-flags.ts';
+import { hint, reportIncomplete } from '../../terminal/notes.ts';
 import {
   emptyPeriodText,
   notRunningText,
@@ -99,7 +100,7 @@ async function run(io: Io, path: string, options: ReplayOptions): Promise<void> 
         onProgress: (events) => line.show(() => progressText(events, opened.progress())),
       });
       line.clear();
-      if (report.events === 0) warn(io, await emptyPeriodText(opened));
+      if (report.events === 0) reportIncomplete(io, await emptyPeriodText(opened));
       printWhatIf(io, name, report, options);
       return;
     }
@@ -117,7 +118,7 @@ async function run(io: Io, path: string, options: ReplayOptions): Promise<void> 
     const report =
       isPart && hasOtherVersion ? { ...replayed, recomputed: await recomputedBetween(source, start, state, restoring) } : replayed;
     line.clear();
-    if (report.events === 0 && isPart) warn(io, await emptyPeriodText(opened));
+    if (report.events === 0 && isPart) reportIncomplete(io, await emptyPeriodText(opened));
     const shown = options.service === undefined ? report : onlyOf(report, options.service);
     const bad = opened.bad();
     const atEnd = options.to !== undefined && 'at' in to ? await notRunningAt(source, { ...state, at: to.at }) : undefined;
@@ -133,7 +134,7 @@ async function run(io: Io, path: string, options: ReplayOptions): Promise<void> 
       );
     if (options.html !== undefined) {
       await writeReportPage(io, opened.file ?? path, options.html);
-      warn(io, `${options.html} shows this in a browser, without a server`);
+      hint(io, `${options.html} shows this in a browser, without a server`);
     }
     const bundle = opened.bundle?.();
     const isSame = bundle?.end === undefined || bundle.end.position !== report.position || bundle.end.digest === report.digest;

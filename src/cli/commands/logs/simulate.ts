@@ -23,6 +23,7 @@ import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withNewFile } from '../../terminal/new-file.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
+import { reportIncomplete } from '../../terminal/notes.ts';
 import { progress } from '../../terminal/progress.ts';
 import { columns } from '../../terminal/table.ts';
 
@@ -69,7 +70,7 @@ async function run(io: Io, options: SimulateOptions, commandLine: WorldOptions['
   const read = readScenario(options.scenario);
   const configuration = configurationOf(io, read, options);
   const search = { io, options, read, commandLine, trialOf: (seed: number) => randomScenario(read.scenario, configuration, seed) };
-  if (options.seeds === 0) io.stderr.write('opengslb: warning: --seeds 0 checks nothing; give 1 or more\n');
+  if (options.seeds === 0) reportIncomplete(io, '--seeds 0 checks nothing; give 1 or more');
   if (options.seeds !== undefined) return runSeeds(search, options.seeds);
   const trial = search.trialOf(options.seed);
   const line = progress(io);

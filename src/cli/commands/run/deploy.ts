@@ -65,7 +65,7 @@ async function deploy(file: string, { dryRun = false, pull = false, socket, json
   await requireClosedNetworks(engine, deployment);
   const images = new Set(deployment.services.map(({ image }) => image));
   for (const image of pull && !dryRun ? images : []) {
-    progress(`pulling ${image}`);
+    if (process.stderr.isTTY) progress(`pulling ${image}`);
     await pullImage(engine, image, signal);
   }
   if (!dryRun) await lockDeployment(engine, deployment.name);

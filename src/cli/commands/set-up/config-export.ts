@@ -5,8 +5,9 @@ import { fetchExport } from '../../client/domains.ts';
 import type { Io } from '../../io.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { hint, reportIncomplete } from '../../terminal/notes.ts';
 
 interface ExportFlags extends NodeFlags {
   readonly changed?: true;
@@ -22,8 +23,8 @@ export function configExportCommand(io: Io): Command {
       // A search in a long log takes longer than other requests.
       const timed = at === undefined ? flags : { timeout: '2m', ...flags };
       const { regions, domains, dns, omitted } = await requestOne(io, timed, (client) => fetchExport(client, changed === true, moment));
-      for (const setting of omitted) warn(io, `secret not exported: ${setting}`);
-      if (at !== undefined && !changed) warn(io, 'to restore that moment, run "opengslb apply FILE --prune", first with --dry-run');
+      for (const setting of omitted) reportIncomplete(io, `secret not exported: ${setting}`);
+      if (at !== undefined && !changed) hint(io, 'to restore that moment, run "opengslb apply FILE --prune", first with --dry-run');
       if (flags.json) return printJson(io, { regions, domains, dns, omitted });
       const { yamlText } = await io.time.waitFor(import('../../../inputs/configuration/yaml/yaml-text.ts'));
       const showsZones = at !== undefined || !restores(io, 'short-output');

@@ -7,6 +7,7 @@ import { type MovedPrimaries, movedPrimariesIn, movedPrimariesNotes } from '../.
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason, warnOfTrial } from '../../terminal/change.ts';
 import { commandWith, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { hint, reportIncomplete } from '../../terminal/notes.ts';
 import { warnOfZones, type ZoneWarnings, zoneWarningsIn } from '../../terminal/zone-warnings.ts';
 
 interface ReloadFlags extends ChangeFlags {
@@ -41,10 +42,11 @@ async function reload(io: Io, { reason, ...flags }: ReloadFlags): Promise<void> 
       responses.push(outcome);
       const result = outcome.position === null ? 'unchanged' : 'reloaded';
       const settings = outcome.restart_required;
+      if (settings.length > 0) reportIncomplete(io, `${client.endpoint} needs a restart`, { isInOutput: true });
       return settings.length === 0 ? result : `${result}; restart the node to apply ${settings.join(', ')}`;
     },
   });
   warnOfZones(io, responses);
   for (const note of movedPrimariesNotes(...responses)) warn(io, note);
-  if (variables.size > 0) warn(io, `environment variables keep their values until a restart: ${[...variables].join(', ')}`);
+  if (variables.size > 0) hint(io, `environment variables keep their values until a restart: ${[...variables].join(', ')}`);
 }

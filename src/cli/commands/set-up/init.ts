@@ -30,7 +30,7 @@ export function initCommand(io: Io): Command {
   return withSetupFlags(command).action(async (flags: InitFlags) => {
     const zone = flags.zone ?? (await asked(io, '--zone', 'zone to serve, such as gslb.example.com', zoneName));
     const node = await newNodeOf(io, 'overwatch', flags);
-    const first = { ...firstOverwatch(io.randomness, zone, flags.serverNetwork), apiNetworks: flags.apiNetwork };
+    const first = { ...firstOverwatch(io.randomness, zone, flags.serverNetwork, node), apiNetworks: flags.apiNetwork };
     const files = flags.containers
       ? containerHostFiles(io.randomness, node, withWildcard(io.randomness, first, zone), flags.privateAddress)
       : overwatchFiles(io.randomness, node, first);

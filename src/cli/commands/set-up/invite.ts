@@ -9,6 +9,7 @@ import { requireCurrentReleases, requireMember } from '../../terminal/confirmati
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
+import { hint } from '../../terminal/notes.ts';
 import { minuteOf, plain } from '../../terminal/table.ts';
 import { cancelCommand, listCommand } from './unused-invitations.ts';
 
@@ -114,7 +115,7 @@ function clusterCommand(io: Io): Command {
     if (flags.json) printJson(io, answer);
     else {
       io.stdout.write(`${answer.tokens.map(plain).join('\n')}\n`);
-      warn(
+      hint(
         io,
         `the token is a secret, and admits cluster ${name ?? region} until ${minuteOf(answer.expires_at)}: helm install --set token=TOKEN`,
       );
@@ -132,7 +133,7 @@ function clusterCommand(io: Io): Command {
 
 function printTokens(io: Io, role: string, { tokens, expires_at: end, replaces }: Answer<typeof createInvitations>): void {
   io.stdout.write(`${tokens.map(plain).join('\n')}\n`);
-  warn(io, `a token is a secret, and admits one ${role} until ${minuteOf(end)}: opengslb join TOKEN --address IP`);
+  hint(io, `a token is a secret, and admits one ${role} until ${minuteOf(end)}: opengslb join TOKEN --address IP`);
   if (replaces === undefined) return;
   const unchanged = replaces.address === null ? '' : `. With --address ${replaces.address}, the parent zone needs no change`;
   warn(io, `the join replaces ${replaces.name} for good${unchanged}`);

@@ -80,7 +80,8 @@ async function create(io: Io, name: string, flags: CreateFlags): Promise<void> {
   if (flags.json) printJson(io, { name, token: secret, change });
   else {
     io.stdout.write(`${secret}\n`);
-    io.stderr.write(`${[`token ${name} is shown only now`, ...confirmationRows(overwatches)].join('\n')}\n`);
+    if (io.stderr.isTTY || overwatches.some(({ status }) => status !== 'applied'))
+      io.stderr.write(`${[`token ${name} is shown only now`, ...confirmationRows(overwatches)].join('\n')}\n`);
   }
   warnOfOverlaps(io, { title: `token ${name}`, services, actions }, listed);
   requireMember(overwatches, '');

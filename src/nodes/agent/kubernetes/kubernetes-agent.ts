@@ -63,7 +63,13 @@ export async function startKubernetesAgent(host: Host, options: KubernetesAgentO
       problems: () => problemsOf(problems, replica).length,
     });
     const probes = { '/healthz': () => undefined, '/readyz': () => notReadyReason(status()) };
-    const listener = await serveMetrics(host.network, metrics, { enabled: true, address: options.metricsAddress }, logger, probes);
+    const listener = await serveMetrics(
+      host.network,
+      metrics,
+      { enabled: true, address: options.metricsAddress, required: true },
+      logger,
+      probes,
+    );
     closers.push(() => listener?.close());
     logger.info({ pod, secret: secret.label, metricsPort: listener?.port, socket: socket.path }, 'agent started');
 

@@ -127,3 +127,12 @@ agent:
   }
   assert.deepEqual([await ofDeploy(second), await ofDeploy(second, '--socket', '/a.sock'), await ofDeploy({})], [usual, '/a.sock', chosen]);
 });
+
+test('2026-12-26 changes nothing in a node, and a file with that value gets a warning', (t) => {
+  const { configuration } = readText(t, valid);
+  const byVariable = readText(t, valid, { environment: { OPENGSLB_COMPATIBILITY: '2026-12-26' } });
+  assert.deepEqual([byVariable.configuration, byVariable.warnings], [configuration, []]);
+  const bySetting = readText(t, `${valid}compatibility: 2026-12-26`);
+  assert.deepEqual(bySetting.configuration, configuration);
+  assert.match(bySetting.warnings.join(), /no effect on a node/);
+});

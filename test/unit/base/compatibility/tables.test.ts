@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { oldBehaviors } from '../../../../src/base/compatibility/old-behavior.ts';
+import { oldBehaviors, thirdBehaviors } from '../../../../src/base/compatibility/old-behavior.ts';
 import { oldFlags, oldParameters, oldSettings } from '../../../../src/base/compatibility/old-inputs.ts';
 import * as outputs from '../../../../src/base/compatibility/old-outputs.ts';
 import { type Translation, translate } from '../../../../src/base/compatibility/translation.ts';
@@ -56,7 +56,11 @@ test('a saved event with old words reads back as the same event', () => {
 
 test('every command and metric of the tables exists', async () => {
   const commands = withAllBelow(await program(machineIo)).map(pathOf);
-  for (const command of [...Object.keys(oldJson), ...Object.keys(oldFlags), ...Object.values(oldBehaviors).flat()])
+  for (const command of [
+    ...Object.keys(oldJson),
+    ...Object.keys(oldFlags),
+    ...Object.values({ ...oldBehaviors, ...thirdBehaviors }).flat(),
+  ])
     assert(commands.includes(command), command);
   for (const name of Object.keys(oldMetrics)) assert(document('metrics.md').includes(`\`opengslb_${name}\``), name);
 });
