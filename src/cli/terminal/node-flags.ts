@@ -1,5 +1,6 @@
 /** Shared parts of command definitions: examples, and the flags of all commands that connect to nodes. */
 
+import { exitCodes } from './failure.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { canonicalDuration, durationPattern } from '../../base/values/duration.ts';
 import type { ClientFlags } from '../contexts/settings.ts';
@@ -41,6 +42,23 @@ export function durationFlag(text: string): string {
 /** Prints a note. It may contain text of others, such as a file: control characters are shown, not executed. */
 export function warn(io: Io, text: string): void {
   io.stderr.write(`${stderrStyle.odd('note:')} ${plain(text)}\n`);
+}
+
+/** Prints the advice or progress of a normal run. Only a terminal gets it, because cron mails all of standard error. */
+export function hint(io: Io, text: string): void {
+  if (io.stderr.isTTY) warn(io, text);
+}
+
+/** A misspelled value counts as true, because the script would otherwise trust an exit code of 0. */
+const isStrict = ({ env }: Io): boolean => !/^(?:false|no|off|0)?$/i.test(env.OPENGSLB_STRICT ?? '');
+
+/**
+ * Reports a missing or partial result. Releases have exited with 0 for these, so a script must ask for exit code 6.
+ * `isInOutput`: standard output states what is missing, as JSON does, so only a failure repeats that on standard error.
+ */
+export function reportIncomplete(io: Io, text: string, { isInOutput }: { readonly isInOutput?: boolean | undefined } = {}): void {
+  if (isStrict(io)) io.setExitCode(exitCodes.unknown);
+  if (isStrict(io) || !isInOutput) warn(io, text);
 }
 
 export function printJson(io: Io, value: unknown): void {

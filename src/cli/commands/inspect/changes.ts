@@ -19,7 +19,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, countUpTo, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
-import { reportIncomplete } from '../../terminal/notes.ts';
+import { reportIncomplete } from '../../terminal/node-flags.ts';
 import { momentOf, plain } from '../../terminal/table.ts';
 
 /** As many as a node lists. */

@@ -12,7 +12,7 @@ import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint, reportIncomplete } from '../../terminal/notes.ts';
+import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
 import { beyondLogText, notRunningText, recomputedText } from '../../terminal/past.ts';
 import { momentOf, plain } from '../../terminal/table.ts';
 

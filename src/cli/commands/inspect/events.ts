@@ -17,7 +17,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint, reportIncomplete } from '../../terminal/notes.ts';
+import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
 import { eventChangesCommand } from './events-changes.ts';
 

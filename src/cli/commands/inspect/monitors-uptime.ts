@@ -10,7 +10,7 @@ import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
-import { reportIncomplete } from '../../terminal/notes.ts';
+import { reportIncomplete } from '../../terminal/node-flags.ts';
 import { columns, minuteOf, momentOf, plain } from '../../terminal/table.ts';
 
 interface PeriodFlags extends NodeFlags {

@@ -10,7 +10,7 @@ import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint } from '../../terminal/notes.ts';
+import { hint } from '../../terminal/node-flags.ts';
 
 export const incompleteZone =
   'the node may lack names of this zone: it is recovering, or a cluster has not reported; see "opengslb status"';

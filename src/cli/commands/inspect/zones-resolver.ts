@@ -15,7 +15,7 @@ import type { Answer, NodeClient } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { reportIncomplete } from '../../terminal/notes.ts';
+import { reportIncomplete } from '../../terminal/node-flags.ts';
 import { plain } from '../../terminal/table.ts';
 
 interface CheckedName extends Omit<Answer<typeof findOrigins>, 'generated_at'> {

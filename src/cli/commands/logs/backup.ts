@@ -16,7 +16,7 @@ import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withOutput } from '../../terminal/new-file.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
-import { hint, reportIncomplete } from '../../terminal/notes.ts';
+import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
 import { moment, plain } from '../../terminal/table.ts';
 

@@ -15,7 +15,7 @@ import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
 import { withOutput } from '../../terminal/new-file.ts';
-import { hint } from '../../terminal/notes.ts';
+import { hint } from '../../terminal/node-flags.ts';
 import { recordedPeriod, warnOfUncheckedEnd } from '../../terminal/past.ts';
 import { progress } from '../../terminal/progress.ts';
 import { moment, plain } from '../../terminal/table.ts';

@@ -22,7 +22,7 @@ import { findingExitCode, jsonOutput } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
 import { warn } from '../../terminal/node-flags.ts';
-import { hint, reportIncomplete } from '../../terminal/notes.ts';
+import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
 import {
   emptyPeriodText,
   notRunningText,

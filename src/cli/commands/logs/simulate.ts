@@ -23,7 +23,7 @@ import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withNewFile } from '../../terminal/new-file.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
-import { reportIncomplete } from '../../terminal/notes.ts';
+import { reportIncomplete } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
 import { columns } from '../../terminal/table.ts';
 

@@ -7,7 +7,7 @@ import { type MovedPrimaries, movedPrimariesIn, movedPrimariesNotes } from '../.
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason, warnOfTrial } from '../../terminal/change.ts';
 import { commandWith, warn, withNodeFlags } from '../../terminal/node-flags.ts';
-import { hint, reportIncomplete } from '../../terminal/notes.ts';
+import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
 import { warnOfZones, type ZoneWarnings, zoneWarningsIn } from '../../terminal/zone-warnings.ts';
 
 interface ReloadFlags extends ChangeFlags {

@@ -9,7 +9,7 @@ import { requireCurrentReleases, requireMember } from '../../terminal/confirmati
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint } from '../../terminal/notes.ts';
+import { hint } from '../../terminal/node-flags.ts';
 import { minuteOf, plain } from '../../terminal/table.ts';
 import { cancelCommand, listCommand } from './unused-invitations.ts';
 
