@@ -17,9 +17,8 @@ const ofNode = `--config ${node}.yaml`;
 /** Adds 3 MB of events. From 2 MiB on, a log has blocks, which releases before 0.3.0 cannot read. */
 async function growLog(site: Site): Promise<void> {
   const configuration = parse(readFileSync(join(site.folder, `${node}.yaml`), 'utf8'));
-  const record = (_: unknown, index: number) => ({ name: `text-${index % 100}`, type: 'TXT', text: randomBytes(125).toString('hex') });
   for (let reloads = 0; reloads < 12; reloads += 1) {
-    configuration.dns.zones[2].records = Array.from({ length: 1_000 }, record);
+    configuration.overwatch.geolocation.custom_mappings[0].comment = randomBytes(125_000).toString('hex');
     site.write(`${node}.yaml`, JSON.stringify(configuration));
     await change(site, node, 'POST', '/config/reload', {});
   }

@@ -1,4 +1,4 @@
-/** Shared parts of command definitions: examples, and the flags of all commands that connect to nodes. */
+/** Shared parts of command definitions: examples, notes on standard error, and the flags of all commands that connect to nodes. */
 
 import { exitCodes } from './failure.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
