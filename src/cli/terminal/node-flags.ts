@@ -1,12 +1,12 @@
 /** Shared parts of command definitions: examples, notes on standard error, and the flags of all commands that connect to nodes. */
 
-import { exitCodes } from './failure.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { canonicalDuration, durationPattern } from '../../base/values/duration.ts';
 import type { ClientFlags } from '../contexts/settings.ts';
 import type { Io } from '../io.ts';
 import { stderrStyle } from './colours.ts';
 import { jsonOutput } from './compatibility.ts';
+import { exitCodes } from './failure.ts';
 import { plain } from './table.ts';
 
 export interface NodeFlags extends ClientFlags {

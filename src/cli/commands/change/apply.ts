@@ -13,9 +13,8 @@ import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
+import { commandWith, hint, printJson, warn } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint } from '../../terminal/node-flags.ts';
 import { warnOfZones, zoneWarningsIn } from '../../terminal/zone-warnings.ts';
 import { type Plan, planText, replacedText } from './apply-text.ts';
 

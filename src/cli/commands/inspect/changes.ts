@@ -17,9 +17,8 @@ import { style } from '../../terminal/colours.ts';
 import { confirmationRows } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, countUpTo, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, countUpTo, type NodeFlags, printJson, reportIncomplete, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
-import { reportIncomplete } from '../../terminal/node-flags.ts';
 import { momentOf, plain } from '../../terminal/table.ts';
 
 /** As many as a node lists. */

@@ -10,9 +10,8 @@ import { changedAnswerText } from '../../terminal/answer-text.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, hint, type NodeFlags, printJson, reportIncomplete, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
 import { beyondLogText, notRunningText, recomputedText } from '../../terminal/past.ts';
 import { momentOf, plain } from '../../terminal/table.ts';
 

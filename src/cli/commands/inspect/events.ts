@@ -15,9 +15,8 @@ import { jsonOutput, restores } from '../../terminal/compatibility.ts';
 import { eventLine } from '../../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, hint, type NodeFlags, reportIncomplete, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
 import { eventChangesCommand } from './events-changes.ts';
 

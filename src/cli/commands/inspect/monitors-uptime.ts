@@ -8,9 +8,8 @@ import { fetchIncidents, fetchStrips, fetchUptime, type PeriodQuery, type ShownU
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, type NodeFlags, printJson, reportIncomplete, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
-import { reportIncomplete } from '../../terminal/node-flags.ts';
 import { columns, minuteOf, momentOf, plain } from '../../terminal/table.ts';
 
 interface PeriodFlags extends NodeFlags {

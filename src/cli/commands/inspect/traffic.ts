@@ -8,9 +8,8 @@ import { unrecordedText } from '../../../history/traffic/unrecorded-text.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, type NodeFlags, printJson, reportIncomplete, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { reportIncomplete } from '../../terminal/node-flags.ts';
 import { columns, momentOf, plain } from '../../terminal/table.ts';
 
 interface TrafficFlags extends NodeFlags {

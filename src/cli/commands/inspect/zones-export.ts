@@ -8,9 +8,8 @@ import { firstOf } from '../../../projections/problems/words.ts';
 import { type Answer, unlessUnknown } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, hint, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint } from '../../terminal/node-flags.ts';
 
 export const incompleteZone =
   'the node may lack names of this zone: it is recovering, or a cluster has not reported; see "opengslb status"';

@@ -15,8 +15,7 @@ import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withOutput } from '../../terminal/new-file.ts';
-import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
-import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
+import { commandWith, hint, printJson, reportIncomplete, warn } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
 import { moment, plain } from '../../terminal/table.ts';
 

@@ -21,8 +21,7 @@ import { style } from '../../terminal/colours.ts';
 import { findingExitCode, jsonOutput } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentArgument } from '../../terminal/moment-flag.ts';
-import { warn } from '../../terminal/node-flags.ts';
-import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
+import { hint, reportIncomplete, warn } from '../../terminal/node-flags.ts';
 import {
   emptyPeriodText,
   notRunningText,

@@ -22,8 +22,7 @@ import { style } from '../../terminal/colours.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withNewFile } from '../../terminal/new-file.ts';
-import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
-import { reportIncomplete } from '../../terminal/node-flags.ts';
+import { commandWith, printJson, reportIncomplete, warn } from '../../terminal/node-flags.ts';
 import { progress } from '../../terminal/progress.ts';
 import { columns } from '../../terminal/table.ts';
 

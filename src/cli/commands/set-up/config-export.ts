@@ -5,9 +5,8 @@ import { fetchExport } from '../../client/domains.ts';
 import type { Io } from '../../io.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, hint, type NodeFlags, printJson, reportIncomplete, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
 
 interface ExportFlags extends NodeFlags {
   readonly changed?: true;

@@ -6,8 +6,7 @@ import { yes } from '../../client/client.ts';
 import { type MovedPrimaries, movedPrimariesIn, movedPrimariesNotes } from '../../drains/primary-text.ts';
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason, warnOfTrial } from '../../terminal/change.ts';
-import { commandWith, warn, withNodeFlags } from '../../terminal/node-flags.ts';
-import { hint, reportIncomplete } from '../../terminal/node-flags.ts';
+import { commandWith, hint, reportIncomplete, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { warnOfZones, type ZoneWarnings, zoneWarningsIn } from '../../terminal/zone-warnings.ts';
 
 interface ReloadFlags extends ChangeFlags {

@@ -7,9 +7,8 @@ import type { Io } from '../../io.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { commandWith, durationFlag, hint, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
-import { hint } from '../../terminal/node-flags.ts';
 import { minuteOf, plain } from '../../terminal/table.ts';
 import { cancelCommand, listCommand } from './unused-invitations.ts';
 
