@@ -1,7 +1,7 @@
 /**
  * Limits for servers that an agent added by itself. A stolen token can enroll many agents, so their number proves nothing. A server
- * has no limits if `overwatch.agent_tokens.SERVICE.addresses` lists its address for that agent, or if it is of an invited
- * cluster. For all others:
+ * has only the limit on ports if `overwatch.agent_tokens.SERVICE.addresses` lists its address for that agent, or if it is of an
+ * invited cluster. All other servers have these limits:
  *
  *     subject                 limit
  *     a server                is answered after a health check by this node succeeded; without health checks or `wait_for_first_check`,
