@@ -18,7 +18,8 @@ export function monitoringFiles(): Readonly<Record<string, string>> {
   const rules = { groups: [{ name: 'opengslb', rules: alerts.map(ruleOf) }] };
   const rows = alerts.map((alert) => {
     const { name, severity, expression, for: duration } = alert;
-    const condition = `\`${expression}\`${duration === undefined ? '' : ` for ${duration}`}`;
+    // In a table, Markdown ends the cell at a `|` even inside a code span.
+    const condition = `\`${expression.replaceAll('|', '\\|')}\`${duration === undefined ? '' : ` for ${duration}`}`;
     return `| [${alertPrefix}${name}](runbooks/${runbookOf(alert)}) | ${severity} | ${condition} |\n`;
   });
   const text = readFileSync(new URL(`../${document}`, import.meta.url), 'utf8');

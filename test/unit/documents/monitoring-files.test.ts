@@ -17,6 +17,12 @@ test('generated files are current', () => {
   for (const [path, text] of Object.entries(files)) assert(read(path) === text, `${path} is outdated: run "npm run documents"`);
 });
 
+test('each row in the table of alerts has three cells', () => {
+  const rows = files['docs/metrics.md']?.match(/^\| \[Opengslb.*/gm) ?? [];
+  assert.equal(rows.length, alerts.length);
+  for (const row of rows) assert.equal(row.split(/(?<!\\)\|/).slice(1, -1).length, 3, row);
+});
+
 test('rules and panels use existing metrics and labels', () => {
   const definitions = readMetricDefinitions();
   const [rules = '', dashboard = ''] = Object.values(files);
