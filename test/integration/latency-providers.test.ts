@@ -136,7 +136,7 @@ test('without the setting, no resolver follows, and a notice has the expected ga
     async () => /would move/.test((await notices())[0]?.text) && !/so far/.test((await notices())[0].text),
   );
   // Of 420 samples, 120 gain 110 ms, and 90 of restricted clients gain 100 ms.
-  assert.match((await notices())[0].text, /groups would move 50\.0 % of the demand, and save 52\.9 ms/);
+  assert.match((await notices())[0].text, /measurements would move 50\.0 % of the demand, and save 52\.9 ms/);
   assert.deepEqual([(await ask(resolver)).region, (await ask('198.18.1.0')).region], ['us', 'eu']);
   await restart({ providers: false });
   assert.deepEqual(await notices(), []);

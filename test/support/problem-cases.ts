@@ -100,7 +100,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   'latency-providers-off': {
     facts: { latencyGroups: { knowsProviders: true, movedShare: 0.125, savedMs: 9 } },
     severity: 'notice',
-    line: 'groups would move 12.5 % of the demand, and save 9.0 ms',
+    line: 'measurements would move 12.5 % of the demand, and save 9.0 ms',
     row: 'Measured latencies reach few clients',
   },
   'latency-providers-unknown': {
@@ -182,7 +182,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   'health-frozen': {
     state: () => healthyState(frozen()),
     line: 'freeze of all services: frozen until',
-    row: 'Health checks change no answer of all services',
+    row: 'Health is frozen for all services',
   },
   'region-overloaded': {
     facts: { overloads: [{ region: 'eu', load: 600, capacity: 500 }] },
@@ -227,7 +227,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   },
   'problems-incomplete': {
     facts: { faults: [{ part: 'webhooks', error: new Error('a fault') }] },
-    line: 'ENDPOINT: cannot judge webhooks',
+    line: 'ENDPOINT: cannot detect problems of webhooks',
     row: 'The list of problems is incomplete',
   },
   'peer-outdated': {

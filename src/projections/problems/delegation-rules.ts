@@ -40,7 +40,7 @@ export const delegationRules = {
     find: ({ delegations }) => occurrences(delegations, { 'not-delegated': { severity: 'notice', title: 'is not set up yet' } }),
   },
   'zone-moving': {
-    meaning: 'A zone is moving between the overwatches and another provider, and resolvers get its answers',
+    meaning: 'A zone is moving between the overwatches and another provider. Lookups in the zone still work',
     severities: ['notice'],
     remedy: 'Follow the next step that "opengslb zones check" prints.',
     runbook,

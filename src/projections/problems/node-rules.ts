@@ -122,13 +122,14 @@ export const nodeRules = {
       if (!groups || configuration === undefined || latencyLearningOf(configuration).providers !== undefined) return [];
       const moved = `${(100 * groups.movedShare).toFixed(1)} % of the demand, and save ${groups.savedMs.toFixed(1)} ms on average over all clients`;
       const gain =
-        groups.movedShare === 0 ? 'so far the setting would move no clients' : `with the setting, measured groups would move ${moved}`;
+        groups.movedShare === 0 ? 'so far the setting would move no clients' : `with the setting, measurements would move ${moved}`;
       const text = `without latency_learning.providers, measured latencies count only for their own network; ${gain}`;
       return [{ subject: thisNode, title: 'Measured latencies reach few clients', text, command: 'opengslb geo advice' }];
     },
   },
   'latency-providers-unknown': {
-    meaning: '`latency_learning.providers` is on, but no database has autonomous systems, so only wider prefixes are learned',
+    meaning:
+      '`latency_learning.providers` is on, but no database has autonomous systems, so measurements count only for neighbouring networks',
     severities: ['notice'],
     remedy: 'Set overwatch.geolocation.asn_database_path to a database such as GeoLite2-ASN.mmdb.',
     runbook: 'runbooks/node-problems.md#latency-providers-unknown',
@@ -181,7 +182,7 @@ export const faultRules = {
     find({ faults = [] }) {
       if (faults.length === 0) return [];
       // Without the errors, which may quote a secret.
-      const text = `cannot judge ${firstOf(faults.map(({ part }) => part))}; see "problems are incomplete" in the log of the node`;
+      const text = `cannot detect problems of ${firstOf(faults.map(({ part }) => part))}; see "problems are incomplete" in the log of the node`;
       return [{ subject: thisNode, title: 'The list of problems is incomplete', text }];
     },
   },

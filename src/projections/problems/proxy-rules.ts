@@ -12,7 +12,8 @@ export const proxyRules = {
     find: (evidence) => failuresOf(evidence, 'route', 'has a route that fails'),
   },
   'certificate-missing': {
-    meaning: 'Traefik serves a name with its default certificate. A warning for the name of one host. Needs `publishers.traefik.api_url`',
+    meaning:
+      'Traefik serves a name with its default certificate. A warning for a name such as `app.HOST.example.com`. Needs `publishers.traefik.api_url`',
     severities: ['critical', 'warning'],
     remedy: 'Give the router of the name a certificate resolver, or read in the log of Traefik why no certificate was issued.',
     runbook: 'runbooks/name-not-served.md',

@@ -169,7 +169,7 @@ function describeFreeze(state: State, { service, reason, actor, at, until }: Fre
   const held = `it holds back the status of ${count} ${count === 1 ? 'server' : 'servers'}`;
   return {
     subject: `freeze of ${scopeText(service)}`,
-    title: `Health checks change no answer of ${scopeText(service)}`,
+    title: `Health is frozen for ${scopeText(service)}`,
     text: `frozen until ${formatTime(until)}${actor === undefined ? '' : ` by ${actor.name}`}: ${reason}; ${held}; end it when the work is over, and no overwatch holds back failures`,
     since: at,
     // Not `--end`: the work may not have begun, or a peer may hold back failures that this node does not see.

@@ -98,7 +98,7 @@ test('a canary of weight 0 that has all clients is a healthy server', () => {
 test('a rule that throws is a problem, and the other rules still report', () => {
   const problems = judged(healthyState(...allFail), {}, { webhooks: null });
   assert.deepEqual([problems[0]?.severity, problems.at(-1)?.code], ['critical', 'problems-incomplete']);
-  assert.match(problems.at(-1)?.text ?? '', /^cannot judge webhook-failing;/);
+  assert.match(problems.at(-1)?.text ?? '', /^cannot detect problems of webhook-failing;/);
 });
 
 test('a recovering node is not advised to begin alone while a peer responds', () => {
