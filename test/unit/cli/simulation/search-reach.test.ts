@@ -19,7 +19,7 @@ const commandsLeftOut = {
     freeze list, peers list, tokens list, tokens review, invite list, agent status, config validate, config migrate, config export, zones list, agents list,
     agents show, overrides list, servers list, domains list, domains show, domains decay, regions list, regions show, records list, acme list,
     geo list, geo test, geo advice, geo latencies, dnssec ds, dnssec dnskey, dnssec keys, dnssec status, dnssec identity, gossip-key generate, gossip-key list, backup,
-    zones import, zones export, zones compare, bundle, replay, log *, simulate, context *, completion, version`,
+    zones import, zones export, zones compare, bundle, replay, log *, simulate, context *, completion, manual, version`,
   'sets up the installation, or is a step of its own': `init, join, invite agent, invite cluster, overwatch, agent, agent kubernetes,
     agent move-state, apply, drain on, drain off, zones check, tokens trust, tokens distrust, tokens block`,
   'is another name of drain or undrain': 'regions drain, regions undrain, agents cordon, agents uncordon',
