@@ -134,7 +134,7 @@ export const peerRules = {
   'peer-differs': {
     meaning: 'A peer has other records, servers or settings than this overwatch, or has not been compared yet',
     severities: ['warning'],
-    remedy: 'Compare the overwatches, and give them the same configuration file.',
+    remedy: 'Compare the overwatches, and correct the settings that differ in their configuration files.',
     runbook: 'runbooks/peer-drift.md',
     find: (evidence) =>
       peersOf(evidence)
@@ -208,7 +208,7 @@ export const peerRules = {
   'shared-change-suspended': {
     meaning: 'This overwatch has received a change from its peers, but cannot apply the change',
     severities: ['warning'],
-    remedy: 'Give all overwatches the same configuration file, or undo the change.',
+    remedy: 'Give the configuration files of all overwatches the same regions and domains, or undo the change.',
     runbook: 'runbooks/peer-drift.md',
     find({ state, suspensions = [] }) {
       const listed = new Set(suspendedOccurrences(state).map(({ subject }) => subject));

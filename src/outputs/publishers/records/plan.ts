@@ -84,7 +84,7 @@ function ownerProblem(found: FoundRecordSet, { zone, owner }: PlanOptions): Reco
   const text = `TXT record ${ownershipName(found, zone)} with the text ${ownershipText(owner)}`;
   if (other === undefined) {
     const message = `${name} has ${type} records that opengslb did not create, and they are not changed`;
-    return { name, type, reason: 'unowned', message, remedy: `delete them, or transfer them with a ${text}` };
+    return { name, type, reason: 'unowned', message, remedy: `transfer them with a ${text}` };
   }
   const message = `the ${type} records of ${name} belong to the owner ${other}, and are not changed`;
   return { name, type, reason: 'other-owner', message, remedy: `publish the name from one place, or transfer it with a ${text}` };
