@@ -142,6 +142,8 @@ export interface StopNode {
 /** Records the current answers, so that a replay can compare them. */
 export interface AttestAnswers {
   readonly kind: 'attestAnswers';
+  /** Other commands wait for an overdue attestation. Otherwise a large attestation gives way to them. */
+  readonly isOverdue?: boolean;
 }
 
 /** Records the current primaries of these services, so that an upgrade keeps them. */

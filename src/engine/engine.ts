@@ -127,7 +127,7 @@ export function createEngine(
 
   async function examine<T>(command: Command, steps: Steps<T>): Promise<T | Rejection> {
     loop.wake();
-    if (!loop.isRunning() || !isLarge(command, state)) return runSteps(steps);
+    if (!loop.isRunning() || !isLarge(time, command, state)) return runSteps(steps);
     if (loop.queuedTasks() >= queuedCommandsMax) return tooMany(queuedCommandsMax);
     return new Promise((resolve, reject) => loop.runBetweenTurns(() => runInSlices(time, steps, 1).then(resolve, reject)));
   }

@@ -1,5 +1,6 @@
 /** The commands that the engine decides in steps, so that the event loop runs meanwhile. */
 import type { Command } from '../commands/command.ts';
+import type { Time } from '../platform/host/time.ts';
 import { namesDerivedFrom } from '../projections/configuration/discovered-domains.ts';
 import { subjectsIn } from '../projections/intent/intent.ts';
 import { serversIn } from '../projections/servers/registry.ts';
@@ -23,20 +24,24 @@ const mayAffectAllNames: ReadonlySet<Command['kind']> = new Set([
   'inviteCluster',
 ]);
 
-export function isLarge(command: Command, { configuration, registry, intent, discovered }: State): boolean {
-  if (command.kind === 'takeCheckpoint') return serversIn(registry) + subjectsIn(intent) >= manyEntries;
-  if (command.kind === 'reconcileClusters') return registry.size >= manyEntries;
-  if (command.kind === 'takeNames') return command.names.length + command.removed.length >= manyEntries;
-  if (command.kind === 'choosePrimary') return namesDerivedFrom(discovered, command.service).length >= manyEntries;
-  if (command.kind === 'compactIntent') return subjectsIn(intent) >= manyEntries;
-  if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
+export function isLarge({ slowdown }: Time, command: Command, state: State): boolean {
+  return shareOfLimit(command, state) * slowdown >= 1;
+}
+
+function shareOfLimit(command: Command, { configuration, registry, intent, discovered }: State): number {
+  if (command.kind === 'takeCheckpoint') return (serversIn(registry) + subjectsIn(intent)) / manyEntries;
+  if (command.kind === 'reconcileClusters') return registry.size / manyEntries;
+  if (command.kind === 'takeNames') return (command.names.length + command.removed.length) / manyEntries;
+  if (command.kind === 'choosePrimary') return namesDerivedFrom(discovered, command.service).length / manyEntries;
+  if (command.kind === 'compactIntent') return subjectsIn(intent) / manyEntries;
+  if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) / manyEntries;
   if (command.kind === 'applyFile') {
     const { regions = [], domains = [] } = command.file;
-    return regions.reduce((sum, { servers }) => sum + servers.length, domains.length + (configuration?.domains.size ?? 0)) >= manyEntries;
+    return regions.reduce((sum, { servers }) => sum + servers.length, domains.length + (configuration?.domains.size ?? 0)) / manyEntries;
   }
-  if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) >= manyEntries;
-  if (command.kind === 'attestAnswers') return (configuration?.domains.size ?? 0) >= manyAttestedNames;
-  if (mayAffectAllNames.has(command.kind)) return (configuration?.domains.size ?? 0) >= manyEntries;
-  if (command.kind === 'setRecords' || command.kind === 'setZone') return (configuration?.domains.size ?? 0) >= manyNames;
-  return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
+  if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) / manyEntries;
+  if (command.kind === 'attestAnswers') return (configuration?.domains.size ?? 0) / manyAttestedNames;
+  if (mayAffectAllNames.has(command.kind)) return (configuration?.domains.size ?? 0) / manyEntries;
+  if (command.kind === 'setRecords' || command.kind === 'setZone') return (configuration?.domains.size ?? 0) / manyNames;
+  return command.kind === 'applyConfiguration' ? command.configuration.domains.length / manyNames : 0;
 }

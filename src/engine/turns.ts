@@ -10,7 +10,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { runSteps, type Steps } from '../base/steps.ts';
-import { isRejection, type Rejection } from '../commands/command.ts';
+import { type Command, isRejection, type Rejection } from '../commands/command.ts';
 import { decideInSteps, isObservation } from '../commands/decide.ts';
 import { TooLargeError } from '../events/encoded-value.ts';
 import type { Event, NewEvent } from '../events/event.ts';
@@ -138,14 +138,14 @@ async function execute(
   { state, commit, commands }: TurnsOptions,
 ): Promise<void> {
   const steps = decideInSteps(envelope, state, recentQueries);
-  const decision = isLarge(envelope.command, state)
-    ? await runUrgently(time, envelope.command.kind === 'attestAnswers' ? untilOtherCommand(steps, commands) : steps)
+  const decision = isLarge(time, envelope.command, state)
+    ? await runUrgently(time, mayBePostponed(envelope.command) ? untilOtherCommand(steps, commands) : steps)
     : runSteps(steps);
   if (isRejection(decision) || 'plan' in decision) return settle(decision);
   if ('executed' in decision) return settle(await repeatOf(log, decision.executed));
   if (decision.facts.length === 0) return settle({ events: [], repeated: false });
   // Large commands are decided in steps. The event loop runs between them, and the state does not change.
-  if (isLarge(envelope.command, state)) await nextTurn();
+  if (isLarge(time, envelope.command, state)) await nextTurn();
   const sync = commit.syncIsDue() || !isObservation(envelope.command);
   const events = await appendFacts(decision.facts, sync, commit).catch(tooLarge);
   if (isRejection(events)) return settle(events);
@@ -153,6 +153,8 @@ async function execute(
   if (sync) settle(outcome);
   else commit.settleAfterSync(outcome, settle);
 }
+
+const mayBePostponed = (command: Command): boolean => command.kind === 'attestAnswers' && !command.isOverdue;
 
 /** An attestation computes every answer, which takes seconds, and a drain must not wait for that. The attester repeats it. */
 function* untilOtherCommand<T>(steps: Steps<T>, commands: CommandQueue): Steps<T | Rejection> {

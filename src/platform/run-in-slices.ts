@@ -45,7 +45,7 @@ export function startInSlices<T>(
   firstStepsMin = firstSteps,
   slicer = evenSlicer(time),
 ): () => void {
-  let next: NodeJS.Immediate | undefined;
+  let cancel = (): void => {};
   const runSlice = (stepsMin: number): void => {
     let step = { done: false } as IteratorResult<undefined, T>;
     try {
@@ -59,10 +59,10 @@ export function startInSlices<T>(
       return;
     }
     if (step.done) onDone(step.value);
-    else next = setImmediate(runSlice, 1);
+    else cancel = time.nextSlice(() => runSlice(1));
   };
   runSlice(firstStepsMin);
-  return () => clearImmediate(next);
+  return () => cancel();
 }
 
 /** The same as a promise of the result. `firstStepsMin`: 1 for steps that take a millisecond. */

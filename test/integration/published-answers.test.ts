@@ -117,7 +117,7 @@ describe('many answers that need new signatures', () => {
     if (signsStandby) {
       const clock = virtualClock(0);
       const sign = mock.fn((records) => signMany(machine, zones.signatures, records));
-      createStandbySignatures({ state: engine.state, clock, table: writer, sign }).request(engine.state.registry.keys());
+      createStandbySignatures(machine.time, { state: engine.state, clock, table: writer, sign }).request(engine.state.registry.keys());
       await clock.moveTo(5_000);
       assert.equal(await sign.mock.calls[0]?.result, names);
     }

@@ -31,6 +31,7 @@ import type { Scenario, Step } from './scenario.ts';
 import type { ScenarioOverwatch } from './scenario-overwatch.ts';
 import { simulatedEndpointsOf, simulatedServicesOf } from './scenario-servers.ts';
 import { startWebhookReceiver, truthOf } from './scenario-truth.ts';
+import { slowdownOf } from './slowdown.ts';
 import { createSteps } from './steps.ts';
 import { seededRandom } from './world/seeded-random.ts';
 import { createWorld, type World, type WorldOptions, workMsMax } from './world/world.ts';
@@ -67,10 +68,10 @@ export interface SimulationReport {
 
 export async function simulate({ scenario, configuration, onSecond = () => {}, ...options }: SimulationOptions): Promise<SimulationReport> {
   const { seed } = options;
-  const world = createWorld(options);
-  const beginning = world.now();
   const endpoints = simulatedEndpointsOf(configuration, scenario);
   const services = simulatedServicesOf(configuration, scenario);
+  const world = createWorld({ slowdown: slowdownOf(seed, services.length), ...options });
+  const beginning = world.now();
   for (const endpoint of endpoints) world.servers.add(endpoint);
   const parties = createParties(scenario, endpoints);
   const timeline: (AnswerChange | StepEntry)[] = [];

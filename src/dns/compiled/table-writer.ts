@@ -66,14 +66,19 @@ export interface TableWriterOptions {
   readonly namesAtOnceMax?: number;
 }
 
-/** A small difference is one step, so the first slice needs no more. */
-export const inSlices =
-  (time: Time): StepRunner =>
-  (steps, onDone) =>
-    startInSlices(time, steps, onDone, undefined, 1);
+/** How builds share the time of a host with other work. */
+export function inSlices(time: Time): Required<Pick<TableWriterOptions, 'runInBackground' | 'namesAtOnceMax'>> {
+  return {
+    // A small difference is one step, so the first slice needs no more.
+    runInBackground: (steps, onDone) => startInSlices(time, steps, onDone, undefined, 1),
+    namesAtOnceMax: 64 / time.slowdown,
+  };
+}
 
 export function createTableWriter(source: AnswerTable, options: TableWriterOptions): TableWriter {
-  const { workers, onBuffers = () => {}, runInBackground = inSlices(machineTime), sizes = initialSizes, namesAtOnceMax = 64 } = options;
+  const { workers, onBuffers = () => {}, sizes = initialSizes } = options;
+  const ofMachine = inSlices(machineTime);
+  const { runInBackground = ofMachine.runInBackground, namesAtOnceMax = ofMachine.namesAtOnceMax } = options;
   const control = createControl(workers);
   const [services, regions, regionSlots] = [createNumbering(), createNumbering(), createNumbering()];
   const counters: VariantCounters = createVariantCounters({

@@ -36,7 +36,7 @@ export function createPresigner(host: Host, store: SignatureStore, onError: (err
   let onDemandUntil: number | undefined;
   return {
     add(answer, served) {
-      onDemandUntil = (onDemandUntil ?? store.signedOnDemand + onDemand.first) + 1 / onDemand.everyAnswers;
+      onDemandUntil = (onDemandUntil ?? store.signedOnDemand + onDemand.first / host.time.slowdown) + 1 / onDemand.everyAnswers;
       if (store.signedOnDemand + 1 <= onDemandUntil) return false;
       const before = served.answerOf(answer.service);
       const location = loadBalancedName(served.zones, answer.service);

@@ -9,6 +9,7 @@ import type { Change, Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Network } from '../../platform/host/network.ts';
+import type { Time } from '../../platform/host/time.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
@@ -81,14 +82,14 @@ export interface AnswerPublisher {
 }
 
 /** If one event or deadline changes more answers than this, they are published in slices. */
-export const atOnceMax = 256;
+export const answersAtOnceMax = ({ slowdown }: Time): number => 256 / slowdown;
 /** The same for the serials of zones. */
 const zonesAtOnceMax = 32;
 
 /** What has changed in the state since the last publication. */
 interface Unpublished {
   readonly services: Set<string>;
-  /** Whether one event or deadline changed more than `atOnceMax` of them. */
+  /** Whether one event or deadline changed more than `answersAtOnceMax` of them. */
   isLarge: boolean;
   zones: boolean;
   /** The names that clusters have reported or removed. */
@@ -112,6 +113,7 @@ export function answerPublisher(
   withheld = (): Withheld => undefined,
   incomplete?: IncompleteServices,
 ): AnswerPublisher {
+  const atOnceMax = answersAtOnceMax(host.time);
   let table: TableWriter | undefined;
   let recentQueries: SlicedPublisherOptions['queriesByName'] | undefined;
   let isDue = false;
@@ -136,7 +138,7 @@ export function answerPublisher(
     const { serials } = changed;
     const apexes = serials.has(allZones) ? [...to.zones.zones.keys()] : [...serials].flatMap((name) => nameOf(name) ?? []);
     serials.clear();
-    if (apexes.length <= zonesAtOnceMax) to.updateSerials(apexes);
+    if (apexes.length <= zonesAtOnceMax / host.time.slowdown) to.updateSerials(apexes);
     else slices.addSerials(apexes);
   }
 
@@ -195,6 +197,7 @@ export function answerPublisher(
   return {
     listener(change) {
       addChange(changed, change, state);
+      changed.isLarge ||= change.services.length > atOnceMax;
       for (const service of change.services) slices.discardPresigned(service);
       if (!isEmpty(changed)) publishSoon();
     },
@@ -236,7 +239,6 @@ export function answerPublisher(
 
 function addChange(changed: Unpublished, { cause, services }: Change, state: State): void {
   for (const service of services) changed.services.add(service);
-  changed.isLarge ||= services.length > atOnceMax;
   if (!('event' in cause)) return;
   const { event } = cause;
   if (changesConfiguration(event) || changesSection(event, 'peer') || changesDerivedNames(event, state)) changed.zones = true;

@@ -159,7 +159,7 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
     },
     begin(of) {
       table = of;
-      standby = createStandbySignatures({ state, clock, table: of, sign: (records) => sign(records, { threads: 1 }) });
+      standby = createStandbySignatures(host.time, { state, clock, table: of, sign: (records) => sign(records, { threads: 1 }) });
       standby.request(servicesOf(state.configuration));
       startedAt = clock.now();
       firstAnsweredFrom(startedAt);

@@ -48,13 +48,13 @@ export function createSlicedPublisher(
   const [presigned, signed] = [new Map<string, readonly ServiceAnswer[]>(), new Set<string>()];
   /** The zones whose SOA is not published yet. */
   const staleZones = new Set<Name>();
-  let nextSlice: NodeJS.Immediate | undefined;
+  let cancelSlice: (() => void) | undefined;
   let slicer = urgentSlicer(time);
 
   const hasAnswers = (): boolean => later.size + presigned.size > 0;
 
   function scheduleSlice(): void {
-    nextSlice ??= setImmediate(publishSlice);
+    cancelSlice ??= time.nextSlice(publishSlice);
   }
 
   function* answersOfSlice(served: TableWriter, until: number): Generator<ServiceAnswer> {
@@ -79,7 +79,7 @@ export function createSlicedPublisher(
   }
 
   function publishSlice(): void {
-    nextSlice = undefined;
+    cancelSlice = undefined;
     const table = currentTable();
     if (table === undefined) return;
     slicer((until) => {
@@ -115,7 +115,7 @@ export function createSlicedPublisher(
     },
     hasAnswers,
     stop() {
-      clearImmediate(nextSlice);
+      cancelSlice?.();
       presigner?.rest();
     },
   };

@@ -4,6 +4,7 @@
  * signs on demand instead.
  */
 import type { Clock } from '../../platform/clock.ts';
+import type { Time } from '../../platform/host/time.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
 import { ttlSecondsOf } from '../../projections/configuration/configuration.ts';
 import type { State } from '../../projections/state.ts';
@@ -11,7 +12,7 @@ import { serversInUse } from '../../projections/traffic-moves/traffic-moves.ts';
 import { type AnswerSource, variantRecords } from '../authority/records-at.ts';
 import type { RecordsToSign } from '../dnssec/sign-many.ts';
 import { loadBalancedName } from '../zones/zone.ts';
-import { atOnceMax } from './published-answers.ts';
+import { answersAtOnceMax } from './published-answers.ts';
 
 export interface StandbySignatures {
   /** These services may have other servers or another TTL, or their signatures may be due. */
@@ -30,7 +31,7 @@ export interface StandbyParts {
 /** The change that caused the request is published first. */
 const delayMs = 5_000;
 
-export function createStandbySignatures({ state, clock, table, sign }: StandbyParts): StandbySignatures {
+export function createStandbySignatures(time: Time, { state, clock, table, sign }: StandbyParts): StandbySignatures {
   const due = new Set<string>();
   let cancel: (() => void) | undefined;
   let working: Promise<unknown> = Promise.resolve();
@@ -45,7 +46,7 @@ export function createStandbySignatures({ state, clock, table, sign }: StandbyPa
 
   return {
     request(services) {
-      if (isStopped || (state.configuration?.domains.size ?? 0) <= atOnceMax) return;
+      if (isStopped || (state.configuration?.domains.size ?? 0) <= answersAtOnceMax(time)) return;
       for (const service of services) due.add(service);
       cancel ??= clock.schedule(clock.now() + delayMs, () => {
         cancel = undefined;

@@ -85,7 +85,7 @@ const capacityFor = (services: number) => services + (services >> 2) + 256;
 export function createTableReaders(
   source: AnswerTable,
   threads: number,
-  options: Pick<TableWriterOptions, 'runInBackground'> = {},
+  options: Pick<TableWriterOptions, 'runInBackground' | 'namesAtOnceMax'> = {},
 ): TableReaders {
   const readers = threads + 1;
   const counts = Array.from({ length: readers }, () => createReaderCounts(capacityFor(servicesOf(source))));

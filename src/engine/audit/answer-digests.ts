@@ -6,6 +6,7 @@ import { type Command, isRejection } from '../../commands/command.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { primariesOf } from '../../projections/answers/primaries.ts';
 import { digestIntervalMs } from '../../projections/node/recorded-answers.ts';
+import { postponed } from '../command-outcomes.ts';
 import type { Engine, Listener } from '../engine.ts';
 
 export interface Attester {
@@ -14,28 +15,43 @@ export interface Attester {
   stop(): void;
 }
 
+/** A large attestation gives way to commands only so often, because readers of the past expect a digest within `digestDelayMsMax` of a change. */
+const postponementsMax = 2;
+const postponementMs = 20_000;
+
 export function createAttester(clock: Clock): Attester {
   let changed = false;
   /** As JSON. */
   let knownPrimaries = new Set<string>();
   let cancel: (() => void) | undefined;
+  let isStopped = false;
   return {
     listener: ({ services }) => {
       if (services.length > 0) changed = true;
     },
     start(engine) {
       const execute = (command: Command) => engine.execute({ command, actor: { kind: 'system', name: 'attester' } });
-      const attest = () => {
+      const schedule = (afterMs: number, postponements: number): void => {
+        cancel?.();
+        if (!isStopped) cancel = clock.schedule(clock.now() + afterMs, () => void attest(postponements));
+      };
+      const attest = async (postponements: number): Promise<void> => {
         const primaries = new Map(primariesOf(engine.state).map((primary) => [JSON.stringify(primary), primary.service]));
         const services = [...primaries].filter(([text]) => !knownPrimaries.has(text)).map(([, service]) => service);
         knownPrimaries = new Set(primaries.keys());
         if (services.length > 0) void execute({ kind: 'recordPrimaries', services });
-        if (changed) void execute({ kind: 'attestAnswers' }).then((outcome) => (changed ||= isRejection(outcome)));
+        schedule(digestIntervalMs, 0);
+        if (!changed) return;
         changed = false;
-        cancel = clock.schedule(clock.now() + digestIntervalMs, attest);
+        const outcome = await execute({ kind: 'attestAnswers', isOverdue: postponements >= postponementsMax });
+        changed ||= isRejection(outcome);
+        if (outcome === postponed) schedule(postponementMs, postponements + 1);
       };
-      cancel = clock.schedule(clock.now() + digestIntervalMs, attest);
+      schedule(digestIntervalMs, 0);
     },
-    stop: () => cancel?.(),
+    stop() {
+      isStopped = true;
+      cancel?.();
+    },
   };
 }

@@ -54,10 +54,11 @@ export function createMessageDispatcher(time: Time, options: MessageDispatcherOp
   function dispatchQueued(): void {
     isScheduled = false;
     const deadline = time.working() + agentLimits.dispatchMs;
-    while (processed < waiting.length && time.working() < deadline) {
+    while (processed < waiting.length) {
       const message = waiting[processed++] as UserMessage;
       waitingBytes -= message.bytes.length;
       dispatch(message);
+      if (time.working() >= deadline) break;
     }
     if (processed < waiting.length) {
       // Processed messages are removed in large steps: this is cheap and keeps the array at most twice as long as the queue.

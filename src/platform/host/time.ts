@@ -21,6 +21,13 @@ export interface Time {
   readonly monotonic: () => number;
   /** Milliseconds for the length of a time slice. They also pass while code runs in the simulated world, which counts each reading as a step. */
   readonly working: () => number;
+  /**
+   * How many times as long as on a machine a step of work takes. It is 1 outside the simulated world. A limit of the work that is done
+   * without a pause is divided by it, so that a simulation with a few names runs the code for thousands.
+   */
+  readonly slowdown: number;
+  /** Runs the next slice of long work, after the other work that is due. Returns a function that cancels the slice. */
+  readonly nextSlice: (slice: () => void) => () => void;
   /** Milliseconds in which the event loop was not idle. */
   readonly active: () => number;
   readonly setTimeout: (callback: () => void, delayMs: number) => Timer;
@@ -32,10 +39,17 @@ export interface Time {
   readonly waitFor: <T>(work: Promise<T>) => Promise<T>;
 }
 
+export function inNextTurn(callback: () => void): () => void {
+  const immediate = setImmediate(callback);
+  return () => clearImmediate(immediate);
+}
+
 export const machineTime: Time = {
   wall: () => Date.now(),
   monotonic: () => performance.now(),
   working: () => performance.now(),
+  slowdown: 1,
+  nextSlice: inNextTurn,
   active: () => performance.eventLoopUtilization().active,
   setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
   setInterval: (callback, everyMs) => setInterval(callback, everyMs),

@@ -18,6 +18,8 @@ import { createSystemd, type SimulatedSystemd } from './systemd.ts';
 
 export interface WorldParts {
   readonly seed: number;
+  /** `Time.slowdown` of all processes. */
+  readonly slowdown: number;
   readonly scheduler: Scheduler;
   readonly network: SimulatedNetwork;
   readonly servers: Servers;
@@ -75,7 +77,7 @@ export interface Machine extends MachineSettings {
 /** A command that takes longer is taken to hang. */
 const commandMsMax = 86_400_000;
 
-export function createMachine({ seed, scheduler, network, servers, commandLine }: WorldParts, settings: MachineSettings): Machine {
+export function createMachine({ seed, slowdown, scheduler, network, servers, commandLine }: WorldParts, settings: MachineSettings): Machine {
   const { name } = settings;
   let { addresses } = settings;
   const disk = createDisk({ scheduler, seed, name });
@@ -96,7 +98,7 @@ export function createMachine({ seed, scheduler, network, servers, commandLine }
   }
 
   function partsFor(lifetime: Lifetime): MachineParts {
-    const time = simulatedTime(scheduler, lifetime, () => clockOffsetMs);
+    const time = simulatedTime(scheduler, lifetime, () => clockOffsetMs, slowdown);
     const files = disk.filesFor(lifetime);
     starts += 1;
     return {

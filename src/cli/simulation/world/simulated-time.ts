@@ -1,5 +1,5 @@
 /** The clocks and timers of a simulated process. */
-import type { SleepOptions, Time, Timer } from '../../../platform/host/time.ts';
+import { inNextTurn, type SleepOptions, type Time, type Timer } from '../../../platform/host/time.ts';
 import type { Lifetime } from './lifetime.ts';
 import type { Scheduler } from './scheduler.ts';
 
@@ -9,9 +9,11 @@ interface SimulatedTimer extends Timer {
 
 /** A slice of 5 ms has 80 steps. A power of two keeps the sums exact. */
 const stepMs = 1 / 16;
+/** With a slowdown, this time passes between two slices, so that other events meet work that is half done. */
+const slowSliceMs = 2;
 
 /** `offsetMs`: how far the system clock of the machine is ahead. */
-export function simulatedTime(scheduler: Scheduler, lifetime: Lifetime, offsetMs: () => number): Time {
+export function simulatedTime(scheduler: Scheduler, lifetime: Lifetime, offsetMs: () => number, slowdown = 1): Time {
   const startedAt = scheduler.now();
   const monotonic = (): number => scheduler.now() - startedAt;
   let working = 0;
@@ -40,7 +42,9 @@ export function simulatedTime(scheduler: Scheduler, lifetime: Lifetime, offsetMs
   return {
     wall: () => scheduler.now() + offsetMs(),
     monotonic,
-    working: () => (working = Math.max(working + stepMs, monotonic())),
+    working: () => (working = Math.max(working + slowdown * stepMs, monotonic())),
+    slowdown,
+    nextSlice: slowdown === 1 ? inNextTurn : (slice) => lifetime.after(slowSliceMs, slice),
     active: () => 0,
     setTimeout: startTimer,
     setInterval(callback, everyMs) {

@@ -29,17 +29,20 @@ export interface World extends WorldParts {
 
 export interface WorldOptions {
   readonly seed: number;
+  /** `Time.slowdown` of all processes. Default: 1. */
+  readonly slowdown?: number;
   /** Default: the machines have no command line, and run only the code that is passed to them. */
   readonly commandLine?: WorldParts['commandLine'] | undefined;
 }
 
 const noCommandLine = (): Promise<void> => Promise.reject(new Error('this world was created without a command line'));
 
-export function createWorld({ seed, commandLine = noCommandLine }: WorldOptions): World {
+export function createWorld({ seed, slowdown = 1, commandLine = noCommandLine }: WorldOptions): World {
   const scheduler = createScheduler(beginning);
   const { now } = scheduler;
   const parts = {
     seed,
+    slowdown,
     commandLine,
     scheduler,
     network: createNetwork({ scheduler, seed }),

@@ -205,8 +205,8 @@ async function runHealthChecks(context: BackendContext, { service, address, port
 }
 
 /** The log may be slow or reject the write; then the response is sent before the results are applied. */
-async function waitUntilApplied({ engine, clock }: RouteContext): Promise<void> {
+async function waitUntilApplied({ host, engine, clock }: RouteContext): Promise<void> {
   engine.flush();
   const until = clock.now() + apiLimits.foldMsMax;
-  while (engine.waiting.observations > 0 && clock.now() < until) await new Promise((resolve) => setImmediate(resolve));
+  while (engine.waiting.observations > 0 && clock.now() < until) await new Promise<void>(host.time.nextSlice);
 }

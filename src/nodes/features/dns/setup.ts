@@ -60,7 +60,7 @@ export async function setupAnswers(
   node.onChange(dnssec.listener);
   const answers = publisher.firstTable(dnssec.signed);
   await dnssec.signAll(answers);
-  const readers = createTableReaders(answers, workers.count, { runInBackground: inSlices(node.host.time) });
+  const readers = createTableReaders(answers, workers.count, inSlices(node.host.time));
   node.onStop(() => {
     publisher.stop();
     readers.writer.stop();

@@ -37,7 +37,7 @@ test('records a primary within a minute of its change, and not again', async () 
   await engine.stop();
 });
 
-test('an attestation of many names gives way to a command, and is repeated a minute later', async () => {
+test('an attestation of many names gives way to commands twice, and then makes them wait', async () => {
   const clock = virtualClock(1);
   const attester = createAttester(clock);
   const types: string[] = [];
@@ -52,14 +52,16 @@ test('an attestation of many names gives way to a command, and is repeated a min
   const configuration = configurationOf({ dns: { zones: ['example.com'] }, regions: [{ name: 'eu' }], domains });
   assert(!isRejection(await engine.execute(order(applying(configuration)))));
   attester.start(engine);
-  const afterMinute = async (meanwhile = async () => {}) => {
-    await clock.moveTo(clock.now() + 60_000);
+  const after = async (seconds: number, meanwhile = async () => {}) => {
+    await clock.moveTo(clock.now() + 1_000 * seconds);
     await meanwhile();
     await engine.sync();
     return types.splice(0).includes('node.attested');
   };
   const interrupt = async () => void (await engine.execute(order({ kind: 'recordPrimaries', services: [] })));
-  assert.deepEqual([await afterMinute(interrupt), await afterMinute(), await afterMinute()], [false, true, false]);
+  assert.deepEqual([await after(60, interrupt), await after(20, interrupt), await after(20, interrupt)], [false, false, true]);
+  await engine.execute(order(applying({ ...configuration, dns: { ...configuration.dns, default_ttl: 7 } })));
+  assert.deepEqual([await after(60, interrupt), await after(20), await after(60)], [false, true, false]);
   attester.stop();
   await engine.stop();
 });
