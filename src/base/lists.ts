@@ -10,3 +10,14 @@ export function itemsOnlyIn<T extends object>(one: readonly T[], other: readonly
   const known = new Set(other.slice(start, other.length - common));
   return one.slice(start, one.length - common).filter((item) => !known.has(item));
 }
+
+/** How `before` becomes `after` if items are removed anywhere, and added only at the end. An item that has moved is in both results. */
+export function removedAndAppended<T>(before: readonly T[], after: readonly T[]): { removed: readonly T[]; appended: readonly T[] } {
+  const removed: T[] = [];
+  let kept = 0;
+  for (const item of before) {
+    if (item === after[kept]) kept += 1;
+    else removed.push(item);
+  }
+  return { removed, appended: after.slice(kept) };
+}

@@ -60,7 +60,8 @@ class PatchedMap<K, V extends object> implements ReadonlyMap<K, V> {
   }
 
   *keys(): MapIterator<K> {
-    for (const [key] of this) yield key;
+    for (const key of this.base.keys()) if (!this.patch.has(key) || this.has(key)) yield key;
+    for (const [key, value] of this.patch) if (value !== undefined && !this.base.has(key)) yield key;
   }
 
   *values(): MapIterator<V> {

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { setForgetting } from '../../src/base/memoize.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState } from '../../src/projections/state.ts';
+import { apps, hostOfCluster, reporting, withClusters, withWildcard } from '../support/clusters.ts';
 import { signedZones } from '../support/dnssec-keys.ts';
 import { applying } from '../support/given.ts';
 import { publishedTable } from '../support/published-table.ts';
@@ -49,5 +50,27 @@ test('after changes of the configuration, with caches and without', async () => 
       }
     }),
     tries(20),
+  );
+});
+
+const hosts = fc.subarray(
+  ['a', 'b', 'a.a', 'b.a', 'a.a.a', '*.a', '*.a.b'].map((label) => apps.replace('*', label)),
+  { maxLength: 2 },
+);
+const reports = fc.array(fc.record({ added: hosts, removed: hosts }), { maxLength: 6, size: 'max' });
+
+test('after reports of a cluster whose wildcard has a server', async () => {
+  const regions = [{ name: 'eu', servers: [{ service: apps, address: '10.9.9.9' }] }, { name: 'us' }];
+  await fc.assert(
+    fc.asyncProperty(reports, async (all) => {
+      const [deciding, state] = [0, 1].map(() => withClusters(withWildcard({}, [], { regions })).state);
+      const { fold, differences } = publishedTable(state, signedZones(['example.com']));
+      for (const cluster of ['eu', 'us']) fold.foldEvents(execute(deciding, reporting(cluster, {})));
+      for (const { added, removed } of all) {
+        fold.foldEvents(execute(deciding, reporting('eu', { names: added.map((name) => hostOfCluster({ name })), removed })));
+        assert.deepEqual(await differences(), []);
+      }
+    }),
+    tries(15),
   );
 });

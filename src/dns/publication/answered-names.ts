@@ -2,6 +2,8 @@
  * The names that DNS answers for a state: its zones, and the answer of each service under all its names. Hosts, clusters and challenges
  * hide names from wildcards, so those get copies of their answers, which depend on the zones that were built last.
  */
+
+import { removedAndAppended } from '../../base/lists.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
 import { waitingNamesOf, waitingPlacementsOf } from '../../commands/agents/waiting-names.ts';
@@ -19,8 +21,8 @@ import { nameserverLabels, withoutClaims } from '../../projections/intent/namese
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
 import type { State } from '../../projections/state.ts';
 import { withAliases } from '../zones/alias-nodes.ts';
+import { type DerivedZones, derivedZonesAfter } from '../zones/changed-branches.ts';
 import { type BuiltZones, zonesAfter } from '../zones/changed-zones.ts';
-import { withDerivedNames } from '../zones/derived-names.ts';
 import { withHosts, type ZonesWithCopies } from '../zones/host-records.ts';
 import { withUnreportedNames } from '../zones/unreported-names.ts';
 import type { ZoneSet } from '../zones/zone.ts';
@@ -30,8 +32,10 @@ export interface AnsweredNames {
   buildZones(): ZoneSet;
   /** The current answers of these services, under all their names in those zones. */
   answersFor(services: Iterable<string>): Iterable<ServiceAnswer>;
-  /** The services whose answers have copies in those zones. */
+  /** The services whose answers have copies in those zones, except for the names of clusters, which may need thousands. */
   servicesWithCopies(): readonly string[];
+  /** The copies that the names of clusters need in those zones, and did not need in the previous zones. */
+  answersOfNewCopies(changed: ReadonlySet<string>): Iterable<ServiceAnswer>;
   /** Whether hosts have other names than in those zones. `services`: those that changed. */
   haveHostsChanged(services: ReadonlySet<string>): boolean;
   /** Whether the names of clusters may be missing below other wildcards than in those zones. */
@@ -45,33 +49,55 @@ type Copies = ZonesWithCopies['copies'];
 export function createAnsweredNames(network: Network, state: State, incomplete: IncompleteServices | undefined): AnsweredNames {
   let configured: BuiltZones | undefined;
   let hosts: readonly HostName[] | undefined;
+  let derived: DerivedZones | undefined;
   let copies: Copies = new Map();
+  /** The services that aliases and hosts copy. */
+  let copiedServices: readonly string[] = [];
+  /** The copies for clusters in the previous zones. */
+  let earlierCopies: Copies | undefined;
   let unlisted: readonly string[] = [];
   let waiting: ReadonlySet<string> = new Set();
+  const isUsed = (wildcard: string): boolean => hasAnswer(state, wildcard);
+  const domainNameOf = (service: string): string => state.configuration?.aliases.get(service) ?? service;
+
+  function publishedAnswerOf(service: string): ServiceAnswer | undefined {
+    const answer = answerOf(state, service);
+    // DNS has no records for a name behind a wildcard.
+    if (answer === undefined || answer.behind !== undefined) return undefined;
+    // Explanations are computed from the state on request; here they would only use memory.
+    return incomplete?.has(service) ? servfailAnswer(answer) : { ...answer, candidates: noCandidates };
+  }
+
   return {
     buildZones() {
       configured = configuredZones(network, state, configured);
       hosts = hostNamesOf(state);
       waiting = waitingNamesOf(state);
-      const built = withChangingNames(state, configured.set, hosts, waiting);
-      copies = built.copies;
+      const base = withAliasesAndHosts(state, configured.set, hosts);
+      earlierCopies = derived?.copies;
+      derived = derivedZonesAfter(derived, { base: base.zones, services: derivedNamesOf(state), waiting: [...waiting] }, isUsed);
+      copiedServices = [...base.copies.keys()];
+      copies = joinedCopies(base.copies, derived.copies);
       unlisted = unlistedWildcards(state);
       const wildcards = unlisted.length === 0 ? [] : wildcardDomainsOf(state.configuration).filter((name) => matchesAny(name, unlisted));
-      return withUnreportedNames(built, wildcards, (wildcard) => hasAnswer(state, wildcard));
+      return withUnreportedNames({ zones: derived.zones, copies }, wildcards, isUsed);
     },
     *answersFor(services) {
       for (const service of services) {
-        const answer = answerOf(state, service);
-        // DNS has no records for a name behind a wildcard.
-        if (answer === undefined || answer.behind !== undefined) continue;
-        // Explanations are computed from the state on request; here they would only use memory.
-        const published = incomplete?.has(service) ? servfailAnswer(answer) : { ...answer, candidates: noCandidates };
+        const published = publishedAnswerOf(service);
+        if (published === undefined) continue;
         yield published;
         for (const alias of aliasesOf(state, copies, service)) yield copyOf(state, published, alias);
       }
     },
-    servicesWithCopies: () =>
-      [...furtherAliases(state).keys(), ...copies.keys()].map((service) => state.configuration?.aliases.get(service) ?? service),
+    servicesWithCopies: () => [...furtherAliases(state).keys(), ...copiedServices].map(domainNameOf),
+    *answersOfNewCopies(changed) {
+      for (const [wildcard, names] of newCopies(earlierCopies, derived?.copies ?? new Map(), changed)) {
+        // A wildcard that is itself a copy has no answer here. Its original is among `servicesWithCopies`.
+        const answer = names.size === 0 ? undefined : publishedAnswerOf(domainNameOf(wildcard));
+        if (answer !== undefined) for (const name of names) if (!state.configuration?.domains.has(name)) yield copyOf(state, answer, name);
+      }
+    },
     haveHostsChanged(services) {
       const wildcards = [...(wildcardsWithHosts(state) ?? [])];
       return wildcards.some((wildcard) => services.has(wildcard)) && !isSame(hostNamesOf(state), hosts);
@@ -121,15 +147,31 @@ function configuredZones(network: Network, state: State, before: BuiltZones | un
   return zonesAfter(before, settings, reachableListenAddresses(network, configuration.dns.listen_address));
 }
 
-/** Aliases come first, because the others copy wildcards. */
-function withChangingNames(state: State, configured: ZoneSet, hosts: readonly HostName[], waiting: ReadonlySet<string>): ZonesWithCopies {
+/** Aliases come first, because hosts copy wildcards. */
+function withAliasesAndHosts(state: State, configured: ZoneSet, hosts: readonly HostName[]): ZonesWithCopies {
   const ofAliases = withAliases(configured, aliasRecordsOf(state.configuration as ActiveConfiguration).values(), state.aliasTargets);
-  const ofHosts = withHosts(ofAliases.zones, hosts);
-  const derived = [...state.discovered].flatMap(([name, { isDerived }]) => (isDerived ? [name] : []));
-  const { zones, copies: ofClusters } = withDerivedNames(ofHosts.zones, derived, (wildcard) => hasAnswer(state, wildcard), waiting);
-  const copies = new Map(ofAliases.copies);
-  for (const [service, names] of [...ofHosts.copies, ...ofClusters]) copies.set(service, [...(copies.get(service) ?? []), ...names]);
-  return { zones, copies };
+  const { zones, copies } = withHosts(ofAliases.zones, hosts);
+  return { zones, copies: joinedCopies(ofAliases.copies, copies) };
+}
+
+function joinedCopies(first: Copies, second: Copies): Copies {
+  const copies = new Map(first);
+  for (const [service, names] of second) copies.set(service, copies.get(service)?.concat(names) ?? names);
+  return copies;
+}
+
+function derivedNamesOf({ discovered }: State): readonly string[] {
+  const names: string[] = [];
+  for (const [name, { isDerived }] of discovered) if (isDerived) names.push(name);
+  return names;
+}
+
+/** A copy is also new if its name was a domain until now, and so is among the `changed` services. */
+function* newCopies(before: Copies | undefined, now: Copies, changed: ReadonlySet<string>): Iterable<[string, ReadonlySet<string>]> {
+  for (const [wildcard, names] of now) {
+    const { appended } = removedAndAppended(before?.get(wildcard) ?? [], names);
+    yield [wildcard, new Set([...appended, ...names.filter((name) => changed.has(name))])];
+  }
 }
 
 /** Whether a wildcard may answer with an address or a CNAME. One that is itself a copy is taken to. */

@@ -117,6 +117,7 @@ export function answerPublisher(
   let table: TableWriter | undefined;
   let recentQueries: SlicedPublisherOptions['queriesByName'] | undefined;
   let isDue = false;
+  let newCopies: ServiceAnswer[] = [];
   let { reorderings } = state.removedNetworks;
   const changed: Unpublished = {
     services: new Set(),
@@ -143,6 +144,7 @@ export function answerPublisher(
   }
 
   function publishAnswers(to: TableWriter): void {
+    if (newCopies.length > 0) to.publish(zones.withCopies(newCopies.splice(0)), state.at, state.position);
     const services = [...changed.services];
     changed.services.clear();
     if (services.length > 0) to.publish(currentAnswers(services), state.at, state.position);
@@ -161,6 +163,7 @@ export function answerPublisher(
     changed.zones ||= names.haveHostsChanged(services) || names.haveListsChanged() || names.hasWaitingChanged(changed.reported);
     changed.reported.clear();
     const next = changed.zones ? names.buildZones() : undefined;
+    if (changed.zones) newCopies = [...names.answersOfNewCopies(services)];
     if (changed.zones) for (const service of names.servicesWithCopies()) services.add(service);
     if (changed.isLarge || (changed.zones && services.size > atOnceMax)) {
       slices.addAnswers(services);

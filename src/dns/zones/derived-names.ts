@@ -32,6 +32,28 @@ export function withDerivedNames(
   isUsed: (wildcard: string) => boolean,
   waiting: ReadonlySet<string>,
 ): ZonesWithCopies {
+  const { nodes, copies } = derivedNodes(base, services, isUsed, waiting);
+  if (nodes.size === 0) return { zones: base, copies };
+  const zones = new Map(base.zones);
+  for (const [apex, patch] of nodes) {
+    const zone = zones.get(apex) as Zone;
+    zones.set(apex, { ...zone, nodes: patched(zone.nodes, patch) });
+  }
+  return { zones: { ...base, zones }, copies };
+}
+
+interface DerivedNodes extends Pick<ZonesWithCopies, 'copies'> {
+  /** By the apex of their zone. */
+  readonly nodes: ReadonlyMap<Name, Zone['nodes']>;
+}
+
+/** The nodes that `withDerivedNames` adds or replaces. */
+export function derivedNodes(
+  base: ZoneSet,
+  services: readonly string[],
+  isUsed: (wildcard: string) => boolean,
+  waiting: ReadonlySet<string>,
+): DerivedNodes {
   const drafts = new Map<Zone, Draft>();
   const originals = new Map<string, string>();
   // A name copies the closest wildcard, which may be a derived one.
@@ -53,10 +75,7 @@ export function withDerivedNames(
   }
   const copies = new Map<string, string[]>();
   for (const [copy, wildcard] of originals) getOrCreate(copies, wildcard, () => []).push(copy);
-  if (drafts.size === 0) return { zones: base, copies };
-  const zones = new Map(base.zones);
-  for (const { zone, nodes } of drafts.values()) zones.set(zone.apex, { ...zone, nodes: patched(zone.nodes, nodes) });
-  return { zones: { ...base, zones }, copies };
+  return { nodes: new Map(Array.from(drafts.values(), ({ zone, nodes }) => [zone.apex, nodes])), copies };
 }
 
 const noRecords: ZoneNode['rrsets'] = new Map();

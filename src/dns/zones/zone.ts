@@ -2,6 +2,7 @@
  * A zone for queries: its names, the records at each, and delegations (RFC 1034 section 4.2). Names depend on the configuration,
  * never on health; only the SOA serial changes, and it is an argument.
  */
+import { keysToCompare } from '../../base/patched-map.ts';
 import { denialTtlSeconds } from '../../projections/answers/record-ttls.ts';
 import { types } from '../protocol/codes.ts';
 import { type Name, nameOfWire, parentOf, suffixesOf, wildcardBelow, wireNameOf } from '../protocol/names.ts';
@@ -130,4 +131,24 @@ export function nameserverHostsOf(nameservers: RRset): Name[] {
 export function addressesOf(zones: ReadonlyMap<Name, Zone>, host: Name): RRset[] {
   const node = closestZone(zones, host)?.nodes.get(host);
   return [types.A, types.AAAA].flatMap((type) => node?.rrsets.get(type) ?? []);
+}
+
+/** The names whose nodes differ between two versions of a zone. */
+export function* differingNodes(one: Zone, other: Zone): Iterable<Name> {
+  for (const name of keysToCompare(one.nodes, other.nodes)) if (!isSameNode(one.nodes.get(name), other.nodes.get(name))) yield name;
+}
+
+function isSameNode(one: ZoneNode | undefined, other: ZoneNode | undefined): boolean {
+  if (one === other || one === undefined || other === undefined) return one === other;
+  if (one.service !== other.service || one.isWithheld !== other.isWithheld || one.rrsets.size !== other.rrsets.size) return false;
+  if (one.rrsets === other.rrsets) return true;
+  for (const [type, rrset] of one.rrsets) if (!isSameRRset(rrset, other.rrsets.get(type))) return false;
+  return true;
+}
+
+export function isSameRRset(one: RRset | undefined, other: RRset | undefined): boolean {
+  if (one === other) return true;
+  if (one === undefined || other === undefined || one.ttlSeconds !== other.ttlSeconds || one.rdata.length !== other.rdata.length)
+    return false;
+  return one.rdata.every((rdata, index) => Buffer.compare(rdata, other.rdata[index] as Uint8Array) === 0);
 }

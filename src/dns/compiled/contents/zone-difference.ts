@@ -8,12 +8,10 @@
  * | a delegation, or whether a zone exists            | every name at and below it                      |
  * | the keys of a zone, the TTL of its denials, or what is withheld | every name of the zone            |
  */
-import { keysToCompare } from '../../../base/patched-map.ts';
 import { cachedNsecRing, rankAtOrBefore, rankIn } from '../../dnssec/nsec.ts';
 import { types } from '../../protocol/codes.ts';
 import { isWildcard, type Name, parentOf, suffixesOf } from '../../protocol/names.ts';
-import type { RRset } from '../../protocol/reply.ts';
-import { denialTtlOf, type Zone, type ZoneNode } from '../../zones/zone.ts';
+import { denialTtlOf, differingNodes, isSameRRset, type Zone, type ZoneNode } from '../../zones/zone.ts';
 import { type Layout, layoutAfter, type ZoneVersion } from './table-layout.ts';
 import type { ZoneView } from './zone-views.ts';
 
@@ -94,11 +92,8 @@ function changesOf(before: Layout, { zones: { zones, withheld }, dnssec, keyVers
   return changes;
 }
 
-function differingNames(old: Zone | undefined, { nodes }: Zone, isWhole: boolean): Set<Name> {
-  if (old === undefined || isWhole) return new Set([...nodes.keys(), ...(old?.nodes.keys() ?? [])]);
-  const names = new Set<Name>();
-  for (const name of keysToCompare(nodes, old.nodes)) if (!isSameNode(old.nodes.get(name), nodes.get(name))) names.add(name);
-  return names;
+function differingNames(old: Zone | undefined, zone: Zone, isWhole: boolean): Set<Name> {
+  return new Set(old === undefined || isWhole ? [...zone.nodes.keys(), ...(old?.nodes.keys() ?? [])] : differingNodes(zone, old));
 }
 
 /** Adds the names whose node is the same, but that are delegated or answered by another zone now, or no longer. */
@@ -136,19 +131,4 @@ function hasSameSoa(one: Zone | undefined, other: Zone | undefined): boolean {
 function hasSameRoute(one: ZoneNode | undefined, other: ZoneNode | undefined): boolean {
   if (one === undefined || other === undefined || one.service !== other.service || one.isWithheld !== other.isWithheld) return false;
   return [types.CNAME, types.NS].every((type) => isSameRRset(one.rrsets.get(type), other.rrsets.get(type)));
-}
-
-function isSameNode(one: ZoneNode | undefined, other: ZoneNode | undefined): boolean {
-  if (one === other || one === undefined || other === undefined) return one === other;
-  if (one.service !== other.service || one.isWithheld !== other.isWithheld || one.rrsets.size !== other.rrsets.size) return false;
-  if (one.rrsets === other.rrsets) return true;
-  for (const [type, rrset] of one.rrsets) if (!isSameRRset(rrset, other.rrsets.get(type))) return false;
-  return true;
-}
-
-function isSameRRset(one: RRset | undefined, other: RRset | undefined): boolean {
-  if (one === other) return true;
-  if (one === undefined || other === undefined || one.ttlSeconds !== other.ttlSeconds || one.rdata.length !== other.rdata.length)
-    return false;
-  return one.rdata.every((rdata, index) => Buffer.compare(rdata, other.rdata[index] as Uint8Array) === 0);
 }
