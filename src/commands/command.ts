@@ -8,6 +8,7 @@ import type { HealthCheck } from '../events/settings/health-check.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import type { StaticRecord } from '../events/settings/zones.ts';
 import type { Grant } from '../projections/intent/api-tokens.ts';
+import type { KeptViews } from '../projections/kept-views.ts';
 import type { Authority } from '../projections/overrides/overrides.ts';
 import type { AgentCommand } from './agents/agent-commands.ts';
 import type { ClientCommand } from './clients/client-commands.ts';
@@ -144,6 +145,8 @@ export interface AttestAnswers {
   readonly kind: 'attestAnswers';
   /** Other commands wait for an overdue attestation. Otherwise a large attestation gives way to them. */
   readonly isOverdue?: boolean;
+  /** The views that the node keeps of its state. Without them, every answer is computed. */
+  readonly views?: KeptViews | undefined;
 }
 
 /** Records the current primaries of these services, so that an upgrade keeps them. */

@@ -280,7 +280,7 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   resumeIntent: { rule: (_command, state) => resumeIntent(state), from: 'peer' },
   startNode: { rule: startNode, from: 'node' },
   stopNode: { rule: stopNode, from: 'node' },
-  attestAnswers: { rule: (_command, state) => attestAnswers(state), from: 'node' },
+  attestAnswers: { rule: ({ views }, state) => attestAnswers(state, views), from: 'node' },
   recordPrimaries: { rule: recordPrimaries, from: 'node' },
   compactIntent: { rule: (_command, state) => compactIntent(state), from: 'node' },
   takeCheckpoint: { rule: (_command, state) => takeCheckpoint(state), from: 'node' },

@@ -156,7 +156,7 @@ async function execute(
 
 const mayBePostponed = (command: Command): boolean => command.kind === 'attestAnswers' && !command.isOverdue;
 
-/** An attestation computes every answer, which takes seconds, and a drain must not wait for that. The attester repeats it. */
+/** An attestation may compute every answer, which takes seconds, and a drain must not wait for that. The attester repeats it. */
 function* untilOtherCommand<T>(steps: Steps<T>, commands: CommandQueue): Steps<T | Rejection> {
   const isWaiting = ({ envelope: { command } }: QueuedCommand): boolean => command.kind !== 'attestAnswers' && !isObservation(command);
   for (let step = steps.next(); ; step = steps.next()) {

@@ -2,8 +2,10 @@
  * Checks that the views that a node keeps (`projections/kept-views.ts`) equal freshly computed views. The check reads every view, so that
  * the node keeps all views, and the next check finds any view that a change failed to outdate. Only tests and simulations run the check.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { runSteps } from '../base/steps.ts';
+import { keptAnswerTextOf } from '../projections/answers/answer-text.ts';
 import { type Causes, causesOf, noCauses } from '../projections/causes/causes.ts';
 import { serviceFailuresOf } from '../projections/causes/failed-servers.ts';
 import { servicesOf } from '../projections/configuration/configuration.ts';
@@ -13,6 +15,7 @@ import { plainStatusesOf } from '../projections/servers/plain-statuses.ts';
 import { regionSummariesOf } from './region-summaries.ts';
 
 const ofServices: Readonly<Record<string, ServiceView<unknown>>> = {
+  answer: keptAnswerTextOf,
   ranking: rankingOf,
   failures: serviceFailuresOf,
   statuses: plainStatusesOf,

@@ -2,8 +2,9 @@
 
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { NewEvent } from '../../events/event.ts';
-import { answersDigestInSteps } from '../../projections/answers/answer-text.ts';
+import { answersDigestInSteps, keptAnswersDigest } from '../../projections/answers/answer-text.ts';
 import { primariesOf, type RecordedPrimary } from '../../projections/answers/primaries.ts';
+import type { KeptViews } from '../../projections/kept-views.ts';
 import type { State } from '../../projections/state.ts';
 import type { Decision, RecordPrimaries, StartNode, StopNode } from '../command.ts';
 
@@ -19,9 +20,10 @@ export function startNode({ version }: StartNode, state: State): Decision {
 }
 
 /** One service per step: the digest covers the answers of all services. */
-export function* attestAnswers(state: State): Steps<Decision> {
+export function* attestAnswers(state: State, views?: KeptViews): Steps<Decision> {
   if (state.configuration === undefined) return noConfiguration;
-  return [{ type: 'node.attested', data: { answers: yield* answersDigestInSteps(state) } }];
+  const answers = yield* views === undefined ? answersDigestInSteps(state) : keptAnswersDigest(views);
+  return [{ type: 'node.attested', data: { answers } }];
 }
 
 export function recordPrimaries({ services }: RecordPrimaries, state: State): Decision {

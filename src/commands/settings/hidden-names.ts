@@ -59,7 +59,7 @@ function* existingNames(configuration: Names): Iterable<string> {
 }
 
 /** The names of ACME challenges (RFC 8555 section 8.4) whose closest wildcard is that of a domain. */
-function challengesOf(configuration: Names): ReadonlySet<string> {
+const challengesOf = memoize((configuration: Names): ReadonlySet<string> => {
   const { domains, dns } = configuration;
   if (!hasWildcards(configuration)) return new Set();
   const sets = recordSetNamesIn(dns.zones, ({ name }) => name.startsWith('_acme-challenge') || name === '@');
@@ -69,7 +69,7 @@ function challengesOf(configuration: Names): ReadonlySet<string> {
   const balanced = balancedIn(domains).domainOf;
   const closest = (name: string) => wildcardsAbove(name).find((wildcard) => balanced.has(wildcard) || owners.has(wildcard));
   return new Set(challenges.filter((name) => balanced.has(closest(name) ?? '')));
-}
+});
 
 const isWildcard = (name: string): boolean => name.startsWith('*');
 const isAtWildcard = ({ name }: StaticRecord): boolean => isWildcard(name);
@@ -224,6 +224,8 @@ export function hiddenNames(
 function possiblyNewNames(before: Names, after: Names): Iterable<string> {
   const added = itemsOnlyIn(after.domains, before.domains).flatMap(namesOf);
   const removed = itemsOnlyIn(before.domains, after.domains).flatMap(namesOf);
+  const affectsChallenges = (name: string): boolean =>
+    (isWildcard(name) || name.startsWith('_acme-challenge.')) && challengesOf(before).size + challengesOf(after).size > 0;
   const hasSameZones = after.dns.zones.length > 0 && before.dns.zones.length === after.dns.zones.length;
   if (!hasSameZones || [...added, ...removed].some(affectsChallenges)) return existingNames(after);
   for (const [index, zone] of after.dns.zones.entries()) {
@@ -236,8 +238,6 @@ function possiblyNewNames(before: Names, after: Names): Iterable<string> {
   }
   return added;
 }
-
-const affectsChallenges = (name: string): boolean => isWildcard(name) || name.startsWith('_acme-challenge.');
 
 const parentOf = (name: string): string => (name.includes('.') ? name.slice(name.indexOf('.') + 1) : '');
 

@@ -2,9 +2,11 @@
  * Records once a minute what has changed: a digest of the answers, so that a replay can compare them, and primaries, so that an upgrade
  * after a crash keeps them.
  */
+
 import { type Command, isRejection } from '../../commands/command.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { primariesOf } from '../../projections/answers/primaries.ts';
+import type { KeptViews } from '../../projections/kept-views.ts';
 import { digestIntervalMs } from '../../projections/node/recorded-answers.ts';
 import { postponed } from '../command-outcomes.ts';
 import type { Engine, Listener } from '../engine.ts';
@@ -19,7 +21,7 @@ export interface Attester {
 const postponementsMax = 2;
 const postponementMs = 20_000;
 
-export function createAttester(clock: Clock): Attester {
+export function createAttester(clock: Clock, views?: KeptViews): Attester {
   let changed = false;
   /** As JSON. */
   let knownPrimaries = new Set<string>();
@@ -43,7 +45,7 @@ export function createAttester(clock: Clock): Attester {
         schedule(digestIntervalMs, 0);
         if (!changed) return;
         changed = false;
-        const outcome = await execute({ kind: 'attestAnswers', isOverdue: postponements >= postponementsMax });
+        const outcome = await execute({ kind: 'attestAnswers', views, isOverdue: postponements >= postponementsMax });
         changed ||= isRejection(outcome);
         if (outcome === postponed) schedule(postponementMs, postponements + 1);
       };

@@ -78,7 +78,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const dnssec = await setupDnssec(node, peers.channel, recovery);
     await peers.hasPeerTime;
     const answers = await setupAnswers(node, { countries, dnssec, recovery, incomplete: peers.joining.incomplete, workers });
-    setupAudit(node);
+    setupAudit(node, views);
     const checks = setupChecks(node, views);
     const { agents, facts: agentFacts } = await setupAgents(node, peers, isUnconfirmed);
     const gossip = agents?.gossip;

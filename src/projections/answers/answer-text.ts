@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import { clientRegionsText } from '../clients/geo-mappings.ts';
 import { servicesOf } from '../configuration/configuration.ts';
+import type { KeptViews } from '../kept-views.ts';
 import type { AnswerSet } from '../routing/answer-variants.ts';
 import type { State } from '../state.ts';
 import { type Family, families } from './address-family.ts';
@@ -14,8 +15,9 @@ export function answerText(answer: ServiceAnswer): string {
     const of = answer.families[family];
     return of === undefined ? `${family} nodata` : familyAnswerText(family, of);
   };
-  const clients = answer.clientRegions === undefined ? '' : ` ${clientRegionsText(answer.clientRegions)}`;
-  return `${answer.service} ${answer.ttlSeconds} ${families.map(familyText).join(' ')}${clients}`;
+  const clients = answer.clientRegions === undefined ? [] : [clientRegionsText(answer.clientRegions)];
+  // `join` creates a flat string; concatenation would keep the parts in memory.
+  return [answer.service, answer.ttlSeconds, ...families.map(familyText), ...clients].join(' ');
 }
 
 /** Digests in existing logs contain this text, so only new settings may add to it. */
@@ -45,9 +47,25 @@ export function answersDigest(state: State, spell?: (text: string) => string): s
 /** The same, one service per step. The state must not change before the last step. */
 export function answersDigestInSteps(state: State, spell = (text: string) => text): Steps<string> {
   return digestOfTexts(state, (service) => {
-    const answer = answerOf(state, service);
-    return answer && spell(answerText(answer));
+    const text = answerTextOf(state, service);
+    return text && spell(text);
   });
+}
+
+/** The same for a running node, which computes only the answers that have changed since its last digest. */
+export function keptAnswersDigest(views: KeptViews): Steps<string> {
+  return digestOfTexts(views.state, (service) => views.of(keptAnswerTextOf, service) ?? answerTextOf(views.state, service));
+}
+
+/** Returns null for an answer by client region. Its text is long, and contains places that can change without a change of the service. */
+export function keptAnswerTextOf(state: State, service: string): string | null {
+  const answer = answerOf(state, service);
+  return answer === undefined || answer.clientRegions !== undefined ? null : answerText(answer);
+}
+
+function answerTextOf(state: State, service: string): string | undefined {
+  const answer = answerOf(state, service);
+  return answer && answerText(answer);
 }
 
 /** The same for a caller that has the text of each answer. */

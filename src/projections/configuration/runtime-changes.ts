@@ -196,6 +196,8 @@ function allReplaced<S>(
 ): readonly RuntimeChange<S>[] {
   const names = new Set([...reset, ...[...changed, ...replaced].map(({ name }) => name)]);
   const reasons = new Map(suspended.map(({ name, reason }) => [name, reason]));
+  // Readiness is computed again for all names if the list of changed regions is another object.
+  if (names.size + reasons.size === 0) return changes;
   const kept = changes
     .filter(({ name }) => !names.has(name))
     .map((change) => (reasons.has(change.name) ? { ...change, suspended: reasons.get(change.name) } : change));

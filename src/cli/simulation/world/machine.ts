@@ -77,7 +77,10 @@ export interface Machine extends MachineSettings {
 /** A command that takes longer is taken to hang. */
 const commandMsMax = 86_400_000;
 
-export function createMachine({ seed, slowdown, scheduler, network, servers, commandLine }: WorldParts, settings: MachineSettings): Machine {
+export function createMachine(
+  { seed, slowdown, scheduler, network, servers, commandLine }: WorldParts,
+  settings: MachineSettings,
+): Machine {
   const { name } = settings;
   let { addresses } = settings;
   const disk = createDisk({ scheduler, seed, name });

@@ -7,7 +7,7 @@ import type { VantagePointSettings } from '../../../events/settings/vantage-poin
 import type { Clock } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
+import { changesConfiguration, editsIn } from '../../../projections/configuration/runtime-changes.ts';
 import { healthOf } from '../../../projections/health/health.ts';
 import { serversIn } from '../../../projections/servers/registry.ts';
 import { replacedPrimariesOf } from '../../../projections/servers/replaced-servers.ts';
@@ -160,9 +160,11 @@ export function afterServersChanged(assign: () => void, { state }: Pick<Engine, 
         assign();
       });
     }
-    // No check depends on the settings of a domain.
+    // No check depends on the settings of a domain, or on records.
     const comesOrGoes = (service: string) => state.registry.has(service) && before?.domains.has(service) !== known?.domains.has(service);
-    const changesChecks = changesConfiguration(cause.event) && (!type.startsWith('domain.') || services.some(comesOrGoes));
+    const isAboutRecords = type === 'configuration.changed' && editsIn(cause.event).every(({ section }) => section === 'record');
+    const changesChecks =
+      changesConfiguration(cause.event) && !isAboutRecords && (!type.startsWith('domain.') || services.some(comesOrGoes));
     if (changesChecks || type.startsWith('server.') || type === 'check.forced') assignSoon();
   };
 }

@@ -1,14 +1,16 @@
 /** Evidence about a node: digests of its answers, the head of its log, and a copy of security events. */
+
 import { join } from 'node:path';
 import { createAttester } from '../../../engine/audit/answer-digests.ts';
 import { createLogHead } from '../../../engine/audit/log-head.ts';
 import { createSecurityEvents } from '../../../engine/audit/security-events.ts';
+import type { KeptViews } from '../../../projections/kept-views.ts';
 import type { Node } from '../../node.ts';
 import { logHeadMetrics } from './metrics.ts';
 
-export function setupAudit(node: Node): void {
+export function setupAudit(node: Node, views: KeptViews): void {
   const { engine, world, logger } = node;
-  const attester = createAttester(world.clock);
+  const attester = createAttester(world.clock, views);
   node.onChange(attester.listener);
   node.onStart(() => attester.start(engine), attester.stop);
 
