@@ -109,7 +109,7 @@ function* decideUntried(
   const shared = isChange ? [yield* changeEvent([...entries, ...implied], envelope, origin, sharedRequest, state as Configured)] : [];
   let plan: TrialPlan | undefined;
   const onPlan = trial && ((planned: TrialPlan): void => void (plan = planned));
-  const tooLarge = beyondLimit(entries, state);
+  const tooLarge = yield* beyondLimit(entries, state);
   yield;
   const rejection =
     tooLarge ??

@@ -35,13 +35,13 @@ function shareOfLimit(command: Command, { configuration, registry, intent, disco
   if (command.kind === 'choosePrimary') return namesDerivedFrom(discovered, command.service).length / manyEntries;
   if (command.kind === 'compactIntent') return subjectsIn(intent) / manyEntries;
   if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) / manyEntries;
-  if (command.kind === 'applyFile') {
-    const { regions = [], domains = [] } = command.file;
+  if (command.kind === 'applyFile' || command.kind === 'applyConfiguration') {
+    const { regions = [], domains = [] } = command.kind === 'applyFile' ? command.file : command.configuration;
     return regions.reduce((sum, { servers }) => sum + servers.length, domains.length + (configuration?.domains.size ?? 0)) / manyEntries;
   }
   if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) / manyEntries;
   if (command.kind === 'attestAnswers') return (configuration?.domains.size ?? 0) / manyAttestedNames;
   if (mayAffectAllNames.has(command.kind)) return (configuration?.domains.size ?? 0) / manyEntries;
   if (command.kind === 'setRecords' || command.kind === 'setZone') return (configuration?.domains.size ?? 0) / manyNames;
-  return command.kind === 'applyConfiguration' ? command.configuration.domains.length / manyNames : 0;
+  return 0;
 }

@@ -63,6 +63,7 @@ interface StateAfter {
 export function* stateAfterInSteps(state: State, events: readonly NewEvent[], { keepsReplaced }: PreviewOptions = {}): Steps<StateAfter> {
   const services = affectedServices(state, events);
   if (services.length === 0) return { services, after: state };
+  yield;
   const changesIntent = events.some(({ type }) => type === 'configuration.applied' || type.startsWith('intent.'));
   const source = changesIntent ? stateWith(state, { intent: copyOfIntent(state.intent) }) : state;
   const copied = withServingWildcards(state, services);

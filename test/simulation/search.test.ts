@@ -28,7 +28,8 @@ describe('kept scenarios break no law', () => {
 });
 
 describe('random scenarios break no law', () => {
-  for (const seed of [1, 2, 3, 4])
+  // The last seed has slow machines.
+  for (const seed of [1, 2, 3, 4, 69])
     test(`seed ${seed}`, async () => assert.deepEqual((await run(randomScenario(random, undefined, seed))).violations, []));
 });
 

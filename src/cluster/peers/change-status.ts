@@ -8,9 +8,11 @@
  *     some                                     all apply          applied; with a reason, if a new health check fails
  */
 
-import { runSteps } from '../../base/steps.ts';
+import { runSteps, type Steps } from '../../base/steps.ts';
+import { isRejection } from '../../commands/command.ts';
 import { effectsOf } from '../../commands/intent/intent-effects.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
+import type { Engine } from '../../engine/engine.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import { delaysFailback } from '../../projections/answers/primary.ts';
 import { primaryStatusOf } from '../../projections/answers/primary-status.ts';
@@ -31,8 +33,21 @@ import { type ChangeStatus, exchangeLimits } from './intent-protocol.ts';
 
 /** The node must have merged the changes. */
 export function statusesOf(state: State, changes: readonly IntentChange[]): ChangeStatus[] {
+  return runSteps(statusesInSteps(state, changes));
+}
+
+/** The same without a stall. It takes as long as the merge of the changes, so the engine uses slices from the same size on. */
+export async function examineStatuses(
+  engine: Pick<Engine, 'state' | 'examine'>,
+  changes: readonly IntentChange[],
+): Promise<ChangeStatus[]> {
+  const statuses = await engine.examine({ kind: 'mergeIntent', from: '', changes }, statusesInSteps(engine.state, changes));
+  return isRejection(statuses) ? statusesOf(engine.state, changes) : statuses;
+}
+
+function* statusesInSteps(state: State, changes: readonly IntentChange[]): Steps<ChangeStatus[]> {
   const requested = changes.map(({ entries }) => entries.filter(isRequested));
-  const { suspended } = runSteps(effectsOf(state as Configured, [], requested.flat()));
+  const { suspended } = yield* effectsOf(state as Configured, [], requested.flat());
   const failing = failingChanges(state);
   return changes.map(({ id, version }, index): ChangeStatus => {
     const winners = (requested[index] ?? []).flatMap((entry): readonly Entry[] => {

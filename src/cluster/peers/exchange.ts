@@ -10,7 +10,7 @@ import type { Logger } from '../../platform/logger.ts';
 import { version } from '../../platform/version.ts';
 import { changesOf, isShared } from '../../projections/intent/intent.ts';
 import type { DataStatus } from '../recovery/data-status.ts';
-import { statusesOf } from './change-status.ts';
+import { examineStatuses, statusesOf } from './change-status.ts';
 import { createComparisons } from './comparisons.ts';
 import {
   awaitedConfirmationBy,
@@ -148,7 +148,7 @@ export function createExchange(given: ExchangeParts): Exchange {
         isStillPublishing([change], () => isPublished() && hasKeys(engine.state, [change]), clock),
         Promise.all(asked),
       ]);
-      const status = statusesOf(engine.state, [change])[0] as ChangeStatus;
+      const status = (await examineStatuses(engine, [change]))[0] as ChangeStatus;
       return [confirmationOf(node, change, { status, isPublishing }), ...ofPeers];
     },
     async propagate(change, until) {

@@ -17,7 +17,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
-import type { Steps } from '../../base/steps.ts';
+import { mapInSteps, type Steps } from '../../base/steps.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import { type Region, region as regionSchema } from '../../events/settings/regions.ts';
@@ -63,23 +63,25 @@ export interface FileSubject extends Subject {
 }
 
 /** With their secrets. */
-export function subjectsOfFile({ regions = [], domains = [], zones = [] }: AppliedFile): readonly FileSubject[] {
+export function* subjectsOfFile({ regions = [], domains = [], zones = [] }: AppliedFile): Iterable<FileSubject> {
+  for (const { name, servers: _servers, ...settings } of regions) yield { section: 'region', name, settings };
+  for (const { name, ...settings } of domains) yield { section: 'domain', name, settings };
+  yield* serverSubjectsOf(regions);
+  for (const [name, settings] of recordSetsIn(zones)) yield { section: 'record', name, settings };
+}
+
+function* serverSubjectsOf(regions: readonly Region[]): Iterable<FileSubject> {
   const counts = new Map<string, number>();
-  const serversOfRegion = ({ name: region, servers }: Region) =>
-    servers.flatMap(({ service, address, dns_name: dnsName = '', port, answer, weight, host, health_check }): readonly FileSubject[] => {
+  for (const { name: region, servers } of regions) {
+    for (const { service, address, dns_name: dnsName = '', port, answer, weight, host, health_check } of servers) {
       const position = counts.get(service) ?? 0;
       counts.set(service, position + 1);
-      const subject = { section: 'server', name: serverName({ service, address: address ?? dnsName, port }) };
-      const settings = { region, weight, host, health_check };
-      if (address !== undefined) return [{ ...subject, settings, position }];
-      return isNamedServer(subject) ? [{ ...subject, settings: { ...settings, answer }, position }] : [];
-    });
-  return [
-    ...regions.map(({ name, servers: _servers, ...settings }) => ({ section: 'region', name, settings })),
-    ...domains.map(({ name, ...settings }) => ({ section: 'domain', name, settings })),
-    ...regions.flatMap(serversOfRegion),
-    ...Array.from(recordSetsIn(zones), ([name, settings]) => ({ section: 'record', name, settings })),
-  ];
+      const name = serverName({ service, address: address ?? dnsName, port });
+      const subject = { section: 'server', name, settings: { region, weight, host, health_check }, position };
+      if (address !== undefined) yield subject;
+      else if (isNamedServer(subject)) yield { ...subject, settings: { ...subject.settings, answer } };
+    }
+  }
 }
 
 export function* fileEntries(command: ApplyFile, state: Configured): Steps<readonly IntentEntry[] | Rejection> {
@@ -112,7 +114,7 @@ const valueOfSubject = ({ settings, position }: FileSubject): Json => toJson({ s
 /** What the file demands, whatever a node has. */
 export function statementOf({ file, prune, pruneNames, limit, webhooks, made = [] }: Omit<ApplyFile, 'kind' | 'force'>): Statement {
   const subjects = Object.fromEntries([
-    ...subjectsOfFile(file)
+    ...Array.from(subjectsOfFile(file))
       .filter((subject) => belongsTo(limit?.services, subject))
       .map((subject) => [subjectKey(subject), digestOfValue(valueOfSubject(subject))]),
     ...(webhooks ?? []).map(({ name, settings }, index) => [`webhook ${name}`, digestOfValue({ settings, secret: made[index] })]),
@@ -143,7 +145,7 @@ export function* planOf(
   }: Pick<ApplyFile, 'file' | 'prune' | 'pruneNames' | 'addsZones' | 'limit' | 'webhooks' | 'made'>,
   state: Configured,
 ): Steps<{ readonly entries: readonly IntentEntry[]; readonly differences: readonly Difference[] }> {
-  const subjects = subjectsOfFile(file);
+  const subjects = yield* mapInSteps(subjectsOfFile(file), (subject) => subject);
   const moves = yield* movedServers(subjects, state);
   const entries: IntentEntry[] = [];
   const differences: Difference[] = [];

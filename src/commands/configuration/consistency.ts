@@ -5,7 +5,7 @@
  *     servers with an address   always
  *     servers with a DNS name   never: it may be the name of a new domain
  *     other domains             if one domain changed, and neither settings nor domains refer to others; except those with a name of it
- *     other names               if only records changed, as for other domains; except delegations and nameservers
+ *     other names               if only records changed, as for other domains; except delegations, the names in changed ones, and nameservers
  */
 
 import type { Steps } from '../../base/steps.ts';
@@ -14,7 +14,7 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { publishedZones } from '../../events/settings/publishers.ts';
 import { withoutServers } from '../../projections/configuration/compact-configuration.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { ownerOfSet, recordSetName, recordsOfOwners } from '../../projections/configuration/record-sets.ts';
+import { ownerOfSet, recordSetName, recordsByOwner, recordsOfOwners } from '../../projections/configuration/record-sets.ts';
 import type { ChangeAtRunTime } from '../command.ts';
 import { changedRecordProblems } from '../settings/changed-records.ts';
 import type { ConfigurationProblem } from '../settings/problem.ts';
@@ -57,15 +57,27 @@ export function* inconsistenciesOf(
   const part = { ...configuration, regions, domains };
   const isLocal = changedSets !== undefined && !refersToDomains && !changedSets.some(concernsOtherNames);
   // An error is worded for the whole configuration.
-  if (isLocal && (yield* configurationErrors(aroundNames(part, new Set(changedSets.map(ownerOfSet))))).length === 0) return [];
+  if (isLocal && (yield* configurationErrors(aroundNames(part, concernedNames(active, changedSets)))).length === 0) return [];
   return (yield* configurationErrors(part)).map((problem) => ({
     error: `${placeOf(problem, part, changed)}${problem.message}`,
     remedy: problem.remedy ?? 'change the settings',
   }));
 }
 
-/** A delegation hides the names below it, and the hints of a service binding depend on its target. */
-const concernsOtherNames = (set: string): boolean => / (?:NS|SVCB|HTTPS|TYPE\d+)$/.test(set);
+/** The hints of a service binding depend on its target. */
+const concernsOtherNames = (set: string): boolean => / (?:SVCB|HTTPS|TYPE\d+)$/.test(set);
+
+/** The owners of the sets, and the names that a delegation among the sets hides or has hidden. */
+function concernedNames({ configuration, domains, aliases }: ActiveConfiguration, sets: readonly string[]): ReadonlySet<string> {
+  const names = new Set(sets.map(ownerOfSet));
+  const cuts = sets.filter((set) => set.endsWith(' NS')).map(ownerOfSet);
+  if (cuts.length === 0) return names;
+  // For several delegations, all names are validated.
+  const suffix = cuts.length === 1 ? `.${cuts[0]}` : '';
+  for (const byName of [domains, aliases, ...configuration.dns.zones.map((zone) => recordsByOwner(zone))])
+    for (const name of byName.keys()) if (name.endsWith(suffix)) names.add(name);
+  return names;
+}
 
 /** Only the records and domains that the records of these owners can conflict with. */
 function aroundNames(configuration: Configuration, owners: ReadonlySet<string>): Configuration {

@@ -131,7 +131,7 @@ export function* delegations({ before, after, owners }: ZoneChange): Iterable<Fi
 export function* hiddenWildcards({ before, after, owners }: ZoneChange, hasServers: (domain: string) => boolean): Iterable<Finding> {
   const { configuration } = before.active;
   const candidates = [...owners.filter((owner) => hasRecords(after, owner)), ...balancedNamesOnlyIn(after, before)];
-  const added = candidates.filter((name) => !hasRecords(before, name) && !isLoadBalanced(before, name));
+  const added = candidates.filter((name) => !isLoadBalanced(before, name) && !hasRecords(before, name));
   if (added.length === 0) return;
   const common = { kind: 'hidden-wildcard', isGuarded: false } as const;
   for (const hidden of hiddenNames(configuration, after.active.configuration, hasServers)) {

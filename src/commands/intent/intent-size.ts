@@ -11,7 +11,7 @@
  */
 
 import { memoize } from '../../base/memoize.ts';
-import type { Steps } from '../../base/steps.ts';
+import { mapInSteps, type Steps } from '../../base/steps.ts';
 import { jsonBytes } from '../../base/values/json-bytes.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
@@ -35,12 +35,12 @@ const intentLimits: IntentLimits = { subjectsMax: 100_000, valueBytesMax: 256 * 
 /** The number of subjects limits such values, so they are always accepted and always kept. */
 const smallBytesMax = 1024;
 
-export function beyondLimit(
+export function* beyondLimit(
   entries: readonly IntentEntry[],
   { intent }: Pick<State, 'intent'>,
   limits = intentLimits,
-): Rejection | undefined {
-  return tooManySubjects(entries, intent, limits) ?? tooManyBytes(entries, intent, limits);
+): Steps<Rejection | undefined> {
+  return tooManySubjects(entries, intent, limits) ?? (yield* tooManyBytes(entries, intent, limits));
 }
 
 /** Overrides, drains, aborts, revocations and cancellations are accepted at any size. */
@@ -54,8 +54,9 @@ function tooManySubjects(entries: readonly IntentEntry[], intent: Intent, { subj
   return { rejected: 'too-many-changes', error, remedy: 'add new names and servers to the configuration file' };
 }
 
-function tooManyBytes(entries: readonly IntentEntry[], intent: Intent, { valueBytesMax }: IntentLimits): Rejection | undefined {
-  if (entries.every((entry) => valueBytes(entry) <= smallBytesMax)) return undefined;
+function* tooManyBytes(entries: readonly IntentEntry[], intent: Intent, { valueBytesMax }: IntentLimits): Steps<Rejection | undefined> {
+  const sizes = yield* mapInSteps(entries, valueBytes);
+  if (sizes.every((size) => size <= smallBytesMax)) return undefined;
   const added = entries.reduce((sum, entry) => sum + valueBytes(entry) - valueBytes(rivalOf(entriesOf(intent, entry), entry)), 0);
   let bytes = added;
   for (const entry of allEntries(intent)) bytes += valueBytes(entry);

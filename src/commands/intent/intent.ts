@@ -154,8 +154,10 @@ export function* commitEntries(entries: readonly IntentEntry[], force: boolean, 
     const error = /^(?:domain|region|record|zone) [^:]+: /.test(reason) ? reason : `${key}: ${reason}`;
     return { rejected: 'configuration-inconsistent', error, remedy: remedies.get(key) ?? 'correct that first' };
   }
+  yield;
   const lost = beyondLimits(events, state) ?? (force ? undefined : (movedNames(entries, events, state) ?? lostNames(events, state)));
   if (lost !== undefined) return lost;
+  yield;
   // The servers of a removed domain do not return with a later domain of the same name.
   const orphans = events
     .flatMap(({ type, data }): readonly Subject[] =>

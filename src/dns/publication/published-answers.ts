@@ -253,7 +253,10 @@ function addChange(changed: Unpublished, { cause, services }: Change, state: Sta
   if (event.type === 'latency.reported' || event.type === 'latency.sampled')
     for (const network of state.removedNetworks.last) changed.latencies?.push(network);
   if (event.type === 'latency.entered' || event.type === 'latency.cleared') changed.latencies?.push(event.data.network);
-  if (event.type === 'agent.revoked' || event.type === 'agent.forgotten') changed.latencies = undefined;
+  if (event.type === 'agent.revoked' || event.type === 'agent.forgotten') {
+    const { last } = state.removedNetworks;
+    changed.latencies = last.length < state.latencies.size ? changed.latencies?.concat(last) : undefined;
+  }
   if (event.type === 'latency_groups.learned') changed.groups = true;
 }
 

@@ -187,7 +187,7 @@ function takeCurrent(sources: LatencySources, network: string, now: number): Net
 export interface RemovedNetworks {
   expired: number;
   evicted: number;
-  /** The networks whose measurements the last report has removed. */
+  /** The networks whose measurements the last report, or the last removal of an agent, has removed. */
   last: readonly string[];
   /** How often a configuration has changed the order of networks. */
   reorderings: number;
@@ -222,15 +222,18 @@ function removeExcess(sources: LimitedSources, regionOf: SourceRegions): readonl
 }
 
 /** Removes the measurements of an agent that is no longer trusted. */
-export function removeLatenciesOf(sources: LatencySources, agent: string): void {
+export function removeLatenciesOf(sources: LimitedSources, agent: string): void {
   const orderRegions = regionOrder(sources);
   const isOther = (each: AgentLatency) => each.agent !== agent;
+  const changed: string[] = [];
   for (const [network, latency] of sources.latencies) {
     const left = withOnly(latency, isOther);
     if (left === latency) continue;
     if (isEmpty(left)) deleteNetwork(sources, network);
     else setNetwork(sources, network, orderRegions(left));
+    changed.push(network);
   }
+  sources.removedNetworks.last = changed;
 }
 
 /** Takes a network with new values and its previous order. */

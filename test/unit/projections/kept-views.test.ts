@@ -4,10 +4,11 @@ import { runSteps } from '../../../src/base/steps.ts';
 import { createPublishedFold } from '../../../src/engine/published-fold.ts';
 import type { Event, NewEvent } from '../../../src/events/event.ts';
 import { viewDifferences } from '../../../src/history/view-differences.ts';
+import { answersDigest, keptAnswersDigest } from '../../../src/projections/answers/answer-text.ts';
 import { causesOf } from '../../../src/projections/causes/causes.ts';
 import { createKeptViews } from '../../../src/projections/kept-views.ts';
 import { initialState, type State } from '../../../src/projections/state.ts';
-import { a, app, b, checked, configurationOf, configured, domainChanged, failing, times } from '../../support/given.ts';
+import { a, app, applied, b, checked, configurationOf, configured, domainChanged, failing, times } from '../../support/given.ts';
 
 const other = 'other.example.com';
 const configuration = configurationOf({
@@ -72,5 +73,27 @@ test('I13 is broken by views that miss a change', () => {
   assert.deepEqual(viewDifferences(unfollowed), []);
   record(...failing(a));
   const subjects = viewDifferences(unfollowed).map((sentence) => sentence.split(':')[0]);
-  assert.deepEqual(subjects, [`ranking of ${app}`, `failures of ${app}`, `statuses of ${app}`, 'rankings', 'causes', 'regions']);
+  assert.deepEqual(subjects, [
+    `answer of ${app}`,
+    `ranking of ${app}`,
+    `failures of ${app}`,
+    `statuses of ${app}`,
+    'rankings',
+    'causes',
+    'regions',
+  ]);
+});
+
+test('the digest of kept answers equals that of all answers, also after a change of places that names no service', () => {
+  const { state, views, record } = running();
+  const withCountry = (country: string) =>
+    applied({
+      ...configuration,
+      regions: [...configuration.regions, ...configurationOf({ regions: [{ name: 'us', countries: [country] }] }).regions],
+    });
+  const byRegion = domainChanged(other, { regions: ['eu'], routing_algorithm: 'geolocation' });
+  for (const change of [byRegion, domainChanged(app, { regions: ['eu'], ttl: 7 }), withCountry('US'), withCountry('CA')]) {
+    record(change);
+    assert.equal(runSteps(keptAnswersDigest(views)), answersDigest(state));
+  }
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
 import { createExchange } from '../../../../src/cluster/peers/exchange.ts';
 import { exchangeLimits } from '../../../../src/cluster/peers/intent-protocol.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
@@ -9,7 +10,7 @@ it('confirms a large change with the response to an earlier push, which came too
   const clock = virtualClock(0);
   const responses = [];
   const peer = { url: 'https://127.0.0.1:1', request: () => new Promise((respond) => responses.push(respond)) };
-  const engine = { state: stateOf(at(0, ...configured(oneDomain([a])))) };
+  const engine = { state: stateOf(at(0, ...configured(oneDomain([a])))), examine: async (_command, steps) => runSteps(steps) };
   const logger = { info() {}, warn() {} };
   const exchange = createExchange({ engine, clock, channel: { peers: () => [peer], serve() {} }, node: 'one', logger });
   const entries = Array.from({ length: 101 }, (_, number) => ({ section: 'cordon', name: `web-${number}`, value: null }));

@@ -26,6 +26,7 @@ const configuration = configurationOf({
   domains: [
     { name: 'first.example.com', regions: ['eu'] },
     { name: 'app.example.com', aliases: ['alias.example.com'], regions: ['eu'] },
+    { name: 'a.shop.example.com', aliases: ['a.store.example.com'], regions: ['eu'] },
   ],
 });
 const file = activeConfigurationOf({ configuration, digest: '', position: 1, at: 0 });
@@ -40,7 +41,8 @@ describe('change of records', () => {
       { type: 'NS', target: 'ns.example.net' },
     ];
     const errors = new Set<string>();
-    for (const owner of ['ns', 'www', 'text', 'a.text', 'cut', 'in.cut', 'app', 'alias', 'new'].map((label) => `${label}.example.com`)) {
+    const labels = ['ns', 'www', 'text', 'a.text', 'cut', 'in.cut', 'app', 'alias', 'new', 'shop', 'store'];
+    for (const owner of labels.map((label) => `${label}.example.com`)) {
       for (const body of bodies) {
         for (const settings of [null, { records: [{ ...body, name: `${owner}.` } as StaticRecord] }]) {
           const name = `${owner} ${body.type}`;

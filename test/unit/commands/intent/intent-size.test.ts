@@ -85,7 +85,7 @@ it('rejects only a change that adds large values beyond the limit', () => {
   node.run(setting('one', 20));
   const rejectionOf = (command, valueBytesMax: number) => {
     const { entries } = decide({ command, actor: someone, origin: { node: 'a', id: 'a'.repeat(12) } }, node.state).facts.at(-1).data.change;
-    return beyondLimit(entries, node.state, { subjectsMax: 100, valueBytesMax })?.rejected;
+    return runSteps(beyondLimit(entries, node.state, { subjectsMax: 100, valueBytesMax }))?.rejected;
   };
   assert.deepEqual([rejectionOf(setting('two', 20), 11_000), rejectionOf(setting('two', 20), 10_000)], [undefined, 'change-too-large']);
   for (const command of [setting('one', 10), setting('one', 0), setting('two', 1), { ...settingOverride(a, 'down'), force: true }])

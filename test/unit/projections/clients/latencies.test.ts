@@ -1,4 +1,5 @@
 /** Latencies of client networks: the order of regions, untrusted agents, old measurements and the limit. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { DataOf, Event, NewEvent } from '../../../../src/events/event.ts';
@@ -6,7 +7,9 @@ import { countedLatencies, latencyLimits, latencyOf, sourceRegions } from '../..
 import { rebuildOwners } from '../../../../src/projections/clients/network-owners.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { clientLatencyOf } from '../../../../src/projections/explain/client-latency.ts';
+import { signedZones } from '../../../support/dnssec-keys.ts';
 import { app, applied, at, configured, events, oneDomain, pinned, stateOf } from '../../../support/given.ts';
+import { publishedTable } from '../../../support/published-table.ts';
 
 const regions = ['eu', 'us'].map((region, index) => ({ address: `192.0.2.${index + 1}`, region }));
 const configuration = oneDomain(
@@ -65,6 +68,14 @@ describe('nearest regions of a client network', () => {
       assert.deepEqual(orderAfter(several, [[...us, ...reports]], of), expected);
     });
   }
+
+  it('are published again only for the networks of a revoked agent', async (t) => {
+    const state = stateAfter(single, [[measured('eu-1', 95), measured('us-1', 10), measured('eu-1', 5, '10.1.3.0/24')]]);
+    const { fold, writer, differences } = publishedTable(state, signedZones([]));
+    const { mock } = t.mock.method(writer, 'updateLatencies');
+    fold.foldEvents([{ ...(events(at(3_000, revoked('us-1')))[0] as Event), position: state.position + 1 }]);
+    assert.deepEqual([await differences(), mock.calls.map((call) => call.arguments[0])], [[], [['10.1.2.0/24']]]);
+  });
 
   it('are ordered again with another number of agents', () => {
     const state = stateAfter(single, [[measured('eu-1', 10), measured('us-1', 95)]]);

@@ -1,9 +1,11 @@
 /** The effects of the loss of each region. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import type { Event, NewEvent } from '../../../../src/events/event.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
+import { editEvent } from '../../../../src/projections/configuration/runtime-changes.ts';
 import { advance, evolve } from '../../../../src/projections/evolve.ts';
 import type { Demand } from '../../../../src/projections/readiness/demand.ts';
 import { flowsOf } from '../../../../src/projections/readiness/flows.ts';
@@ -288,13 +290,14 @@ describe('time to move', () => {
   });
 });
 
-it('keeps the losses of a service when another domain changes, and has none for a removed one', () => {
+it('keeps the losses of a service when a record or another domain changes, and has none for a removed one', () => {
   const state = healthyFleet();
   const lossesOf = cachedLosses(state);
   const change = (fact: NewEvent) => evolve(state, { position: state.position + 1, at: state.at + 1, node: '', v: 0, ...fact } as Event);
   advance(state, 3_000);
   const first = lossesOf(app);
   change(domainChanged('other.example.com'));
+  change(editEvent([{ section: 'record', name: 'text.example.com TXT', action: 'reset', reason: null }]));
   assert.equal(lossesOf(app), first);
   change(domainChanged(app, { ttl: 7 }));
   assert.equal(lossesOf(app)?.ttlSeconds, 7);

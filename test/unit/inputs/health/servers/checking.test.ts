@@ -4,6 +4,7 @@ import { LogError } from '../../../../../src/engine/log/log.ts';
 import { afterServersChanged, createHealthReadiness } from '../../../../../src/inputs/health/servers/checking.ts';
 import { validationTargets } from '../../../../../src/inputs/health/servers/scheduled-checks.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { editEvent } from '../../../../../src/projections/configuration/runtime-changes.ts';
 import { evolve } from '../../../../../src/projections/evolve.ts';
 import {
   a,
@@ -86,4 +87,13 @@ it('assigns the checks again when a domain with servers goes or returns, but not
     counts.push(assignments);
   }
   assert.deepEqual(counts, [0, 1, 2]);
+});
+
+it('does not assign the checks again when a record changes', async () => {
+  const state = stateOf(at(0, ...configured(oneDomain([a]))));
+  let assignments = 0;
+  const event = editEvent([{ section: 'record', name: 'text.example.com TXT', action: 'reset', reason: null }]) as never;
+  afterServersChanged(() => (assignments += 1), { state }, virtualClock(0))({ cause: { event }, at: state.at, services: [] }, state);
+  await Promise.resolve();
+  assert.equal(assignments, 0);
 });
