@@ -46,9 +46,8 @@ export function withoutDrained(problems: readonly SeenProblem[], nodes: readonly
 export function linesOf(problems: readonly SeenProblem[], nodes: readonly NodeProblems[]): Lines {
   const services = nodes.flatMap((node) => node.problems.flatMap(({ subject, service }) => (service ? { name: subject, ...service } : [])));
   const listedKeys = new Set(services.flatMap(({ causes }) => causes));
-  const shown = causesOfNodes(nodes).filter(
-    (cause) => cause.counts.names > 1 || cause.drained || hasEvidence(cause) || !listedKeys.has(cause.key),
-  );
+  const all = causesOfNodes(nodes);
+  const shown = all.filter((cause) => cause.counts.names > 1 || cause.drained || hasEvidence(cause) || !listedKeys.has(cause.key));
   const ranks = new Map(shown.map((cause) => [cause.key, rankOf(cause)]));
   const isReplaced = (problem: SeenProblem) =>
     services.some(
@@ -58,8 +57,16 @@ export function linesOf(problems: readonly SeenProblem[], nodes: readonly NodePr
         causes.every((key) => ranks.has(key)) &&
         causes.some((key) => (ranks.get(key) as number) <= rankOf(problem)),
     );
-  const lines = [...shown.map(lineOf), ...withoutDrained(problems, nodes).filter((problem) => !problem.isService || !isReplaced(problem))];
+  const kept = withoutDrained(problems, nodes).filter((problem) => !problem.isService || !isReplaced(problem));
+  const lines = [...shown.map(lineOf), ...kept.map((problem) => withRunbookOfCause(problem, all))];
   return { lines: lines.sort((a, b) => rankOf(a) - rankOf(b)), unlisted: Math.max(0, ...nodes.map(({ unlistedLines }) => unlistedLines)) };
+}
+
+/** An affected service that still has a healthy server needs the runbook of its cause, which may have no line of its own. */
+function withRunbookOfCause(problem: SeenProblem, causes: readonly ShownCause[]): SeenProblem {
+  if (problem.code !== 'service-affected' || problem.severity === 'critical') return problem;
+  const runbook = causes.find(({ key }) => problem.service?.causes.includes(key))?.runbook;
+  return runbook === undefined ? problem : { ...problem, runbook };
 }
 
 /** The first lines that each node has by itself, so that the worse problems of one node hide nothing of another. */
