@@ -33,7 +33,7 @@ function resultOf({ href, title, heading, text, terms }: Hit): HTMLElement {
 
 function statusOf(query: string, count: number): string {
   if (query === '') return 'Type a task, a setting, a problem code or a part of a message.';
-  if (count === 0) return `No page contains "${query}". Try other words.`;
+  if (count === 0) return `No results for "${query}". Try other words.`;
   if (count > shownMax) return `The best ${shownMax} of ${count} results`;
   return count === 1 ? '1 result' : `${count} results`;
 }

@@ -249,7 +249,8 @@ const causes: Readonly<Record<string, readonly [reason: Cause, sentence: string,
   EADDRNOTAVAIL: [
     'address-not-available',
     'address not available on this machine',
-    ({ setting }) => `set ${setting} to an address that \`ip address\` lists`,
+    ({ setting }) =>
+      `set ${setting} to an address that \`ip address\` lists. If the address of this host has changed, run "opengslb config set-address OLD NEW"`,
   ],
 };
 

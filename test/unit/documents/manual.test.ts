@@ -58,6 +58,8 @@ describe('the rendered manual', () => {
       ['rotating DNSSEC keys', 'dnssec.html'],
       ['dns.return_last_healthy', 'configuration.html#row-'],
       ['OpengslbNodeDown', 'runbooks/node-down.html'],
+      ['verify checksum', 'packages.html'],
+      ['downgrade', 'upgrading.html#go-back'],
       ['kuberentes', 'kubernetes.html'],
       ...problemCodes.map((code) => [code, `problems.html#row-${code}`, pageFileOf(problemRules[code].runbook)]),
     ]) {

@@ -108,7 +108,8 @@ async function restore(io: Io, file: string, flags: RestoreFlags): Promise<void>
     .finally(line.clear);
   if (restored.otherCredentials.length > 0) {
     const files = plain(restored.otherCredentials.join(', '));
-    warn(io, `these credentials differ from the backup, and stay: ${files}. If "opengslb init" wrote them, delete them and restore again`);
+    const advice = 'Only if you ran "opengslb init" after the backup, delete these files and restore again';
+    warn(io, `these credentials differ from the backup, and stay: ${files}. ${advice}`);
   }
   warnOfMissingChanges(io, restored);
   if (!restored.isOfMonitorNode) warnOfLostRevocations(io, restored);
