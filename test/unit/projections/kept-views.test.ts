@@ -86,13 +86,16 @@ test('I13 is broken by views that miss a change', () => {
 
 test('the digest of kept answers equals that of all answers, also after a change of places that names no service', () => {
   const { state, views, record } = running();
+  // The text of an answer contains places only with a database.
+  record({ type: 'geo_database.loaded', data: { digest: 'a'.repeat(64) } } as NewEvent);
   const withCountry = (country: string) =>
     applied({
       ...configuration,
+      overwatch: configurationOf({ overwatch: { geolocation: { database_path: '/countries.mmdb' } } }).overwatch,
       regions: [...configuration.regions, ...configurationOf({ regions: [{ name: 'us', countries: [country] }] }).regions],
     });
-  const byRegion = domainChanged(other, { regions: ['eu'], routing_algorithm: 'geolocation' });
-  for (const change of [byRegion, domainChanged(app, { regions: ['eu'], ttl: 7 }), withCountry('US'), withCountry('CA')]) {
+  const byClient = domainChanged(other, { regions: ['eu'], routing_algorithm: 'sticky' });
+  for (const change of [byClient, domainChanged(app, { regions: ['eu'], ttl: 7 }), withCountry('US'), withCountry('CA')]) {
     record(change);
     assert.equal(runSteps(keptAnswersDigest(views)), answersDigest(state));
   }
