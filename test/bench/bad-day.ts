@@ -180,6 +180,7 @@ async function measureOverwatch(program: Program, names: readonly string[], node
   const scrape = () => read(`http://127.0.0.1:${metricsPort}/metrics`);
 
   await node.until('the first answers', () => answers(names.slice(-20)), 600_000);
+  const answeredAt = performance.now();
   await node.until(
     'all checks',
     () =>
@@ -192,6 +193,8 @@ async function measureOverwatch(program: Program, names: readonly string[], node
   // The first of each kind is left out. The first shorter TTL is also that of all denials, which are signed again.
   for (const work of [() => command('status'), () => command(`domains set ${names[1]} ttl=20`), scrape, () => setTimeout(6_000)])
     await work();
+  // The first attestation and the first readiness visit all names a minute after the start, and are no cost of a request.
+  await setTimeout(Math.max(0, answeredAt + 62_000 - performance.now()));
   await settle(node);
   await cost('a changed TTL', () => command(`domains set ${names[2]} ttl=20`));
   await cost('a new name', () => command(`domains add new.${zone} regions=eu,us`));
