@@ -43,6 +43,11 @@ describe('a script of 0.2.0 in its compatibility mode', () => {
     assert.equal((await attempt('ns1', line)).code, 1);
   });
 
+  test('gets no lines with runbooks', async () => {
+    assert.match((await attempt('ns1', 'status')).stdout, /runbook:/);
+    assert.doesNotMatch(await run('status'), /runbook:/);
+  });
+
   test('gets the settings of that release from init and join, and the DS record before the peer starts', async () => {
     await run(`join ${(await run('invite overwatch')).trim()} --address ${addresses.ns2} --no-start`, 'ns2');
     assert.match(await run('dnssec ds'), / IN DS /);
@@ -83,6 +88,12 @@ describe('without a compatibility mode', () => {
     });
     await world.pass(10_000);
     assert.match(terminal.stderr, /log of ns1: events since \d.*no hash chain.*present addresses.*app\.gslb/s);
+  });
+
+  test('the notices of drained services follow the other notices', async () => {
+    await run('ns1', `drain ${servers[0]} --reason work`);
+    assert.match((await attempt('ns1', 'status')).stdout, /^notice .*delegation.*^notice +app\./ms);
+    await run('ns1', `undrain ${servers[0]}`);
   });
 
   test('a second node serves its metrics at the next port, unless the default address is required', async () => {

@@ -37,6 +37,8 @@ export const thirdBehaviors = {
   'fewer-settings': ['init', 'join'],
   /** `--wait` for the end of a drain or cordon ends when all overwatches have the change, also if the servers are not healthy. */
   'unfollowed-return': ['drain', 'agents uncordon'],
+  /** A problem has no line with its runbook. */
+  'no-runbooks': ['status'],
 } as const satisfies Record<string, readonly string[]>;
 
 export type OldBehavior = keyof typeof oldBehaviors | keyof typeof thirdBehaviors;

@@ -4,7 +4,7 @@ import { manualCommandOf } from '../../base/manual-page.ts';
 import type { SeenProblem } from '../client/problems/problems.ts';
 import type { Io } from '../io.ts';
 import { style } from './colours.ts';
-import { laterLines } from './compatibility.ts';
+import { laterLines, restores } from './compatibility.ts';
 import { plain } from './table.ts';
 
 /** Longer lists are for `--json`: the status fits on a screen. */
@@ -13,7 +13,7 @@ export const problemsShown = 10;
 const severityStyles = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
 
 export function runbookLines(io: Io, runbook: string | undefined): readonly string[] {
-  return runbook === undefined ? [] : laterLines(io, [`runbook: ${manualCommandOf(runbook)}`]);
+  return runbook === undefined || restores(io, 'no-runbooks') ? [] : laterLines(io, [`runbook: ${manualCommandOf(runbook)}`]);
 }
 
 /** `all`: the number of nodes that responded. */

@@ -8,6 +8,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { extname, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { citationPattern, pageFileOf } from '../../base/manual-page.ts';
 import { getOrCreate } from '../../base/maps.ts';
 
 export const acceptsGzip = (headers: IncomingHttpHeaders): boolean => /\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(headers['accept-encoding'] ?? '');
@@ -64,6 +65,8 @@ export function createManualResponder(folder: string): ManualResponder {
     const path = url.replace(/\?.*$/s, '');
     if (path === '/manual') return { status: 302, headers: { location: 'manual/' } };
     const name = path.replace(/\/$/, '/index.html').slice('/manual/'.length);
+    // The field `runbook` of a problem has this form.
+    if (citationPattern.exec(name)?.[0] === name) return { status: 302, headers: { location: linkFrom(name, pageFileOf(name)) } };
     const type = contentTypes[extname(name)];
     try {
       names ??= listFiles(folder);
@@ -83,8 +86,10 @@ export function createManualResponder(folder: string): ManualResponder {
   };
 }
 
+const linkFrom = (name: string, file: string): string => `${'../'.repeat(name.split('/').length - 1)}${file}`;
+
 function failure(status: number, text: string, name: string): ManualResponse {
-  const index = `${'../'.repeat(name.split('/').length - 1)}index.html`;
+  const index = linkFrom(name, 'index.html');
   const body = `<!doctype html><html lang="en"><title>opengslb manual</title><p>${text}<p><a href="${index}">Open the index</a>\n`;
   return { status, headers: { ...commonHeaders, 'content-type': 'text/html; charset=utf-8' }, body };
 }

@@ -9,6 +9,7 @@ import { createSearch } from '../../../scripts/manual/search.ts';
 import { citationPattern, pageFileOf } from '../../../src/base/manual-page.ts';
 import { manualCommand } from '../../../src/cli/commands/manual.ts';
 import { machineIo } from '../../../src/cli/machine-io.ts';
+import { createManualResponder } from '../../../src/platform/manual/manual-responder.ts';
 import { problemCodes, problemRules } from '../../../src/projections/problems/problems.ts';
 import { filesBelow, read } from '../../house/source.ts';
 
@@ -73,6 +74,11 @@ describe('the rendered manual', () => {
     }
     assert.deepEqual([search(''), search('(*'), search('qqqqzzzz')], [[], [], []]);
   });
+});
+
+test('a node redirects the path that the API cites to the page', async () => {
+  const { status, headers } = await createManualResponder('missing')('/manual/docs/runbooks/node-down.md', {});
+  assert.deepEqual([status, headers.location], [302, '../../runbooks/node-down.html']);
 });
 
 describe('a small manual', async () => {

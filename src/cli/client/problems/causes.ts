@@ -59,8 +59,12 @@ export function linesOf(problems: readonly SeenProblem[], nodes: readonly NodePr
     );
   const kept = withoutDrained(problems, nodes).filter((problem) => !problem.isService || !isReplaced(problem));
   const lines = [...shown.map(lineOf), ...kept.map((problem) => withRunbookOfCause(problem, all))];
-  return { lines: lines.sort((a, b) => rankOf(a) - rankOf(b)), unlisted: Math.max(0, ...nodes.map(({ unlistedLines }) => unlistedLines)) };
+  lines.sort((a, b) => rankOf(a) - rankOf(b) || Number(isNoticeOfService(a)) - Number(isNoticeOfService(b)));
+  return { lines, unlisted: Math.max(0, ...nodes.map(({ unlistedLines }) => unlistedLines)) };
 }
+
+/** The drain of one address can give hundreds of services a notice. These lines come last, so that they hide no other notice. */
+const isNoticeOfService = ({ severity, isService }: SeenProblem): boolean => severity === 'notice' && isService === true;
 
 /** An affected service that still has a healthy server needs the runbook of its cause, which may have no line of its own. */
 function withRunbookOfCause(problem: SeenProblem, causes: readonly ShownCause[]): SeenProblem {
