@@ -205,8 +205,8 @@ describe('answers that a configuration changes', () => {
     const names = 3_000;
     const known = () => Array.from({ length: names }, (_, index) => writer.answerOf(nameAt(index))).filter(Boolean).length;
     await apply(60, names);
-    // Answers that are not published yet are published with the next configuration.
-    await apply(70, names);
+    // Answers that are not published yet are published with the next configuration. Slices also run while it is decided.
+    const next = apply(70, names);
     const counts = new Set([known()]);
     while ([...writer.names()].length < names) {
       await nextTurn();
@@ -214,6 +214,7 @@ describe('answers that a configuration changes', () => {
     }
     assert(counts.size > 3, `published in ${counts.size} slices`);
     assert.equal(known(), names);
+    await next;
     publisher.stop();
   });
 
