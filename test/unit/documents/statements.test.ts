@@ -11,7 +11,7 @@ test('docs/docker.md lists every Compose file', () => {
 });
 
 test('the README and docs/performance.md give one ratio to gdnsd', () => {
-  const ratiosIn = (page: string) => read(page).match(/[\d.]+ to [\d.]+ times the CPU time of gdnsd/g) ?? [];
+  const ratiosIn = (page: string) => read(page).match(/[\d.]+(?: to [\d.]+)? times the CPU time of gdnsd/g) ?? [];
   assert.equal(ratiosIn('README.md').length, 1);
   assert.deepEqual(ratiosIn('docs/performance.md'), ratiosIn('README.md'));
 });
