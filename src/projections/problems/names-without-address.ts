@@ -1,7 +1,7 @@
 /**
  * The names whose clients receive no working address although no cause explains it, for notifications. Overrides from both sides of a
- * partition do that, as do a forced change and the removal of the last server. So does a server of weight 0 that fails while it is
- * the last server of some clients: its failure counts as planned, and is no cause. These names are left out:
+ * partition do that, as do a forced change and the removal of the last server. So does a drained server, or a server of weight 0, that
+ * fails while it is the last server of some clients: its failure counts as planned, and is no cause. These names are left out:
  *
  *     the name                                             because
  *     has a critical cause (`causes/causes.ts`)            that is notified
@@ -60,7 +60,8 @@ export function* namesWithoutAddress(views: KeptViews, causes: Causes): Steps<re
 /** A freeze announces that checks may fail, so failing checks prove nothing during a freeze. */
 function hasLostLastSpare(state: State, answer: ServiceAnswer): boolean {
   if (answer.behind !== undefined || state.holds.has(answer.service)) return false;
-  const hasSpare = answer.candidates.some(({ servers }) => servers.some(({ server }) => server.weight === 0));
+  const servers = answer.candidates.flatMap((candidate) => candidate.servers);
+  const hasSpare = servers.some(({ server, effectiveStatus }) => server.weight === 0 || effectiveStatus.status === 'draining');
   return hasSpare && leavesClientsWithUnhealthyServers(answer);
 }
 

@@ -47,14 +47,16 @@ test('finds a name whose servers fail after they were set down, which is no caus
   assert.equal(found(state).length, 1);
 });
 
-test('finds a name whose last server fails while it is drained, or has weight 0', () => {
-  const alone = at(1_000, ...configured(oneDomain([a])), checked(a, 'ok'));
-  for (const takenOut of [overridden(a, 'drain'), updated(a, { weight: 0 })]) {
-    assert.deepEqual(found(stateOf(alone, at(5_000, takenOut))), []);
-    const [name] = found(stateOf(alone, at(5_000, takenOut), at(9_000, ...failing(a))));
-    assert.match(name?.text, /^app.example.com: (clients receive no address|no server is healthy, clients receive unhealthy servers)/);
+for (const fallback of ['last_healthy', 'all']) {
+  for (const [how, takenOut] of Object.entries({ 'is drained': overridden(a, 'drain'), 'has weight 0': updated(a, { weight: 0 }) })) {
+    test(`finds a name with the fallback ${fallback} whose last server fails while it ${how}`, () => {
+      const alone = at(1_000, ...configured(oneDomain([a], { when_all_unhealthy: fallback })), checked(a, 'ok'));
+      assert.deepEqual(found(stateOf(alone, at(5_000, takenOut))), []);
+      const [name] = found(stateOf(alone, at(5_000, takenOut), at(9_000, ...failing(a))));
+      assert.match(name?.text ?? 'not found', /^app.example.com: no server is healthy, clients receive unhealthy servers/);
+    });
   }
-});
+}
 
 test('leaves out a name that has an address, also of a drained server', () => {
   assert.deepEqual(after(overridden(a, 'down')), []);
