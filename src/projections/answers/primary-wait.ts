@@ -13,6 +13,7 @@ import { shellCommand } from '../../base/shell-command.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { earliest } from '../deadlines.ts';
 import { healthOf } from '../health/health.ts';
+import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { families } from './address-family.ts';
@@ -31,10 +32,17 @@ export function waitingStandbyOf(state: State, answer: ServiceAnswer): Candidate
   if (families.some((family) => answer.families[family]?.tier === 'healthy') || answered.some(isUnchecked)) return undefined;
   const standby = candidates.find((each) => each.isDecidedByPrimary && isUsable(each));
   if (standby === undefined || answered.length === 0) return standby;
-  const { address, port } = standby.servers[0].server;
-  const waitsSince = earliest(Object.values(state.failoverStates.get(service)?.takeoverSince ?? {})) ?? Number.NEGATIVE_INFINITY;
-  const checkedAt = healthOf(state.health, service, address, port)?.lastAt ?? Number.POSITIVE_INFINITY;
-  return standby.since >= waitsSince || checkedAt > waitsSince ? standby : undefined;
+  return standby.since < waitsSince(state, service) && lacksCheckInWait(state, standby.servers[0].server) ? undefined : standby;
+}
+
+function waitsSince({ failoverStates }: State, service: string): number {
+  return earliest(Object.values(failoverStates.get(service)?.takeoverSince ?? {})) ?? Number.NEGATIVE_INFINITY;
+}
+
+/** Whether the next check of the server is its first during a wait. That check ends the wait, or makes the wait an outage. */
+export function lacksCheckInWait(state: State, { service, address, port }: Server): boolean {
+  const health = healthOf(state.health, service, address, port);
+  return health !== undefined && health.status !== 'unhealthy' && health.lastAt <= waitsSince(state, service);
 }
 
 export interface PrimaryWait {

@@ -9,6 +9,7 @@ import { updateFailoverState } from '../answers/failover-state.ts';
 import { updateLatencySelection } from '../answers/latency-selection.ts';
 import { primariesOfService } from '../answers/primaries.ts';
 import { awaitsCheck } from '../answers/primary.ts';
+import { lacksCheckInWait } from '../answers/primary-wait.ts';
 import { isUpWithoutAgent } from '../servers/effective-status.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import { evolveFirstCheck } from '../servers/inherited-state.ts';
@@ -38,6 +39,7 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
   // One success refutes an old report, although the status may need more.
   const refutes = event.data.ok && isReportedAsFailing(state, server);
   const admits = event.data.ok && hasOnlyFailed(state, server);
+  const isAwaited = awaitsCheck(state, service) && lacksCheckInWait(state, server) && isAtLeast(state.version, '0.4');
   // Vantage points repeat only checks that were recorded as failed.
   const isRepeated = !recorded.data.ok && hasVantagePoints(state.configuration);
   const flips = evolveHealth(state.health, event, thresholdsOf(state.configuration, server), isRepeated);
@@ -47,7 +49,7 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
   const selectsAgain =
     !state.holds.has(service) && evolveServerLatencies(state.serverLatencies, event, latencySettingsOf(state.configuration, service));
   if (flips) endReplacements(state, service);
-  if (flips || confirms || refutes || admits || standingWithoutAgent(state, server) !== before) return [service];
+  if (flips || confirms || refutes || admits || isAwaited || standingWithoutAgent(state, server) !== before) return [service];
   if (awaitsCheck(state, service) && endsWait(state, event.data)) return [service];
   return selectsAgain && updateLatencySelection(state, service) ? [service] : none;
 }

@@ -81,6 +81,20 @@ test('the check before an ordinary failover is no outage', () => {
   assert.deepEqual([node.lights(), node.explain().primary.address], ['s healthy', a]);
 });
 
+test('the check that makes a wait an outage counts as a change, and later checks do not', () => {
+  const node = withPrimaryInEu();
+  node.record(failing(b, { service: shop, port: 443 })[0]);
+  node.pass(b);
+  node.fail(a);
+  assert.equal(node.lights(), 's healthy');
+  const outageAt = node.state.at + 5_000;
+  for (const _ of [1, 2]) {
+    node.wait(5_000);
+    node.pass(b);
+    assert.deepEqual([node.lights(), node.state.changedAt.get(shop)], ['d failed', outageAt]);
+  }
+});
+
 test('a new name is available while its wildcard answers it, and has no remedy about overrides', () => {
   const node = givenNode();
   node.report('us', { name: apps, addresses: [c] });
