@@ -50,16 +50,20 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
     !state.holds.has(service) && evolveServerLatencies(state.serverLatencies, event, latencySettingsOf(state.configuration, service));
   if (flips) endReplacements(state, service);
   if (flips || confirms || refutes || admits || isAwaited || standingWithoutAgent(state, server) !== before) return [service];
-  if (awaitsCheck(state, service) && endsWait(state, event.data)) return [service];
+  if (awaitsCheck(state, service) && changesWait(state, event.data)) return [service];
   return selectsAgain && updateLatencySelection(state, service) ? [service] : none;
 }
 
-/** Whether the result completes a takeover. A further failure of an unhealthy server cannot, and may be skipped (`routine-results.ts`). */
-function endsWait(state: MutableState, { service, address, port, ok }: DataOf<'validation.recorded'>): boolean {
+/**
+ * Whether the result completes a takeover, or changes the fallback during the wait. Releases before 0.4 published the fallback late.
+ * A further failure of an unhealthy server does neither, and may be skipped (`routine-results.ts`).
+ */
+function changesWait(state: MutableState, { service, address, port, ok }: DataOf<'validation.recorded'>): boolean {
   if (!ok && healthOf(state.health, service, address, port)?.status === 'unhealthy') return false;
-  const before = primariesOfService(state, service);
+  const memory = (): unknown => (isAtLeast(state.version, '0.4') ? state.failoverStates.get(service) : primariesOfService(state, service));
+  const before = memory();
   updateFailoverState(state, service);
-  return !isSame(before, primariesOfService(state, service));
+  return !isSame(before, memory());
 }
 
 function checkedServerOf(state: State, { service, address, port }: Pick<Server, 'service' | 'address' | 'port'>): Server | undefined {

@@ -88,11 +88,26 @@ test('the check that makes a wait an outage counts as a change, and later checks
   node.fail(a);
   assert.equal(node.lights(), 's healthy');
   const outageAt = node.state.at + 5_000;
-  for (const _ of [1, 2]) {
-    node.wait(5_000);
+  for (const waitMs of [5_000, 1]) {
+    node.wait(waitMs);
     node.pass(b);
     assert.deepEqual([node.lights(), node.state.changedAt.get(shop)], ['d failed', outageAt]);
   }
+});
+
+test('a check that removes the primary from the fallback during a wait counts as a change', () => {
+  const node = withPrimaryInEu();
+  for (const address of [a, b]) node.fail(address);
+  node.wait(5_000);
+  node.pass(b);
+  const fallback = () => node.state.failoverStates.get(shop)?.lastHealthy.A;
+  assert.deepEqual(fallback(), [a, b]);
+  for (let checks = 0; checks < 100 && fallback()?.includes(a); checks += 1) {
+    node.wait(1_000);
+    node.fail(a);
+    node.pass(b);
+  }
+  assert.deepEqual([fallback(), node.explain().primary.address, node.state.changedAt.get(shop)], [[b], a, node.state.at]);
 });
 
 test('a new name is available while its wildcard answers it, and has no remedy about overrides', () => {
