@@ -4,6 +4,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { simulationFlags } from '../../../scripts/simulation-flags.mjs';
 import { guarantees, rareStates } from '../../../src/cli/simulation/judge/laws.ts';
+import { isCalm } from '../../../src/cli/simulation/search/calm-scenario.ts';
 import { selectsClusters } from '../../../src/cli/simulation/search/random-clusters.ts';
 import { selectsMove } from '../../../src/cli/simulation/search/random-moves.ts';
 import { selectsProviders } from '../../../src/cli/simulation/search/random-providers.ts';
@@ -42,7 +43,7 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   const selectors = { clusters: selectsClusters, moves: selectsMove, providers: selectsProviders };
   const filters = Object.entries(selectors).flatMap(([name, selects]) => (only[name] ? selects : []));
   const isFiltered = filters.length > 0;
-  const isWanted = (seed: number): boolean => !isFiltered || filters.some((selects) => selects(seed));
+  const isWanted = (seed: number): boolean => !isFiltered || (!isCalm(seed) && filters.some((selects) => selects(seed)));
   const missed = (): string[] => [...Object.entries(counts), ...rows].flatMap(([name, reached]) => (reached ? [] : name));
 
   async function work(): Promise<void> {

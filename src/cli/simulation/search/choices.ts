@@ -21,3 +21,16 @@ export function choicesFrom(random: RandomSource): Choices {
     perhaps: (probability, value) => (chance(probability) ? value : {}),
   };
 }
+
+const usualChance = 0.8;
+
+/** Mostly selects the first entry of a list, which is the usual case, and the likelier outcome of a chance. */
+export function mostlyUsual(any: Choices): Choices {
+  const chance = (probability: number): boolean => (any.chance(usualChance) ? probability >= 0.5 : any.chance(probability));
+  return {
+    upTo: any.upTo,
+    chance,
+    oneOf: (list) => any.oneOf(any.chance(usualChance) ? list.slice(0, 1) : list),
+    perhaps: (probability, value) => (chance(probability) ? value : {}),
+  };
+}

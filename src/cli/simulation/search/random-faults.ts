@@ -61,7 +61,7 @@ export const faultKinds = {
         ],
   'a clock is wrong': (scene) => {
     const node = anyOverwatch(scene);
-    const by = scene.oneOf([-2 * hourMs, -90 * second, 90 * second, 2 * hourMs, 10 * dayMs, 10 * dayMs]);
+    const by = scene.oneOf([10 * dayMs, -90 * second, 90 * second, 2 * hourMs, 10 * dayMs, -2 * hourMs]);
     const step = { clock_step: { node, by }, for: Math.min(scene.forMs, 45 * second) };
     return scene.chance(0.7) ? [step, { at: second, power_cut: node, for: 2 * second }] : [step];
   },

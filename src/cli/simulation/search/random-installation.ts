@@ -23,7 +23,7 @@ const clientNetwork = '10.200.0.0/16';
 export function randomInstallation(choices: Choices, theme: Theme, hasClusters: boolean): RandomInstallation {
   const { oneOf, chance, perhaps } = choices;
   const isInit = hasClusters || theme.needsInit === true || chance(0.4);
-  const regionNames = ['eu', 'us', 'ap'].slice(0, oneOf(theme.hasPlaces ? [2, 3] : [1, 2, 2, 2, 3]));
+  const regionNames = ['eu', 'us', 'ap'].slice(0, oneOf(theme.hasPlaces ? [2, 3] : [2, 1, 2, 2, 3]));
   const hostShare = hasClusters ? oneOf([0, theme.hasWildcard ? 0.7 : 0, 0.5]) : 1;
   const hosts = randomHosts(choices, regionNames, oneOf(theme.agentShares)).filter(() => !hasClusters || chance(hostShare));
   const isMapped = theme.hasPlaces ?? (regionNames.length > 1 && chance(0.3));
@@ -59,7 +59,7 @@ export function randomInstallation(choices: Choices, theme: Theme, hasClusters: 
       geolocation: { custom_mappings: [{ cidr: clientNetwork, region: 'eu' }], ...(!isInit && perhaps(0.3, { default_region: 'us' })) },
     }),
     // With the default times, no rotation gets past its first stage.
-    ...perhaps(0.6, { dnssec: { dnskey_ttl: '5s', ...perhaps(0.7, { key_sync: { poll_interval: '20s', timeout: '5s' } }) } }),
+    ...perhaps(0.45, { dnssec: { dnskey_ttl: '5s', ...perhaps(0.7, { key_sync: { poll_interval: '20s', timeout: '5s' } }) } }),
     notifications: { group_wait: '8s', ...perhaps(0.2, { peer_wait: '15s' }) },
   };
   return {
@@ -114,7 +114,7 @@ function randomDomain({ oneOf, perhaps }: Choices, name: string, regions: readon
     name,
     regions,
     ttl: oneOf([5, 10, 30]),
-    ...(name.startsWith('db') ? failover : oneOf([failover, spread, spread, spread, spread]))(),
+    ...(name.startsWith('db') ? failover : oneOf([spread, failover, spread, spread, spread]))(),
     ...perhaps(0.2, { when_all_unhealthy: oneOf(['servfail', 'nodata', 'all', 'last_healthy']) }),
     ...oneOf([{}, {}, {}, {}, {}, {}, {}, { fallback_cname: 'status.example.net' }, { address_families: 'independent' }]),
     ...perhaps(0.1, { aliases: [name.replace(/^[^.]+/, '$&-alias').replace('*-alias.', 'alias-')] }),

@@ -5,6 +5,13 @@ import type { Scenario, Step } from '../scenario.ts';
 import type { ServiceEndpoint } from '../world/servers.ts';
 import type { Choices } from './choices.ts';
 
+/** A scenario without random parts, and its configuration. */
+export interface Trial {
+  readonly scenario: Scenario;
+  readonly configuration: Configuration;
+  readonly seed: number;
+}
+
 export type RandomInstallation = Pick<Scenario, 'installation' | 'overwatches' | 'agents' | 'clusters' | 'spare_servers' | 'publish'> &
   Partial<Pick<Scenario, 'outside_names' | 'delegation' | 'providers'>> & {
     readonly configuration: Record<string, unknown>;

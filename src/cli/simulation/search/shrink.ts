@@ -2,7 +2,7 @@
 import type { GuaranteeId, Violation } from '../judge/laws.ts';
 import { overwatchNames, type Scenario } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
-import type { Trial } from './random-scenario.ts';
+import type { Trial } from './scene.ts';
 
 export interface Failure {
   readonly trial: Trial;

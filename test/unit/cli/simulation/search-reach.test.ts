@@ -9,6 +9,8 @@ import { commandWords, readCommandLine } from '../../../../src/cli/simulation/ju
 import { readScenario } from '../../../../src/cli/simulation/read-scenario.ts';
 import { actionNames, actionOf } from '../../../../src/cli/simulation/scenario.ts';
 import { learnedDomainOf } from '../../../../src/cli/simulation/scenario-servers.ts';
+import { isCalm } from '../../../../src/cli/simulation/search/calm-scenario.ts';
+import { selectsProviders } from '../../../../src/cli/simulation/search/random-providers.ts';
 import { randomScenario } from '../../../../src/cli/simulation/search/random-scenario.ts';
 import { configurationProblems } from '../../../../src/commands/settings/validate.ts';
 import { configuration } from '../../../../src/events/settings/configuration.ts';
@@ -56,7 +58,9 @@ const settingsLeftOut = {
 const entriesOf = (table: object): string[] => Object.values(table).flatMap((list) => list.split(/,\s+/));
 
 const { scenario: random } = readScenario('random');
-const trials = Array.from({ length: 600 }, (_, seed) => randomScenario(random, undefined, seed));
+const allTrials = Array.from({ length: 900 }, (_, seed) => randomScenario(random, undefined, seed));
+/** The shares in these tests exclude the calm seeds. */
+const trials = allTrials.filter(({ seed }) => !isCalm(seed));
 const steps = trials.flatMap(({ scenario }) => scenario.steps);
 
 function commandsBelow(command: Command, path: readonly string[]): string[] {
@@ -120,7 +124,8 @@ test('about one seed in six has a zone that moves, and as many have aliases and 
 
 test('about one seed in twelve has providers, after `init` and with files, and the tests of fixed seeds have none', () => {
   const found = trials.filter(({ scenario }) => scenario.providers.length > 0);
-  assert(found.length > trials.length / 16 && found.length < trials.length / 9, `${found.length} of ${trials.length}`);
+  const { length } = Array.from({ length: 6_000 }, (_, seed) => seed).filter(selectsProviders);
+  assert(length > 6_000 / 16 && length < 6_000 / 9, `${length} of 6,000`);
   assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
   assert(found.every(({ seed }) => seed > 4));
 });
@@ -136,6 +141,6 @@ test('about half of the other seeds with `learned_latency` enter latencies, also
 });
 
 test('every random configuration is valid', () => {
-  const errors = trials.flatMap((trial) => configurationProblems(trial.configuration).filter(({ severity }) => severity !== 'warning'));
+  const errors = allTrials.flatMap((trial) => configurationProblems(trial.configuration).filter(({ severity }) => severity !== 'warning'));
   assert.deepEqual(errors, []);
 });
