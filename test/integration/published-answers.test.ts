@@ -165,6 +165,21 @@ describe('answers that a configuration changes', () => {
     assert.equal(answered(60), 100);
   });
 
+  for (const waitsFor of ['its slice', 'signatures']) {
+    it(`reach a new alias before it is served, while its domain waits for ${waitsFor}`, async () => {
+      const neverSigns = { add: () => true, sign: () => new Promise<void>(() => {}), rest() {} };
+      // At most 2,048 answers wait for signatures.
+      const { engine, writer, publisher } = await serving(2_100, undefined, neverSigns);
+      const changed = configurationWith(2_100, 60, false);
+      const aliased = waitsFor === 'signatures' ? 2_000 : 2_099;
+      const domains = changed.domains.with(aliased, { ...changed.domains[aliased], aliases: ['www.example.com'] });
+      assert(!isRejection(await engine.execute(order(applying({ ...changed, domains }, { force: true })))));
+      assert(await publisher.challengesServed());
+      assert.equal(writer.answerOf('www.example.com')?.ttlSeconds, 60);
+      publisher.stop();
+    });
+  }
+
   it('are published once: later changes do not rebuild the zones', async () => {
     const { apply, answered, writer, publisher } = await serving(3);
     assert.equal(answered(30), 3, 'the new table contains every answer');

@@ -32,6 +32,8 @@ export interface AnsweredNames {
   buildZones(): ZoneSet;
   /** The current answers of these services, under all their names in those zones. */
   answersFor(services: Iterable<string>): Iterable<ServiceAnswer>;
+  /** The service, and its other names in those zones. */
+  namesOf(service: string): readonly string[];
   /** The services whose answers have copies in those zones, except for the names of clusters, which may need thousands. */
   servicesWithCopies(): readonly string[];
   /** The copies that the names of clusters need in those zones, and did not need in the previous zones. */
@@ -90,6 +92,7 @@ export function createAnsweredNames(network: Network, state: State, incomplete: 
         for (const alias of aliasesOf(state, copies, service)) yield copyOf(state, published, alias);
       }
     },
+    namesOf: (service) => [service, ...aliasesOf(state, copies, service)],
     servicesWithCopies: () => [...furtherAliases(state).keys(), ...copiedServices].map(domainNameOf),
     *answersOfNewCopies(changed) {
       for (const [wildcard, names] of newCopies(earlierCopies, derived?.copies ?? new Map(), changed)) {

@@ -132,7 +132,13 @@ export function answerPublisher(
   const zones = createZonePublisher(state);
   const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(names.answersFor(services));
   const queriesByName = (): ReadonlyMap<string, number> => recentQueries?.() ?? new Map();
-  const slices = createSlicedPublisher(host.time, state, { currentTable: () => table, currentAnswers, presigner, queriesByName });
+  const slices = createSlicedPublisher(host.time, state, {
+    currentTable: () => table,
+    currentAnswers,
+    namesOf: names.namesOf,
+    presigner,
+    queriesByName,
+  });
   const clients = createClientPublisher(host.time, geography, () => table);
 
   function publishSerials(to: TableWriter): void {

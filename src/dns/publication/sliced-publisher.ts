@@ -30,6 +30,7 @@ export interface SlicedPublisherOptions {
   readonly currentTable: () => TableWriter | undefined;
   /** The current answers of these services, under all their names. */
   readonly currentAnswers: (services: Iterable<string>) => Iterable<ServiceAnswer>;
+  readonly namesOf: (service: string) => readonly string[];
   readonly presigner: Presigner | undefined;
   /** The number of recent queries for each name that had any. */
   readonly queriesByName: () => ReadonlyMap<string, number>;
@@ -41,7 +42,7 @@ const unsignedMax = 2_048;
 export function createSlicedPublisher(
   time: Time,
   state: Pick<State, 'at' | 'position' | 'configuration'>,
-  { currentTable, currentAnswers, presigner, queriesByName }: SlicedPublisherOptions,
+  { currentTable, currentAnswers, namesOf, presigner, queriesByName }: SlicedPublisherOptions,
 ): SlicedPublisher {
   let later = new Set<string>();
   /** Answers that were taken from `later` and lacked signatures, until their service changes again; and those that have them now. */
@@ -95,6 +96,16 @@ export function createSlicedPublisher(
     if (hasWork) scheduleSlice();
   }
 
+  /** A known service can have a new alias, which would get SERVFAIL until the turn of its service. */
+  function publishIfNew(service: string): void {
+    const table = currentTable();
+    if (table === undefined || (!later.has(service) && !presigned.has(service))) return;
+    if (namesOf(service).every((name) => table.answerOf(name) !== undefined)) return;
+    later.delete(service);
+    presigned.delete(service);
+    table.publish(currentAnswers([service]), state.at, state.position);
+  }
+
   return {
     addAnswers(services) {
       later = busiestFirst([...later, ...services], queriesByName(), state.configuration?.aliases);
@@ -106,10 +117,8 @@ export function createSlicedPublisher(
     },
     discardPresigned: (service) => void presigned.delete(service),
     *publishNew() {
-      for (const service of [...later]) {
-        const table = currentTable();
-        if (table !== undefined && table.answerOf(service) === undefined && later.delete(service))
-          table.publish(currentAnswers([service]), state.at, state.position);
+      for (const service of [...later, ...presigned.keys()]) {
+        publishIfNew(service);
         yield;
       }
     },
