@@ -11,6 +11,8 @@ import { peerAddressAt, peerFamily, peerPort } from '../../native/kernel-address
 import { loadUdp } from '../../native/select-udp.ts';
 import type { UdpSocketHandle } from '../../native/udp-batch.ts';
 import { beat } from '../../platform/threads/heartbeat.ts';
+import { createSharedGarbage } from '../../platform/threads/shared-garbage.ts';
+import { header } from '../compiled/layout.ts';
 import { packetBufferOf } from '../compiled/parsed-query.ts';
 import { createPrefetch } from '../compiled/prefetch.ts';
 import type { ReaderSlot, TableBuffers } from '../compiled/table-reader.ts';
@@ -68,6 +70,8 @@ async function answerQueries({
   let hasFailed = false;
   let limitReportedAt = Number.NEGATIVE_INFINITY;
   const selector = createTableVariantSelector(Math.random);
+  const garbage = createSharedGarbage();
+  let newestTable = new Int32Array(buffers.table);
   const answers = createQueryProcessor({
     slot,
     buffers,
@@ -78,7 +82,7 @@ async function answerQueries({
     tsig: updatePort && { keys: () => relay?.keys() ?? [], nowSeconds: () => Math.floor(Date.now() / 1_000) },
     rateLimiter: createResponseLimiter(randomInt(2 ** 32)),
     onLimited: reportLimited,
-    receive: () => receiveMessageOnPort(port)?.message as TableUpdate | undefined,
+    receive: receiveUpdate,
     onError(error) {
       if (hasFailed) return;
       hasFailed = true;
@@ -101,6 +105,15 @@ async function answerQueries({
   const relay = updatePort && createUpdateRelay(updatePort, batch);
   const isSampled = sampling(sample, Math.random);
   const tap = tapSettings && createTap(tapSettings, counts, Math.random, (frames, count) => send({ kind: 'tapped', frames, count }));
+
+  function receiveUpdate(): TableUpdate | undefined {
+    const update = receiveMessageOnPort(port)?.message as TableUpdate | undefined;
+    if (update === undefined) return undefined;
+    // A small change sends the same memory again, which then has the new generation.
+    if (Atomics.load(newestTable, header.generation) < update.buffers.generation) garbage.add(newestTable.byteLength);
+    newestTable = new Int32Array(update.buffers.table);
+    return update;
+  }
 
   function reportLimited(): void {
     const now = performance.now();
@@ -133,6 +146,7 @@ async function answerQueries({
       if (!isReported) send({ kind: 'serving' });
       isReported = true;
       answers.takeUpdates();
+      garbage.collectIfLarge();
       relay?.sendResponses();
       if (Atomics.load(counts.words, words.hasNewSockets) !== 0) takeSockets();
       return Atomics.load(counts.words, words.stop) === 0;
