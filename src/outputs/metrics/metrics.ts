@@ -51,7 +51,13 @@ export interface Metrics {
   readonly contentType: string;
 }
 
-const removingTypes: ReadonlySet<Event['type']> = new Set(['server.deregistered', 'server.updated', 'agent.revoked', 'agent.forgotten']);
+const removingTypes: ReadonlySet<Event['type']> = new Set([
+  'server.deregistered',
+  'server.updated',
+  'agent.revoked',
+  'agent.forgotten',
+  'override.cleared',
+]);
 
 export function createMetrics(host: Host, options: MetricsOptions): Metrics {
   const current = createExposition(host, options.detail);
