@@ -59,8 +59,11 @@ function prepareOverwatch(folder: string, program: Program, names: readonly stri
       health_check: { type: 'http', path: '/health', interval: '1h', success_threshold: 1 },
       servers: names.map((service, index) => ({ service, address: addressOf(region, index), port: ports.web })),
     })),
-    domains: names.map((name) => ({ name, regions, routing_algorithm: 'failover' })),
+    // One file for 90,000 names would exceed the limit of its size.
+    includes: ['domains.yaml'],
   };
+  const domains = names.map((name) => ({ name, regions, routing_algorithm: 'failover' }));
+  writeFileSync(join(folder, 'domains.yaml'), JSON.stringify({ domains }), { mode: 0o600 });
   return prepareNode(folder, program, 'overwatch', settings, JSON.stringify);
 }
 
@@ -198,7 +201,7 @@ async function measureOverwatch(program: Program, names: readonly string[], node
   await settle(node);
   await cost('a changed TTL', () => command(`domains set ${names[2]} ttl=20`));
   await cost('a new name', () => command(`domains add new.${zone} regions=eu,us`));
-  await command(`servers add new.${zone} 127.3.0.1:${ports.web} --region us`);
+  await command(`domains remove new.${zone} --reason benchmark`);
   await settle(node);
   await cost('`status`', () => command('status'));
   figures.set('a scrape: MB', (await cost('a scrape', scrape)) / 1e6);

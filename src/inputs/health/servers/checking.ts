@@ -198,7 +198,8 @@ export function createHealthReadiness({ engine, clock, targets }: HealthReadines
   };
   return () => {
     const scheduled = targets();
-    wasComplete ||= scheduled.every(isCurrent);
+    // The first checks run in the order of the list, so a search from its end stops at once.
+    wasComplete ||= scheduled.findLast((each) => !isCurrent(each)) === undefined;
     return wasComplete && (scheduled.length === 0 || scheduled.some(isCurrent));
   };
 }
