@@ -44,6 +44,8 @@ if (found('nginx') === undefined) fail('nginx is not installed');
 
 const regions = ['eu', 'us'];
 const metricsPort = 9090;
+/** Enough for 90,000 names. */
+const waitMsMax = 1_200_000;
 const addressOf = (region: number, index: number) => `127.${region + 1}.${Math.floor(index / 250) % 250}.${(index % 250) + 1}`;
 type Figures = Map<string, number>;
 
@@ -106,7 +108,7 @@ async function timeDrain(names: readonly string[], command: () => Promise<void>,
   const began = performance.now();
   const ended = command();
   while (pending.length > 0) {
-    assert(performance.now() - began < 120_000, `${pending} did not change`);
+    assert(performance.now() - began < waitMsMax, `${pending} did not change`);
     await setTimeout(10);
     const results = await areDrained(pending);
     for (const [index, name] of pending.entries()) if (results[index]) times.set(name, (performance.now() - began) / 1_000);
@@ -124,7 +126,7 @@ async function settle({ pid }: Running): Promise<void> {
     await setTimeout(1_000);
     return costOf(pid).cpuMs - before <= 40;
   };
-  await until('the node is idle', isIdle, { withinMs: 600_000, pause: 0 });
+  await until('the node is idle', isIdle, { withinMs: waitMsMax, pause: 0 });
 }
 
 const answers = (names: readonly string[]) =>
@@ -164,7 +166,7 @@ function startLooking({ streams, reads }: Awaited<ReturnType<typeof openPage>>, 
 
 async function measureOverwatch(program: Program, names: readonly string[], node: Running): Promise<Figures> {
   const figures: Figures = new Map();
-  const flags = ['--api', new URL(apiUrl).origin, '--timeout', '300s'];
+  const flags = ['--api', new URL(apiUrl).origin, '--timeout', '10m'];
   const command = (line: string) =>
     promisify(execFile)(process.execPath, [moduleOf(program, 'cli/main'), ...line.split(' '), ...flags], { maxBuffer: 2 ** 28 });
   async function cost<T>(row: string, work: () => Promise<T>): Promise<T> {
@@ -177,12 +179,12 @@ async function measureOverwatch(program: Program, names: readonly string[], node
   }
   async function undrain(): Promise<void> {
     await request('DELETE', '/regions/eu/drain');
-    await node.until('the region has returned', () => answers(names));
+    await node.until('the region has returned', () => answers(names), waitMsMax);
     await settle(node);
   }
   const scrape = () => read(`http://127.0.0.1:${metricsPort}/metrics`);
 
-  await node.until('the first answers', () => answers(names.slice(-20)), 600_000);
+  await node.until('the first answers', () => answers(names.slice(-20)), waitMsMax);
   const answeredAt = performance.now();
   await node.until(
     'all checks',
@@ -191,7 +193,7 @@ async function measureOverwatch(program: Program, names: readonly string[], node
         () => true,
         () => false,
       ),
-    600_000,
+    waitMsMax,
   );
   // The first of each kind is left out. The first shorter TTL is also that of all denials, which are signed again.
   for (const work of [() => command('status'), () => command(`domains set ${names[1]} ttl=20`), scrape, () => setTimeout(6_000)])

@@ -24,9 +24,9 @@ export async function openPage(fragment: string, apiUrl: string) {
       answered.add(pathOf(request));
     });
     await page.goto(`${new URL(apiUrl).origin}/#/${fragment}`);
-    await page.locator('#content').waitFor({ timeout: 120_000 });
+    await page.locator('#content').waitFor({ timeout: 600_000 });
     await until('the page is loaded', () => answered.size === asked.size && Date.now() > answeredAt + 500, {
-      withinMs: 120_000,
+      withinMs: 600_000,
       instead: () => [...asked].filter((path) => !answered.has(path)),
     });
     const { metrics } = await session.send('Performance.getMetrics');
