@@ -5,7 +5,7 @@
  */
 
 import { type FastifyReply, fastify } from 'fastify';
-import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
+import { serializerCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
 import { hasOldWords } from '../base/compatibility/mode.ts';
 import { formatTime } from '../base/format-time.ts';
 import type { Clock } from '../platform/clock.ts';
@@ -16,6 +16,7 @@ import { authenticateRequests } from './http/authentication.ts';
 import { acceptOldParameters, oldResponseTo, returnOldWords } from './http/compatibility.ts';
 import { dashboardPages, manualPages } from './http/dashboard-pages.ts';
 import { connectionError, errorOf, handleErrors, rawResponse, securityHeaders, sendError } from './http/errors.ts';
+import { validateRequests } from './http/large-bodies.ts';
 import { apiLimits } from './http/limits.ts';
 import { encodeLongLists } from './http/long-lists.ts';
 import { limitReadTime } from './http/rate-limit.ts';
@@ -74,7 +75,7 @@ export function createApi(options: ApiOptions): Api {
   limitConnections(api.server, apiLimits.connectionsMax);
   // An unknown expectation may be ignored (RFC 9110 section 10.1.1); Node would answer it without a body.
   api.server.on('checkExpectation', (request, response) => api.server.emit('request', request, response));
-  api.setValidatorCompiler(validatorCompiler);
+  validateRequests(options.host.time, api);
   api.setSerializerCompiler(serializerCompiler);
   acceptJsonOnly(api);
   api.addHook('onRequest', async (_request, reply) => void reply.headers(securityHeaders));

@@ -21,3 +21,20 @@ export function sorted(value: unknown): unknown {
   }
   return copy;
 }
+
+export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+}
+
+/** Validating or encoding this number of values takes a few milliseconds. */
+const manyValues = 2_000;
+
+/** Whether the data is too large for one step. The values at all depths count. */
+export function hasManyValues(data: unknown): boolean {
+  const values = [data];
+  for (const value of values) {
+    if (!Array.isArray(value) && !isPlainObject(value)) continue;
+    for (const inner of Array.isArray(value) ? value : Object.values(value)) if (values.push(inner) > manyValues) return true;
+  }
+  return false;
+}

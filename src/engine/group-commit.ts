@@ -6,6 +6,7 @@ import type { Rejection } from '../commands/command.ts';
 import type { Event, NewEvent } from '../events/event.ts';
 import type { State } from '../projections/state.ts';
 import type { Outcome } from './command-outcomes.ts';
+import type { AppendOptions } from './log/log.ts';
 import type { World } from './world.ts';
 
 /** Maximum time between appending observations and syncing them to stable storage. */
@@ -13,7 +14,7 @@ export const syncWithinMs = 50;
 
 export interface GroupCommit {
   /** Appends at the time of the state, so that decisions made there are still valid when they are applied. */
-  append(newEvents: readonly NewEvent[], sync: boolean): Promise<readonly Event[]>;
+  append(newEvents: readonly NewEvent[], sync: boolean, inSlices?: AppendOptions['inSlices']): Promise<readonly Event[]>;
   /** Duration of the last write. */
   writeMs(): number;
   /** Whether the next write has to be synced. */
@@ -56,8 +57,8 @@ export function createGroupCommit({ clock, log }: World, { state, foldEvents, on
   }
 
   return {
-    async append(newEvents, sync) {
-      const batch = await log.append(newEvents, state.at, { sync });
+    async append(newEvents, sync, inSlices) {
+      const batch = await log.append(newEvents, state.at, { sync, ...(inSlices && { inSlices }) });
       writeMs = Math.max(0, clock.now() - state.at);
       if (sync) syncDone();
       // The state may be ahead of the clock after the clock was set back; the sync does not wait for the clock.

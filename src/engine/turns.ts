@@ -9,6 +9,7 @@
  *     a sync is due, or awaited     syncs the log
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { hasManyValues } from '../base/plain-data.ts';
 import { runSteps, type Steps } from '../base/steps.ts';
 import { type Command, isRejection, type Rejection } from '../commands/command.ts';
 import { decideInSteps, isObservation } from '../commands/decide.ts';
@@ -147,7 +148,7 @@ async function execute(
   // Large commands are decided in steps. The event loop runs between them, and the state does not change.
   if (isLarge(time, envelope.command, state)) await nextTurn();
   const sync = commit.syncIsDue() || !isObservation(envelope.command);
-  const events = await appendFacts(decision.facts, sync, commit).catch(tooLarge);
+  const events = await appendFacts(time, decision.facts, sync, commit).catch(tooLarge);
   if (isRejection(events)) return settle(events);
   const outcome = { events, repeated: false };
   if (sync) settle(outcome);
@@ -167,8 +168,11 @@ function* untilOtherCommand<T>(steps: Steps<T>, commands: CommandQueue): Steps<T
 }
 
 /** The events of a command are one batch. Only the parts of a checkpoint have one each, and no other event comes between them. */
-async function appendFacts(facts: readonly NewEvent[], sync: boolean, commit: GroupCommit): Promise<readonly Event[]> {
-  if (facts.at(-1)?.type !== 'log.checkpoint_part') return commit.append(facts, sync);
+async function appendFacts(time: Time, facts: readonly NewEvent[], sync: boolean, commit: GroupCommit): Promise<readonly Event[]> {
+  const type = facts.at(-1)?.type;
+  const isLargeChange = (type === 'intent.changed' || type === 'intent.merged') && hasManyValues(facts);
+  if (isLargeChange) return commit.append(facts, sync, (steps) => runUrgently(time, steps));
+  if (type !== 'log.checkpoint_part') return commit.append(facts, sync);
   const events: Event[] = [];
   for (const fact of facts) events.push(...(await commit.append([fact], fact === facts.at(-1))));
   return events;

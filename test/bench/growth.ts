@@ -69,6 +69,8 @@ async function writeFiles(folder: string, count: number, metrics: string): Promi
     metrics: { enabled: true, address: metrics },
   };
   await writeFile(join(folder, 'applied.yaml'), JSON.stringify(fleet));
+  const domains = fleet.domains.map((domain) => ({ ...domain, ttl: 15 }));
+  await writeFile(join(folder, 'other-ttls.yaml'), JSON.stringify({ ...fleet, domains }));
   await writeFile(join(folder, 'config.yaml'), JSON.stringify({ ...node, ...fleet }), { mode: 0o600 });
   return join(folder, 'config.yaml');
 }
@@ -165,6 +167,8 @@ async function measure(count: number): Promise<ReadonlyMap<string, Row>> {
       ...commands.map((words) => [words, () => runCommand(words, node, folder)] as const),
       ['config reload, with another TTL of one name', () => reloadChanged(node, folder)],
       ...pages.map((fragment) => [`page #/${fragment}`, () => openPage(fragment, node.apiUrl)] as const),
+      // This case is the last one, because the node has a shared entry for each name and server afterwards.
+      ['apply, with another TTL of all names', () => runCommand('apply FOLDER/other-ttls.yaml', node, folder)],
     ];
     const rows = await measureCases(node, cases);
     const again = cases.flatMap(([name, run]): Cases => (repeatedWhenDown.test(name) ? [[`down: ${name}`, run]] : []));

@@ -12,25 +12,19 @@
 import assert from 'node:assert/strict';
 import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
+import { parseInSteps } from '../../base/parse-in-steps.ts';
+import { hasManyValues } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { EventDefinition } from '../../events/define-event.ts';
 import { createDecoder, createEncoder, elementsMax, listTooLong, TooLargeError } from '../../events/encoded-value.ts';
-import {
-  type Actor,
-  actor,
-  catalogue,
-  type Envelope,
-  type Event,
-  type IdempotencyKey,
-  idempotencyKey,
-  type NewEvent,
-} from '../../events/event.ts';
+import { actor, catalogue, type Envelope, type Event, idempotencyKey, type NewEvent } from '../../events/event.ts';
 import { createLineReader, type LineReader } from '../../events/ndjson.ts';
 import { type QuickCheck, quickCheck } from '../../events/quick-check.ts';
-import { type EventVersion, earlierLayoutOf, type Layout, openCatalogue, type Versions } from '../../events/versions.ts';
+import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from '../../events/versions.ts';
+import { eventHead, isWhole, readExtras, readFields, rowOf, versionOf } from './event-rows.ts';
 import { batchFormat, hashOf } from './hash-chain.ts';
-import { decodeInSteps } from './large-values.ts';
-import { type Batch, broken, noHash, type StoredBatch, tooNew, unknownLayout } from './log.ts';
+import { containerHead, decodeInSteps, encodeInSteps } from './large-values.ts';
+import { type Batch, broken, noHash, type StoredBatch, tooNew } from './log.ts';
 import { groupEvents } from './packed-records.ts';
 
 /** Larger than any realistic configuration; a batch is completely held in memory. */
@@ -39,14 +33,18 @@ const batchBytesMax = 64 * 1024 * 1024;
 /** Buffer size that is kept between two batches. */
 const encoderBytesKept = 1024 * 1024;
 
-/** Number of fields before the events of a batch, and before the data of an event. */
+/** Number of fields before the events of a batch. */
 const batchHead = 3;
-const eventHead = 3;
 
 interface Contents<E> {
   readonly previousHash: Uint8Array;
   readonly at: number;
   readonly events: readonly E[];
+}
+
+export interface EncodedBatch {
+  readonly bytes: Uint8Array;
+  readonly batch: Batch;
 }
 
 export interface BatchCodec {
@@ -64,7 +62,9 @@ export interface BatchCodec {
    * Encodes and decodes events that are appended. A value that was encoded before (`encoded-value.ts`) is not decoded
    * again. Throws a `TooLargeError`.
    */
-  encodeNew(contents: Contents<NewEvent>, first: number, node: string): { readonly bytes: Uint8Array; readonly batch: Batch };
+  encodeNew(contents: Contents<NewEvent>, first: number, node: string): EncodedBatch;
+  /** Like `encodeNew`, in small steps. A batch with a value that was encoded before takes one step. */
+  encodeLarge(contents: Contents<NewEvent>, first: number, node: string): Steps<EncodedBatch>;
   /** Decodes events at their original versions. */
   decodeStored(bytes: Uint8Array, first: number, node: string, hash?: Uint8Array): StoredBatch;
   /** Like `decodeStored`, in steps of a few milliseconds. With `upcast`, the events have their newest versions. */
@@ -80,19 +80,12 @@ function createBatchCodec(versions: Versions): BatchCodec {
     { readonly schema: ReturnType<typeof eventSchema>; readonly isCanonical: QuickCheck | undefined }
   >();
 
-  function encode({ previousHash, at }: Omit<Contents<unknown>, 'events'>, rows: readonly (readonly unknown[])[]): Uint8Array {
-    const count = rows.length;
-    const wrongCount = () => `a batch has 1 to ${elementsMax - batchHead} events, not ${count}`;
-    if (count === 0) assert.fail(wrongCount());
-    if (count > elementsMax - batchHead) throw new TooLargeError(wrongCount());
-    assert(previousHash.length === noHash.length, `a hash has ${noHash.length} bytes, not ${previousHash.length}`);
-    assert(isWhole(at), `a timestamp is a whole number of milliseconds, not ${at}`);
-    const batch = [batchFormat, previousHash, at, ...rows];
+  function encode(contents: Contents<unknown>, rows: readonly (readonly unknown[])[]): Uint8Array {
+    const batch = batchOf(contents, rows);
     const bytes = rows.some(hasEncoded) ? Buffer.concat(partsOf(batch)) : encoder.encode(batch);
     // The encoder would keep a buffer of twice that size for the next batch.
     if (bytes.length > encoderBytesKept) encoder = createEncoder();
-    if (bytes.length > batchBytesMax) throw new TooLargeError(`a batch has at most ${batchBytesMax} bytes, not ${bytes.length}`);
-    return bytes;
+    return withinLimit(bytes);
   }
 
   /** Encodes a list as its header and its elements. */
@@ -101,7 +94,7 @@ function createBatchCodec(versions: Versions): BatchCodec {
       if (value instanceof EncodedField) return value.bytes;
       return Array.isArray(value) && hasEncoded(value) ? partsOf(value) : encoder.encode(value);
     };
-    return [listHead(list.length), ...list.flatMap(inner)];
+    return [containerHead('list', list.length), ...list.flatMap(inner)];
   }
 
   function addValidator(version: EventVersion) {
@@ -120,6 +113,15 @@ function createBatchCodec(versions: Versions): BatchCodec {
     const checked = schema.safeParse(event);
     assert(checked.success, `event ${event.type} does not match its schema: ${checked.error?.message}`);
     return rowOf(checked.data, version);
+  }
+
+  /** An invalid event is left to `newEventRow`, which reports the error. */
+  function* newEventRowInSteps(event: NewEvent): Steps<unknown[]> {
+    yield;
+    const version = versions.byType.get(event.type)?.at(-1);
+    if (version === undefined || !hasManyValues(event)) return newEventRow(event);
+    const checked = yield* parseInSteps((validators.get(version) ?? addValidator(version)).schema, event);
+    return checked === undefined ? newEventRow(event) : rowOf(checked.value, version);
   }
 
   function eventRow(event: Envelope): unknown[] {
@@ -182,6 +184,15 @@ function createBatchCodec(versions: Versions): BatchCodec {
       }
       return { bytes, batch };
     },
+    *encodeLarge(contents, first, node) {
+      if (contents.events.some(({ encoded }) => encoded !== undefined)) return this.encodeNew(contents, first, node);
+      const rows: unknown[] = [];
+      for (const event of contents.events) rows.push(yield* newEventRowInSteps(event));
+      const bytes = withinLimit(yield* encodeInSteps(createEncoder(), batchOf(contents, rows)));
+      yield;
+      const { previousHash: _given, ...batch } = yield* this.decodeLarge(bytes, first, node, hashOf(bytes), true);
+      return { bytes, batch: batch as Batch };
+    },
     decodeStored(bytes, first, node, hash = hashOf(bytes)) {
       const { previousHash, at, events } = decode(bytes, first, node, false);
       // The decoder's binaries are views of its input, which would stay in memory with them.
@@ -196,6 +207,21 @@ function createBatchCodec(versions: Versions): BatchCodec {
       return { first, last: first + events.length - 1, at, previousHash: new Uint8Array(batch[1] as Uint8Array), hash, events };
     },
   };
+}
+
+function batchOf({ previousHash, at }: Contents<unknown>, rows: readonly unknown[]): readonly unknown[] {
+  const count = rows.length;
+  const wrongCount = () => `a batch has 1 to ${elementsMax - batchHead} events, not ${count}`;
+  if (count === 0) assert.fail(wrongCount());
+  if (count > elementsMax - batchHead) throw new TooLargeError(wrongCount());
+  assert(previousHash.length === noHash.length, `a hash has ${noHash.length} bytes, not ${previousHash.length}`);
+  assert(isWhole(at), `a timestamp is a whole number of milliseconds, not ${at}`);
+  return [batchFormat, previousHash, at, ...rows];
+}
+
+function withinLimit(bytes: Uint8Array): Uint8Array {
+  if (bytes.length > batchBytesMax) throw new TooLargeError(`a batch has at most ${batchBytesMax} bytes, not ${bytes.length}`);
+  return bytes;
 }
 
 /**
@@ -230,34 +256,6 @@ function withEncoded(row: unknown[], { fields }: EventVersion, encoded: NonNulla
 
 function hasEncoded(row: readonly unknown[]): boolean {
   return row.some((value) => value instanceof EncodedField);
-}
-
-/** The MessagePack header of an array. */
-function listHead(length: number): Uint8Array {
-  if (length < 16) return Uint8Array.of(0x90 | length);
-  const head = Buffer.alloc(5);
-  head.writeUInt32BE(length, 1);
-  if (length > 0xffff) return head.fill(0xdd, 0, 1);
-  return head.fill(0xdc, 2, 3).subarray(2);
-}
-
-function rowOf(event: Pick<Envelope, 'actor' | 'request' | 'cause' | 'data'>, version: EventVersion): unknown[] {
-  const data = event.data as Readonly<Record<string, unknown>>;
-  return [version.code, version.v, extrasOf(event), ...version.fields.map((field, index) => stored(data[field], version.rows[index]))];
-}
-
-function stored(value: unknown, row: Layout | undefined): unknown {
-  if (row === undefined || !Array.isArray(value)) return value ?? null;
-  return value.map((element: Readonly<Record<string, unknown>>) => {
-    const values = row.fields.map((field) => element[field] ?? null);
-    while (values.at(-1) === null) values.pop();
-    return values;
-  });
-}
-
-function extrasOf({ actor: by, request: of, cause }: Pick<Envelope, 'actor' | 'request' | 'cause'>): unknown[] | null {
-  if (by === undefined && of === undefined && cause === undefined) return null;
-  return [by === undefined ? null : [by.kind, by.name, by.address ?? null], of === undefined ? null : [of.key, of.digest], cause ?? null];
 }
 
 /** Decodes a batch as an array, after checking the values before its events. */
@@ -298,95 +296,6 @@ function checkedBatch(batch: unknown, first: number): readonly unknown[] {
   if (!isWhole(batch[2])) throw broken(location, 'the batch has no timestamp');
   if (batch.length === batchHead) throw broken(location, 'the batch is empty');
   return batch;
-}
-
-function versionOf(row: readonly unknown[], versions: Versions, position: number): EventVersion {
-  const [code, v] = row;
-  if (!isWhole(code) || !isWhole(v) || v === 0) throw broken(`position ${position}`, 'an event has no type and version');
-  const lineage = versions.byCode.get(code);
-  if (lineage === undefined) throw tooNew(`position ${position}`, `an event of type number ${code}`);
-  const version = lineage[v - 1];
-  if (version === undefined) throw tooNew(`position ${position}`, `${lineage[0]?.type} at version ${v}`);
-  const count = row.length - eventHead;
-  return count !== version.fields.length && count === version.earlier?.fields.length ? version.earlier : version;
-}
-
-/**
- * Builds the data with fields always added in the same order, so that all events of a version share one hidden class.
- */
-function readFields(row: readonly unknown[], version: EventVersion, position: number): Record<string, unknown> {
-  const { type, v, fields, rows } = version;
-  if (row.length !== eventHead + fields.length) {
-    const found = row.length - eventHead;
-    throw unknownLayout(position, `${type} version ${v} has ${fields.length} fields, not ${found}`);
-  }
-  const data = readLayout(row, eventHead, version, `${type} version ${v}`, position);
-  for (let index = 0; index < fields.length; index++) {
-    const layout = rows[index];
-    const field = fields[index] as string;
-    if (layout !== undefined && data[field] !== undefined) data[field] = readRows(data[field], layout, `${type} version ${v}`, position);
-  }
-  return data;
-}
-
-function readRows(list: unknown, layout: Layout, name: string, position: number): unknown[] {
-  if (!Array.isArray(list)) throw unknownLayout(position, `a field of ${name} is not a list`);
-  return list.map((row) => {
-    if (!Array.isArray(row) || row.length > layout.fields.length) throw unknownLayout(position, `an element of ${name} is invalid`);
-    return readLayout(row, 0, layout, name, position);
-  });
-}
-
-/** Values by position; those that are missing at the end are nil. */
-function readLayout(
-  row: readonly unknown[],
-  head: number,
-  { fields, nil }: Layout,
-  name: string,
-  position: number,
-): Record<string, unknown> {
-  const data: Record<string, unknown> = {};
-  for (let index = 0; index < fields.length; index++) {
-    const value = row[index + head] ?? null;
-    const field = fields[index] as string;
-    if (value === null) {
-      if (nil[index] === 'absent') continue;
-      if (nil[index] === 'error') throw unknownLayout(position, `${name} has no ${field}`);
-    }
-    data[field] = value;
-  }
-  return data;
-}
-
-function readExtras(extras: unknown, position: number): Pick<Envelope, 'actor' | 'request' | 'cause'> {
-  const wrong = (what: string) => unknownLayout(position, `the ${what} is invalid`);
-  if (!Array.isArray(extras) || extras.length !== 3) throw wrong('envelope');
-  const [by, of, cause] = extras;
-  if (cause !== null && !isWhole(cause)) throw wrong('cause');
-  return {
-    ...(by === null ? {} : { actor: readActor(by) ?? raise(wrong('actor')) }),
-    ...(of === null ? {} : { request: readRequest(of) ?? raise(wrong('request')) }),
-    ...(cause === null ? {} : { cause }),
-  };
-}
-
-function readActor(parts: unknown): Actor | undefined {
-  if (!Array.isArray(parts) || parts.length !== 3) return undefined;
-  const [kind, name, address] = parts;
-  return actor.safeParse({ kind, name, ...(address === null ? {} : { address }) }).data;
-}
-
-function readRequest(parts: unknown): IdempotencyKey | undefined {
-  if (!Array.isArray(parts) || parts.length !== 2) return undefined;
-  return idempotencyKey.safeParse({ key: parts[0], digest: parts[1] }).data;
-}
-
-function raise(error: Error): never {
-  throw error;
-}
-
-function isWhole(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
 export type Codec = BatchCodec & LineReader;

@@ -1,10 +1,11 @@
 /**
- * Decodes a large MessagePack value in steps. The batch of a configuration with 10,000 names has megabytes, and decoding it at once would
- * stall the thread. Large lists and maps are read element by element, and the library decodes all other values.
+ * Decodes and encodes a large MessagePack value in steps. The batch of a configuration with 10,000 names has megabytes, which would stall
+ * the thread in one step. Large lists and maps are read and written element by element, and the library handles all other values.
  */
-import type { Decoder } from '@msgpack/msgpack';
+import type { Decoder, Encoder } from '@msgpack/msgpack';
+import { hasManyValues, isPlainObject } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
-import { elementsMax } from '../../events/encoded-value.ts';
+import { elementsMax, TooLargeError } from '../../events/encoded-value.ts';
 import { endOfValues } from './blocks/message-pack.ts';
 import { wholeAt } from './hash-chain.ts';
 
@@ -54,4 +55,39 @@ function objectOf(keysAndValues: readonly unknown[]): Record<string, unknown> {
     object[key] = keysAndValues[index + 1];
   }
   return object;
+}
+
+/** Returns the bytes that an encoder from `createEncoder` returns at once. Throws a `TooLargeError`. */
+export function* encodeInSteps(encoder: Encoder, whole: unknown): Steps<Uint8Array> {
+  const parts: Uint8Array[] = [];
+
+  function* write(value: unknown): Steps<void> {
+    if (!hasManyValues(value)) {
+      parts.push(encoder.encode(value));
+      yield;
+    } else if (isPlainObject(value)) {
+      const keys = Object.keys(value).filter((key) => value[key] !== undefined);
+      parts.push(containerHead('map', keys.length));
+      for (const key of keys.sort()) {
+        parts.push(encoder.encode(key));
+        yield* write(value[key]);
+      }
+    } else {
+      const list = value as readonly unknown[];
+      parts.push(containerHead('list', list.length));
+      for (const element of list) yield* write(element);
+    }
+  }
+
+  yield* write(whole);
+  // Decoded binaries are views of these bytes, and must not become Buffers.
+  return new Uint8Array(Buffer.concat(parts));
+}
+
+/** The MessagePack header of a list or a map with this number of elements. */
+export function containerHead(kind: 'list' | 'map', count: number): Uint8Array {
+  if (count > elementsMax) throw new TooLargeError(`a list has more than ${elementsMax} elements`);
+  const [short, long] = kind === 'list' ? [0x90, 0xdc] : [0x80, 0xde];
+  if (count < 16) return Uint8Array.of(short | count);
+  return count > 0xffff ? Uint8Array.of(long + 1, count >> 24, count >> 16, count >> 8, count) : Uint8Array.of(long, count >> 8, count);
 }

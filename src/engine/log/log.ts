@@ -5,6 +5,7 @@
 
 import { formatTime } from '../../base/format-time.ts';
 import { CodedError } from '../../base/program-error.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { Envelope, Event, EventOf, NewEvent } from '../../events/event.ts';
 
 /** The hash before the first batch. */
@@ -127,7 +128,7 @@ export interface EventLog extends Required<EventSource> {
    * One call at a time; `at` is never before the last (both are asserted: I1, I2). An empty list is an error. Rejects
    * with `LogError` `log-unavailable` when the disk fails, and with a `TooLargeError`; nothing was appended then.
    */
-  append(events: readonly NewEvent[], at: number, options: { readonly sync: boolean }): Promise<Batch>;
+  append(events: readonly NewEvent[], at: number, options: AppendOptions): Promise<Batch>;
   /** Syncs all appended events to stable storage. Cheap if everything is synced. */
   sync(): Promise<void>;
   /**
@@ -236,4 +237,10 @@ export function deletedEvents(requested: string, { position, at }: LogStart): Lo
 export function logFailureText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.cause instanceof Error ? logFailureText(error.cause) : error.message;
+}
+
+export interface AppendOptions {
+  readonly sync: boolean;
+  /** Runs the steps that validate and encode a large batch. By default, the batch is encoded at once. */
+  readonly inSlices?: (<T>(steps: Steps<T>) => Promise<T>) | undefined;
 }

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { TooLargeError } from '../../../events/encoded-value.ts';
 import type { NewEvent } from '../../../events/event.ts';
-import type { Codec } from '../batch-codec.ts';
+import type { Codec, EncodedBatch } from '../batch-codec.ts';
 import type { BatchStore } from '../batch-store.ts';
 import { hashOf, type StoredRecord, sameHash } from '../hash-chain.ts';
 import type { Batch, EventLog, LogEnd } from '../log.ts';
@@ -27,7 +27,7 @@ export interface AppenderOptions {
 }
 
 export function createAppender(bounds: LogBounds, writes: WriteQueue, options: AppenderOptions): Appender {
-  const { store, bufferBytesMax } = options;
+  const { store, codec, node, bufferBytesMax } = options;
   let appending = false;
   let syncsEachBatch = false;
   /** The hash of the batch whose write was rejected: not appended, but it may be on the disk. */
@@ -37,12 +37,15 @@ export function createAppender(bounds: LogBounds, writes: WriteQueue, options: A
     (rejected !== undefined && sameHash(hash, rejected)) || bounds.unsynced().some(({ bytes }) => sameHash(hash, hashOf(bytes)));
 
   return {
-    async append(events, at, { sync }) {
+    async append(events, at, { sync, inSlices }) {
       writes.assertUsable();
       assert(!appending, 'the log has one writer: wait for the previous append (I1)');
       appending = true;
       try {
-        const { batch, record, next } = batchAfter(bounds.end(), events, at, options);
+        const input = inputAfter(bounds.end(), events, at, node);
+        const { batch, record, next } = withRecord(inSlices ? await inSlices(codec.encodeLarge(...input)) : codec.encodeNew(...input), at);
+        // The log may have been closed between two slices.
+        writes.assertUsable();
         await writes.write(async () => {
           rejected = next.hash;
           const isSynced = await store.write(record, next, sync || syncsEachBatch);
@@ -59,7 +62,7 @@ export function createAppender(bounds: LogBounds, writes: WriteQueue, options: A
       writes.assertUsable();
       assert(writes.failure() !== undefined && !appending, 'events are buffered only while the disk fails');
       try {
-        const { batch, record, next } = batchAfter(bounds.end(), events, at, options);
+        const { batch, record, next } = withRecord(codec.encodeNew(...inputAfter(bounds.end(), events, at, node)), at);
         if (bounds.bufferedBytes() + record.bytes.length > bufferBytesMax) return undefined;
         bounds.addBuffered(record, next);
         return batch;
@@ -91,17 +94,17 @@ export function createAppender(bounds: LogBounds, writes: WriteQueue, options: A
   };
 }
 
-/** Creates the batch and its record from these events, without writing them. */
-function batchAfter(
-  end: LogEnd,
-  events: readonly NewEvent[],
-  at: number,
-  { codec, node }: AppenderOptions,
-): { readonly batch: Batch; readonly record: StoredRecord; readonly next: LogEnd } {
+/** The arguments with which the codec encodes these events as the next batch. */
+function inputAfter(end: LogEnd, events: readonly NewEvent[], at: number, node: string): Parameters<Codec['encodeNew']> {
   assert(events.length > 0, 'a batch without events');
   assert(at >= end.at, `at ${at} is before ${end.at}, the time of the last event (I2)`);
-  const first = end.position + 1;
-  // The state now and after a replay are identical by construction: both are decoded from these bytes.
-  const { bytes, batch } = codec.encodeNew({ previousHash: end.hash, at, events }, first, node);
-  return { batch, record: { first, bytes }, next: { position: batch.last, at, hash: batch.hash } };
+  return [{ previousHash: end.hash, at, events }, end.position + 1, node];
+}
+
+/** The state now and after a replay are identical by construction: both are decoded from these bytes. */
+function withRecord(
+  { bytes, batch }: EncodedBatch,
+  at: number,
+): { readonly batch: Batch; readonly record: StoredRecord; readonly next: LogEnd } {
+  return { batch, record: { first: batch.first, bytes }, next: { position: batch.last, at, hash: batch.hash } };
 }

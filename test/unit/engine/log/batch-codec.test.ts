@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { decode, encode } from '@msgpack/msgpack';
+import { runSteps } from '../../../../src/base/steps.ts';
 import { codec, createCodec } from '../../../../src/engine/log/batch-codec.ts';
 import { LogError, type LogErrorCode, noHash } from '../../../../src/engine/log/log.ts';
 import { encodeValue } from '../../../../src/events/encoded-value.ts';
@@ -68,6 +69,18 @@ describe('appended events', () => {
       assert.ok(first?.type === 'configuration.applied' && first.data.configuration === encoded.value, 'it is not read again');
     });
   }
+
+  const manyChanged = (ttl: unknown) => {
+    const changed = Array.from({ length: 600 }, (_, index) => ({ name: `N${index}.example.com`, settings: { regions: ['eu'], ttl } }));
+    const data = { domains: { changed, reset: [] }, regions: { changed: [], reset: [] } };
+    return { previousHash: noHash, at, events: [asked, { type: 'configuration.changed', data } as NewEvent, checked] };
+  };
+
+  test('have the same bytes and events if they are validated and encoded in steps', () => {
+    assert.deepEqual(runSteps(codec.encodeLarge(manyChanged(5), 5, 'ow-1')), codec.encodeNew(manyChanged(5), 5, 'ow-1'));
+    assert([...codec.encodeLarge(manyChanged(5), 5, 'ow-1')].length >= 2 * 600);
+    assert.throws(() => runSteps(codec.encodeLarge(manyChanged('soon'), 5, 'ow-1')), /does not match its schema/);
+  });
 
   test('are validated before they are encoded', () => {
     assert.throws(() => encodeValue(configuration, { ...whole, domains: 'none' }));
