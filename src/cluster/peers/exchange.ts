@@ -198,7 +198,7 @@ function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDiges
   serve(push, async ({ node: from, changes, confirm }) => {
     const merged = await mergeReceived(parts, from, changes);
     if (!confirm) return { version, statuses: [] };
-    const statuses = statusesOf(engine.state, merged);
+    const statuses = await examineStatuses(engine, merged);
     return {
       version,
       ...(engine.logError === undefined ? { statuses } : { statuses: [], buffered: statuses }),

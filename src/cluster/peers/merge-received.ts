@@ -5,7 +5,7 @@ import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { timeOfVersion } from '../../projections/intent/intent.ts';
-import { statusesOf } from './change-status.ts';
+import { examineStatuses } from './change-status.ts';
 import { exchangeLimits, fromWire } from './intent-protocol.ts';
 import { NotStoredError, PeerError } from './operation.ts';
 import { groupsForMessages, smallerMerges } from './transfers.ts';
@@ -40,7 +40,7 @@ async function merge(parts: MergeParts, from: string, changes: readonly IntentCh
   const outcome = await parts.engine.execute({ actor: { kind: 'system', name: 'peer' }, command }, { mayBuffer: true });
   if (!isRejection(outcome)) {
     const last = outcome.events.at(-1);
-    if (last?.type === 'intent.merged') logMerge(parts, from, last.data.changes);
+    if (last?.type === 'intent.merged') await logMerge(parts, from, last.data.changes);
     return;
   }
   const smaller = outcome.rejected === 'change-too-large' ? smallerMerges(changes) : undefined;
@@ -49,10 +49,10 @@ async function merge(parts: MergeParts, from: string, changes: readonly IntentCh
   for (const some of smaller) await merge(parts, from, some);
 }
 
-function logMerge({ engine, clock, logger }: MergeParts, peer: string, merged: readonly IntentChange[]): void {
+async function logMerge({ engine, clock, logger }: MergeParts, peer: string, merged: readonly IntentChange[]): Promise<void> {
   const entries = merged.reduce((sum, change) => sum + change.entries.length, 0);
   if (entries > exchangeLimits.smallEntriesMax) logger.info({ peer, entries }, 'many changes of a peer merged');
-  const suspended = statusesOf(engine.state, merged).filter(({ status }) => status === 'suspended');
+  const suspended = (await examineStatuses(engine, merged)).filter(({ status }) => status === 'suspended');
   if (suspended.length > 0) logger.warn({ peer, changes: suspended.length, reason: suspended[0]?.reason }, 'change of a peer suspended');
   const ahead = merged.find(({ version }) => timeOfVersion(version) > clock.systemNow() + exchangeLimits.clockOffsetMsMax);
   if (ahead !== undefined)
