@@ -4,7 +4,7 @@ import { type Configuration, configuration as schema } from '../../events/settin
 import { fileOnlyMask, webhookSecrets } from '../../projections/intent/shared-webhooks.ts';
 import { connectionProblems } from '../settings/connections.ts';
 import { type ConfigurationProblem, error } from '../settings/problem.ts';
-import { problemsOfValidPart } from '../settings/validate.ts';
+import { errorsOfValidPart } from '../settings/validate.ts';
 import { ownerOf } from '../settings/zones.ts';
 import type { AppliedFile } from './applied-file.ts';
 
@@ -20,14 +20,12 @@ export function* appliedWebhookProblems(webhooks: Configuration['webhooks'] = []
       yield error(['webhooks', index], `its URL, headers and secret exceed ${secretBytesMax} bytes`, 'shorten them');
   }
   const configuration = { ...schema.parse({}), webhooks };
-  yield* [...problemsOfValidPart(configuration), ...connectionProblems(configuration)].filter(({ severity }) => severity === 'error');
+  yield* [...errorsOfValidPart(configuration), ...connectionProblems(configuration)].filter(({ severity }) => severity === 'error');
 }
 
 export function* appliedFileProblems({ regions = [], domains = [], zones = [] }: AppliedFile): Iterable<ConfigurationProblem> {
   const defaults = schema.parse({});
-  yield* problemsOfValidPart({ ...defaults, regions, domains, dns: { ...defaults.dns, zones } }).filter(
-    ({ severity }) => severity === 'error',
-  );
+  yield* errorsOfValidPart({ ...defaults, regions, domains, dns: { ...defaults.dns, zones } });
   const regionsOf = new Map(domains.map((domain) => [domain.name, domain.regions]));
   for (const [index, { name: region, servers }] of regions.entries()) {
     for (const [number, { service, address, dns_name: name }] of servers.entries()) {

@@ -201,7 +201,7 @@ function isRegionReference({ section, name, settings }: FileSubject, current: Se
 
 /** The services whose answers may change with these differences. */
 export function servicesIn(differences: readonly Difference[], { configuration }: Configured): readonly string[] {
-  const names = (wanted: string) => differences.flatMap((each) => (each.section === wanted && isDrift(each) ? [each.name] : []));
+  const names = (wanted: string) => differences.filter((each) => each.section === wanted && isDrift(each)).map(({ name }) => name);
   const regions = new Set(names('region'));
   const inRegions = [...configuration.domains.values()].filter((domain) => domain.regions.some((region) => regions.has(region)));
   return [

@@ -104,8 +104,9 @@ function usesRegion(changed: Changed, service: string, region: unknown): boolean
 function* unusedServers(changed: Changed, { registry }: Configured): Generator<Difference> {
   for (const { section, name: service } of changed.values()) {
     for (const server of section === 'domain' ? serversOf(registry, service) : []) {
+      if (usesRegion(changed, service, server.region)) continue;
       const subject = { section: 'server', name: subjectNameOf(server) };
-      if (!changed.has(subjectKey(subject)) && !usesRegion(changed, service, server.region)) yield { ...subject, action: 'removed' };
+      if (!changed.has(subjectKey(subject))) yield { ...subject, action: 'removed' };
     }
   }
 }

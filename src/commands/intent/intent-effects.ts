@@ -109,11 +109,14 @@ export function* effectsOf(state: Configured, changed: readonly Subject[], other
   const suspended = new Map(ofSettings.suspended);
   const remedies = new Map(ofSettings.remedies);
   const dependents = ofSettings.events.length === 0 ? [] : subjectsOf(state.intent, ['server', 'network']);
-  const newKeys = new Set(changed.map(subjectKey));
   const events = new Map<string, NewEvent>();
-  for (const [key, subject] of new Map([...given, ...dependents].map((each) => [subjectKey(each), each]))) {
+  const compared = new Set<string>();
+  for (const [index, subject] of given.concat(dependents).entries()) {
+    const key = subjectKey(subject);
+    if (compared.has(key)) continue;
+    compared.add(key);
     const rule = Object.hasOwn(rules, subject.section) ? rules[subject.section as Section] : () => invalid;
-    const effects = unlessFaulty(() => rule(subject.name, ofSettings.state, newKeys.has(key), ofSettings));
+    const effects = unlessFaulty(() => rule(subject.name, ofSettings.state, index < changed.length, ofSettings));
     if (typeof effects === 'string') suspended.set(key, effects);
     else if (isRejection(effects)) {
       suspended.set(key, effects.error);

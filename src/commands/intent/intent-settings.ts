@@ -87,6 +87,7 @@ function* effectsWithMoves(state: Configured, moves: readonly Move[]): Steps<Set
   }
   while (candidates.length > 0) {
     const event = eventOf(candidates, state);
+    yield;
     const { configuration: next = state.configuration } = configurationAfter(state, placed(event, state) as ConfigurationChange);
     const inUse = candidates.flatMap((candidate) => zoneInUse(candidate, next) ?? []);
     const sets = candidates.every(({ section }) => section === 'record') ? candidates.map(({ name }) => name) : undefined;

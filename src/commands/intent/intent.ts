@@ -125,8 +125,12 @@ function zonesChangedBy({ section, name }: Subject, { domains, zones }: ActiveCo
 }
 
 function serialEntries(entries: readonly IntentEntry[], state: Configured): readonly IntentEntry[] {
-  const names = new Set(entries.filter(isRequested).flatMap((entry) => zonesChangedBy(entry, state.configuration)));
-  return (names.has(allZones) || names.size > zonesMax ? [allZones] : [...names]).map((zone) => serialEntry(zone, state));
+  const names = new Set<string>();
+  for (const entry of entries) {
+    if (isRequested(entry)) for (const zone of zonesChangedBy(entry, state.configuration)) names.add(zone);
+    if (names.has(allZones) || names.size > zonesMax) return [serialEntry(allZones, state)];
+  }
+  return [...names].map((zone) => serialEntry(zone, state));
 }
 
 export function serialEntry(zone: string, { intent, at }: Configured): IntentEntry {
@@ -155,7 +159,10 @@ export function* commitEntries(entries: readonly IntentEntry[], force: boolean, 
     return { rejected: 'configuration-inconsistent', error, remedy: remedies.get(key) ?? 'correct that first' };
   }
   yield;
-  const lost = beyondLimits(events, state) ?? (force ? undefined : (movedNames(entries, events, state) ?? lostNames(events, state)));
+  const tooMany = beyondLimits(events, state);
+  if (tooMany !== undefined) return tooMany;
+  yield;
+  const lost = force ? undefined : (movedNames(entries, events, state) ?? lostNames(events, state));
   if (lost !== undefined) return lost;
   yield;
   // The servers of a removed domain do not return with a later domain of the same name.

@@ -71,6 +71,12 @@ export function problemsOfValidPart(configuration: Configuration): readonly Conf
   return rulesOfValidPart.flatMap((rule) => [...rule(configuration)]);
 }
 
+/** The errors among those problems. The rules that only warn do not run, because they read all names. */
+export function errorsOfValidPart(configuration: Configuration): readonly ConfigurationProblem[] {
+  const problems = rulesOfValidPart.flatMap((rule) => (warningRules.has(rule) ? [] : [...rule(configuration)]));
+  return problems.filter(({ severity }) => severity === 'error');
+}
+
 const rulesOfValidPart: readonly ConfigurationRule[] = [
   duplicateNames,
   ignoredSettings,

@@ -302,12 +302,16 @@ function haveSameEffect(
   other: RuntimeChanges,
   sections: readonly ChangedSubject['section'][] = changedSections,
 ): boolean {
-  const textOf = (change?: RuntimeChange<unknown>) => JSON.stringify([change?.name, change?.settings, change?.suspended]);
+  // All previews of one event share its settings, so they need no comparison as text.
+  const isEqual = ({ name, suspended, settings }: RuntimeChange<unknown>, to?: RuntimeChange<unknown>): boolean =>
+    name === to?.name &&
+    suspended === to.suspended &&
+    (settings === to.settings || JSON.stringify(settings) === JSON.stringify(to.settings));
   return (
     one === other ||
     sections.every((section) => {
       const [these = [], those = []] = [one[`${section}s`], other[`${section}s`]];
-      return these.length === those.length && these.every((change, at) => change === those[at] || textOf(change) === textOf(those[at]));
+      return these.length === those.length && these.every((change, at) => isEqual(change, those[at]));
     })
   );
 }

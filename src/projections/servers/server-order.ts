@@ -1,5 +1,6 @@
 /** Overwatches receive servers that were added at run time in different orders, and `failover` must prefer the same one on all. */
 import type { NewEvent } from '../../events/event.ts';
+import type { IntentEntry } from '../../events/intent/intent.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { type ActiveConfiguration, fileOrderIn } from '../configuration/configuration.ts';
 import { entriesOf, type Intent, wholeEntry } from '../intent/intent.ts';
@@ -19,13 +20,15 @@ export function appliedPosition(intent: Intent, server: Backend): number | undef
 /** The services whose servers get positions from a change. No other event shows that, so previews and guards need this one. */
 export function positionedServices({ type, data }: NewEvent): readonly string[] {
   const entries = type === 'intent.changed' ? data.change.entries : [];
-  const hasPosition = (value: unknown) => Object(value).position !== undefined;
-  return entries.flatMap(({ section, name, value, previous }) =>
-    section === 'server' && (hasPosition(value) || hasPosition(previous?.value)) ? [targetOfName(name).service] : [],
-  );
+  return entries.filter(positionsServer).map(({ name }) => targetOfName(name).service);
 }
 
-export const isPreviewed = (event: NewEvent): boolean => event.type !== 'intent.changed' || positionedServices(event).length > 0;
+const hasPosition = (value: unknown): boolean => Object(value).position !== undefined;
+
+const positionsServer = ({ section, value, previous }: IntentEntry): boolean =>
+  section === 'server' && (hasPosition(value) || hasPosition(previous?.value));
+
+export const isPreviewed = ({ type, data }: NewEvent): boolean => type !== 'intent.changed' || data.change.entries.some(positionsServer);
 
 function numberIn(intent: Intent, server: Backend, field: 'order' | 'position'): number | undefined {
   const entry = wholeEntry(entriesOf(intent, { section: 'server', name: subjectNameOf(server) }));

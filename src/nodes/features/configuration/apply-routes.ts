@@ -12,7 +12,7 @@ import { applyConfiguration } from '../../../api/operations/configuration/apply.
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { mapInSteps } from '../../../base/steps.ts';
+import { mapInSteps, runSteps, type Steps } from '../../../base/steps.ts';
 import { isRejection } from '../../../commands/command.ts';
 import { type AppliedFile, type ApplyFile, type Difference, isDrift } from '../../../commands/configuration/applied-file.ts';
 import { appliedFileProblems, appliedWebhookProblems } from '../../../commands/configuration/applied-file-problems.ts';
@@ -33,15 +33,15 @@ import { type Entry, subjectKey } from '../../../projections/intent/intent.ts';
 
 type Response = z.output<(typeof applyConfiguration)['responses'][200]>;
 
-function encodeDifferences(
+function* encodeDifferences(
   differences: readonly Difference[],
   state: Configured,
-): Pick<Response, 'differences' | 'drift' | 'reverts' | 'protected'> {
+): Steps<Pick<Response, 'differences' | 'drift' | 'reverts' | 'protected'>> {
   const encode = ({ id, node, at, actor, reason }: Entry['change']) => ({ id, node, at: formatTime(at), actor, reason });
   const reverts = revertedBy(differences, state);
   const reverted = new Map(reverts.map((each) => [subjectKey(each), each.change]));
   return {
-    differences: differences.map((difference) => {
+    differences: yield* mapInSteps(differences, (difference) => {
       const change = isDrift(difference) ? (reverted.get(subjectKey(difference)) ?? lastChangeOf(state, difference)) : undefined;
       return change === undefined ? difference : { ...difference, replaces: encode(change) };
     }),
@@ -54,9 +54,10 @@ function encodeDifferences(
 /** All that the response takes from the state before the change. */
 function* compare(command: ApplyFile, state: Configured, isDryRun: boolean, savesPlan: boolean) {
   const { differences } = yield* planOf(command, state);
+  yield;
   const services = isDryRun ? [] : servicesIn(differences, state);
   const answers = yield* mapInSteps(services, (service) => ({ service, before: answerOf(state, service) }));
-  const encoded = encodeDifferences(differences, state);
+  const encoded = yield* encodeDifferences(differences, state);
   yield;
   const saved = isDryRun && savesPlan && { plan: currentPlan(command, differences, state) };
   return { encoded, unused: unusedPruneNames(command, differences), saved, answers };
@@ -129,7 +130,7 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     if (repeated && replacesSecrets) throw rejectionError(keyReused(envelope.idempotencyKey ?? ''));
     if (newSecrets.length > 0) await sharedSecrets.exchange();
     if (force) logger.warn({ actor: identity.actor, reason }, 'file applied with force');
-    if (repeated) return { ...planned, ...encodeDifferences([], state), changes: [], repeated, change };
+    if (repeated) return { ...planned, ...runSteps(encodeDifferences([], state)), changes: [], repeated, change };
     const changed = await runInSlices(
       context.host.time,
       mapInSteps(answers, (answer) => ({ ...answer, after: answerOf(state, answer.service) })),
