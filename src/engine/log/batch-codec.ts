@@ -21,9 +21,9 @@ import { actor, catalogue, type Envelope, type Event, idempotencyKey, type NewEv
 import { createLineReader, type LineReader } from '../../events/ndjson.ts';
 import { type QuickCheck, quickCheck } from '../../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from '../../events/versions.ts';
-import { eventHead, isWhole, readExtras, readFields, rowOf, versionOf } from './event-rows.ts';
+import { eventHead, isWhole, readExtras, readFields, rowOf, versionOfRow } from './encoding/event-rows.ts';
+import { containerHead, decodeInSteps, encodeInSteps } from './encoding/large-values.ts';
 import { batchFormat, hashOf } from './hash-chain.ts';
-import { containerHead, decodeInSteps, encodeInSteps } from './large-values.ts';
 import { type Batch, broken, noHash, type StoredBatch, tooNew } from './log.ts';
 import { groupEvents } from './packed-records.ts';
 
@@ -132,7 +132,7 @@ function createBatchCodec(versions: Versions): BatchCodec {
 
   function eventOf(row: unknown, position: number, at: number, node: string, upcast: boolean): Envelope {
     if (!Array.isArray(row) || row.length < eventHead) throw broken(`position ${position}`, 'an event is not a list');
-    const version = versionOf(row, versions, position);
+    const version = versionOfRow(row, versions, position);
     const stored = readFields(row, version, position);
     const data = upcast ? (earlierLayoutOf(version, stored) ?? version).upcast(stored) : stored;
     const v = upcast ? version.newest : version.v;

@@ -6,9 +6,9 @@ import { isBlock } from '../blocks/block-layout.ts';
 import { wholeNumberAt } from '../blocks/message-pack.ts';
 import { createRunDecoder } from '../blocks/result-runs.ts';
 import { verifiedBlocks, verifiedLinks } from '../blocks/verified-links.ts';
+import { bytesInStep } from '../encoding/large-values.ts';
 import { type Link, timeOffsetOf } from '../hash-chain.ts';
 import { joinCheckpoints } from '../joined-checkpoints.ts';
-import { bytesInStep } from '../large-values.ts';
 import {
   type Batch,
   closedLog,

@@ -1,7 +1,7 @@
 /** Converts between an event and its row in a batch, which has the fields by position. `batch-codec.ts` describes the layout. */
-import { type Actor, actor, type Envelope, type IdempotencyKey, idempotencyKey } from '../../events/event.ts';
-import type { EventVersion, Layout, Versions } from '../../events/versions.ts';
-import { broken, tooNew, unknownLayout } from './log.ts';
+import { type Actor, actor, type Envelope, type IdempotencyKey, idempotencyKey } from '../../../events/event.ts';
+import type { EventVersion, Layout, Versions } from '../../../events/versions.ts';
+import { broken, tooNew, unknownLayout } from '../log.ts';
 
 /** Number of fields before the data of an event. */
 export const eventHead = 3;
@@ -25,7 +25,7 @@ function extrasOf({ actor: by, request: of, cause }: Pick<Envelope, 'actor' | 'r
   return [by === undefined ? null : [by.kind, by.name, by.address ?? null], of === undefined ? null : [of.key, of.digest], cause ?? null];
 }
 
-export function versionOf(row: readonly unknown[], versions: Versions, position: number): EventVersion {
+export function versionOfRow(row: readonly unknown[], versions: Versions, position: number): EventVersion {
   const [code, v] = row;
   if (!isWhole(code) || !isWhole(v) || v === 0) throw broken(`position ${position}`, 'an event has no type and version');
   const lineage = versions.byCode.get(code);

@@ -1,9 +1,9 @@
 /** A large value is decoded and encoded in steps, to the same result as at once. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSteps } from '../../../../src/base/steps.ts';
-import { bytesInStep, decodeInSteps, encodeInSteps } from '../../../../src/engine/log/large-values.ts';
-import { createDecoder, createEncoder, elementsMax, TooLargeError } from '../../../../src/events/encoded-value.ts';
+import { runSteps } from '../../../../../src/base/steps.ts';
+import { bytesInStep, decodeInSteps, encodeInSteps } from '../../../../../src/engine/log/encoding/large-values.ts';
+import { createDecoder, createEncoder, elementsMax, TooLargeError } from '../../../../../src/events/encoded-value.ts';
 
 const listOf = <T>(length: number, element: (index: number) => T): T[] => Array.from({ length }, (_, index) => element(index));
 const value = {

@@ -3,11 +3,11 @@
  * the thread in one step. Large lists and maps are read and written element by element, and the library handles all other values.
  */
 import type { Decoder, Encoder } from '@msgpack/msgpack';
-import { hasManyValues, isPlainObject } from '../../base/plain-data.ts';
-import type { Steps } from '../../base/steps.ts';
-import { elementsMax, TooLargeError } from '../../events/encoded-value.ts';
-import { endOfValues } from './blocks/message-pack.ts';
-import { wholeAt } from './hash-chain.ts';
+import { hasManyValues, isPlainObject } from '../../../base/plain-data.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { elementsMax, TooLargeError } from '../../../events/encoded-value.ts';
+import { endOfValues } from '../blocks/message-pack.ts';
+import { wholeAt } from '../hash-chain.ts';
 
 /** A step decodes at least this number of bytes, and about twice as many at most, which takes a few milliseconds. */
 export const bytesInStep = 64 * 1024;
