@@ -133,8 +133,8 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     if (repeated) return { ...planned, ...runSteps(encodeDifferences([], state)), changes: [], repeated, change };
     const changed = await runInSlices(
       context.host.time,
-      mapInSteps(answers, (answer) => ({ ...answer, after: answerOf(state, answer.service) })),
+      mapInSteps(answers, (answer) => encodeChanges([{ ...answer, after: answerOf(state, answer.service) }])),
     );
-    return { ...planned, changes: encodeChanges(changed), repeated, change };
+    return { ...planned, changes: changed.flat(), repeated, change };
   });
 }
