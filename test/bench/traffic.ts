@@ -34,7 +34,7 @@ const clock = virtualClock(end - 2 * minuteMs);
 const node = { engine: { state }, world: { clock, log: { node: 'bench' } }, logger: console, folder, routes() {} };
 const peers = { channel: { serve() {} }, exchange: { views: () => [] } };
 const traffic = setupTraffic(
-  { host: machineNodeHost, ...node, onStart: (start: () => void) => start() } as never,
+  { host: machineNodeHost, ...node, recentQueries: { restore() {} }, onStart: (start: () => void) => start() } as never,
   readers,
   peers as never,
   { onReport() {} },

@@ -11,6 +11,7 @@ import type { DnsStatistics } from '../protocol/statistics.ts';
 
 const sliceMs = 30_000;
 const slices = 10;
+export const recentMs = slices * sliceMs;
 
 /** Counts of replaced answers. */
 interface Row {
@@ -23,6 +24,8 @@ export interface RecentQueries {
   readonly mix: () => QueryMix;
   /** The totals of the names that had queries. They cost a fraction of the mix. */
   readonly byName: () => ReadonlyMap<string, number>;
+  /** Adds the totals from before a restart to `byName` for five minutes. They have no addresses, so the mix lacks them. */
+  restore(totals: ReadonlyMap<string, number>): void;
   /** Begins to count the queries of this DNS server. Returns a function that stops it. */
   follow(dns: Pick<DnsStatistics, 'openTally'>): () => void;
 }
@@ -32,6 +35,7 @@ export function createRecentQueries(clock: Pick<Clock, 'now' | 'schedule'>): Rec
   /** By name, first address and region. */
   const replaced = new Map<string, Row>();
   let tally: DecisionTally | undefined;
+  let restored: { readonly totals: ReadonlyMap<string, number>; readonly until: number } | undefined;
   let startedAt = 0;
   /** Number of the current slice since the start. */
   let slice = 0;
@@ -45,6 +49,7 @@ export function createRecentQueries(clock: Pick<Clock, 'now' | 'schedule'>): Rec
   };
   /** Deletes the counts of expired slices. */
   const expire = () => {
+    if (restored !== undefined && clock.now() >= restored.until) restored = undefined;
     const current = Math.floor((clock.now() - startedAt) / sliceMs);
     if (current === slice) return;
     for (let next = Math.max(slice, current - slices) + 1; next <= current; next += 1) {
@@ -81,11 +86,14 @@ export function createRecentQueries(clock: Pick<Clock, 'now' | 'schedule'>): Rec
     },
     byName() {
       collectNow();
-      const totals = new Map<string, number>();
+      const totals = new Map(restored?.totals);
       const add = (name: string, count: number): void => void totals.set(name, count + (totals.get(name) ?? 0));
       for (const { decision, counts } of replaced.values()) add(decision.service, sumOf(counts));
       tally?.readNames(add);
       return totals;
+    },
+    restore(totals) {
+      restored = { totals, until: clock.now() + recentMs };
     },
     follow(dns) {
       tally = dns.openTally(slices);

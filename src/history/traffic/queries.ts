@@ -3,7 +3,7 @@ import type { Steps } from '../../base/steps.ts';
 import { dayMs, floorTo, minuteMs } from '../../base/values/duration.ts';
 import { minutesOf } from './compaction.ts';
 import { addSeries, ceilTo, columns, demandIn, finestStepMs, type Period, type Series } from './series.ts';
-import { type Chunk, type Level, minutes } from './traffic-files.ts';
+import { type Chunk, type Level, minutes, stepsOf } from './traffic-files.ts';
 
 /** Each divides the next, so that every step consists of whole stored steps. */
 const stepLengthsMs = [10, 30, 60, 300, 900, 1_800, 3_600, 10_800, 21_600, 43_200].map((seconds) => 1_000 * seconds);
@@ -133,4 +133,18 @@ export function* countsIn(chunks: readonly Chunk[], period: Period, report: (ser
     if (Object.keys(counts).length > 0) report(service, counts);
     yield;
   }
+}
+
+/** The queries of each service in the minutes that end after `from`. */
+export function* queriesSince(chunks: readonly Chunk[], from: number): Steps<ReadonlyMap<string, number>> {
+  const totals = new Map<string, number>();
+  for (const chunk of chunks) {
+    if (chunk.level !== minutes || chunk.from + minutes.lengthMs <= from) continue;
+    for (const [service, series] of chunk.read('services')) {
+      let total = totals.get(service) ?? 0;
+      for (let step = 0; step < stepsOf(minutes); step += 1) total += demandIn(series, step);
+      yield void totals.set(service, total);
+    }
+  }
+  return totals;
 }

@@ -3,10 +3,12 @@
 import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
+import { recentMs } from '../../../dns/server/recent-queries.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { type RecordedTraffic, sumOverwatches } from '../../../history/traffic/all-overwatches.ts';
 import { followConnections } from '../../../history/traffic/new-connections.ts';
-import { type AddCount, createRecorder } from '../../../history/traffic/recorder.ts';
+import { queriesSince } from '../../../history/traffic/queries.ts';
+import { type AddCount, createRecorder, type Recorder } from '../../../history/traffic/recorder.ts';
 import { columns, ofRegion } from '../../../history/traffic/series.ts';
 import type { Connections } from '../../../inputs/connections/server-connections.ts';
 import { serversOf } from '../../../projections/servers/registry.ts';
@@ -51,9 +53,22 @@ export function setupTraffic(
 
   const recorder = createRecorder(node.host, { folder, clock, warn: (fields, message) => logger.warn(fields, message), take });
   node.onStart(recorder.start, recorder.stop);
+  restoreRecentQueries(node, recorder);
   const traffic = sumOverwatches(node.host.time, { node: world.log.node, recorder, clock, channel, peers: exchange.views });
   node.routes((api, context) => trafficHistoryRoutes(api, context, traffic));
   return traffic;
+}
+
+/** Without the recorded counts, a drain soon after a restart would not publish the busiest names first. The start does not wait for them. */
+function restoreRecentQueries(node: Node, recorder: Recorder): void {
+  let restoring = Promise.resolve();
+  function start(): void {
+    const from = node.world.clock.now() - recentMs;
+    restoring = recorder
+      .read(from, (chunks) => queriesSince(chunks, from))
+      .then(node.recentQueries.restore, (error) => node.logger.warn({ err: error }, 'cannot read recorded traffic'));
+  }
+  node.onStart(start, () => restoring);
 }
 
 /** Creates each name once, for hundreds of thousands of counts. */

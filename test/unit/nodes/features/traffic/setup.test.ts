@@ -1,7 +1,12 @@
 /** The feature with a real state and answer table, on a manual clock. */
+
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { it } from 'node:test';
 import { answersOf } from '../../../../../src/dns/publication/published-answers.ts';
+import { createRecentQueries } from '../../../../../src/dns/server/recent-queries.ts';
 import { createTableReaders } from '../../../../../src/dns/server/table-readers.ts';
 import { setupTraffic } from '../../../../../src/nodes/features/traffic/setup.ts';
 import { machineNodeHost } from '../../../../../src/nodes/machine-node-host.ts';
@@ -12,18 +17,23 @@ import { query } from '../../../dns/authority/demo.ts';
 
 const alias = 'alias.example.com';
 
-function startFeature() {
+function startFeature(folder = '/nonexistent', now = 0) {
   const state = stateOf(at(0, ...configured(oneDomain([{ address: a, region: 'eu' }], { aliases: [alias] }, unchecked))));
   const readers = createTableReaders(answersOf(machine.network, state, undefined), 0);
-  const clock = virtualClock(0);
-  // No minute ends, so nothing is stored.
+  const clock = virtualClock(now);
+  const recentQueries = createRecentQueries(clock);
+  const stops = [];
   const node = {
     host: machineNodeHost,
     engine: { state },
     world: { clock, log: { node: 'fra' } },
-    folder: '/nonexistent',
+    folder,
+    recentQueries,
     routes() {},
-    onStart: (start) => start(),
+    onStart(start, stop) {
+      stops.push(stop);
+      start();
+    },
   };
   const peers = { channel: { serve() {} }, exchange: { views: () => [] } };
   const listeners = [];
@@ -31,6 +41,9 @@ function startFeature() {
   const answer = readers.answerTcp({ random: () => 0, sample: 0, onSample() {}, onError: assert.ifError });
   return {
     traffic,
+    clock,
+    recentQueries,
+    stop: () => Promise.all(stops.map((stop) => stop())),
     ask: (name: string) => answer(query(name), { address: '127.0.0.1', port: 1024, transport: 'tcp' }),
     async runTo(time: number) {
       while (clock.now() < time) {
@@ -67,4 +80,18 @@ it('divides the connections of a shared backend, and skips the report after a si
   await runTo(47_000);
   const connections = Array.from((await traffic.busiestDemand(0, 47_000))?.services.values() ?? [], (each) => each.connections?.get('eu'));
   assert.deepEqual(connections, [6, 6]);
+});
+
+it('knows the busiest names of the last five minutes after a restart', async (test) => {
+  const folder = mkdtempSync(join(tmpdir(), 'opengslb-traffic-'));
+  test.after(() => rmSync(folder, { recursive: true }));
+  const first = startFeature(folder);
+  for (const name of [app, alias, alias]) first.ask(name);
+  await first.runTo(2_000);
+  await first.stop();
+  const [soon, late] = [startFeature(folder, 120_000), startFeature(folder, 360_000)];
+  await Promise.all([soon.stop(), late.stop()]);
+  assert.deepEqual([soon.recentQueries.byName(), late.recentQueries.byName()], [new Map([[app, 3]]), new Map()]);
+  await soon.clock.moveTo(420_000);
+  assert.deepEqual(soon.recentQueries.byName(), new Map());
 });
