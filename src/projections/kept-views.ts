@@ -8,12 +8,14 @@
  *     a further heartbeat, or reported latencies  nothing
  *     a report of a cluster                       its names, and the views of all
  *     the addresses of a DNS name                 the names of clusters that have DNS names, and the views of all
+ *     a shared change that names primaries        their services, and the views of all
  *     another event about a service               that service, and the views of all
  *     the certificate of an agent                 its services, and the views of all
  *     any other event or deadline                 the views of all
  *
  * A view must therefore contain nothing that a repeated result or a heartbeat changes, such as their times and positions.
  */
+
 import { getOrCreate } from '../base/maps.ts';
 import type { Steps } from '../base/steps.ts';
 import type { DataOf, Event } from '../events/event.ts';
@@ -21,6 +23,7 @@ import { serversOfAgent } from './agents/claims.ts';
 import { servicesOf } from './configuration/configuration.ts';
 import type { Deadline } from './deadlines.ts';
 import { type BackendHealth, healthOf } from './health/health.ts';
+import { serviceOfPrimary } from './intent/primary-entries.ts';
 import { observedStatusOf } from './servers/effective-status.ts';
 import { serverOf } from './servers/registry.ts';
 import type { State } from './state.ts';
@@ -136,6 +139,10 @@ function subjectsOf(state: State, { type, data }: Event): Services {
   if (type === 'dns_name.resolved') {
     const reports = [...state.clusterNames.values()].flatMap((names) => [...names.values()]);
     return reports.filter(({ dnsNames, spares = [] }) => dnsNames.length + spares.length > 0).map(({ name }) => name);
+  }
+  if (type === 'intent.changed' || type === 'intent.merged') {
+    const changes = type === 'intent.changed' ? [data.change] : data.changes;
+    return changes.flatMap(({ entries }) => entries.flatMap((entry) => serviceOfPrimary(entry) ?? []));
   }
   if ('service' in data && typeof data.service === 'string') return [data.service];
   if (type === 'agent.pinned' || type === 'agent.rotated') return serversOfAgent(state, data.agent).map(({ service }) => service);
