@@ -17,7 +17,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.service }} has no healthy server"
+          summary: '{{ if eq $labels.service "*" }}At least one name{{ else }}{{ $labels.service }}{{ end }} has no healthy server'
           runbook: docs/runbooks/no-healthy-server.md
           manual: opengslb manual runbooks/no-healthy-server
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/no-healthy-server.html
@@ -27,7 +27,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Clients receive SERVFAIL for {{ $labels.domain }}
+          summary: Clients receive SERVFAIL for {{ if eq $labels.domain "*" }}at least one name{{ else }}{{ $labels.domain }}{{ end }}
           runbook: docs/runbooks/answers-fail.md
           manual: opengslb manual runbooks/answers-fail
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/answers-fail.html
@@ -57,7 +57,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A server of {{ $labels.service }} is unhealthy
+          summary: A server of {{ if eq $labels.service "*" }}at least one name{{ else }}{{ $labels.service }}{{ end }} is unhealthy
           runbook: docs/runbooks/server-unhealthy.md
           manual: opengslb manual runbooks/server-unhealthy
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/server-unhealthy.html
@@ -67,7 +67,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Overwatches count different numbers of healthy servers for {{ $labels.service }}
+          summary: Overwatches count different numbers of healthy servers for {{ if eq $labels.service "*" }}at least one name{{ else }}{{ $labels.service }}{{ end }}
           runbook: docs/runbooks/overwatches-disagree.md
           manual: opengslb manual runbooks/overwatches-disagree
       - alert: OpengslbPeerDrift
@@ -287,7 +287,7 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: An override of {{ $labels.service }} has been active for three days
+          summary: An override of {{ if eq $labels.service "*" }}at least one name{{ else }}{{ $labels.service }}{{ end }} has been active for three days
           runbook: docs/runbooks/override-forgotten.md
           manual: opengslb manual runbooks/override-forgotten
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/override-forgotten.html

@@ -339,6 +339,13 @@ function runbookAnnotations(alert: Alert) {
   return { runbook, manual: manualCommandOf(runbook), ...(hasNode && { runbook_url: url }) };
 }
 
+/** With `metrics.detail: summary`, the label of a name can be `*`, which would mean nothing in a sentence. */
+function labelTemplate(_text: string, label: string, offset: number): string {
+  const value = `{{ $labels.${label} }}`;
+  if (label !== 'service' && label !== 'domain') return value;
+  return `{{ if eq $labels.${label} "*" }}${offset === 0 ? 'At' : 'at'} least one name{{ else }}${value}{{ end }}`;
+}
+
 /** The rule as Prometheus reads it. */
 export function ruleOf(alert: Alert) {
   const { name, expression, severity, summary } = alert;
@@ -347,6 +354,6 @@ export function ruleOf(alert: Alert) {
     expr: expression,
     ...(alert.for !== undefined && { for: alert.for }),
     labels: { severity },
-    annotations: { summary: summary.replace(/\$(\w+)/g, '{{ $labels.$1 }}'), ...runbookAnnotations(alert) },
+    annotations: { summary: summary.replace(/\$(\w+)/g, labelTemplate), ...runbookAnnotations(alert) },
   };
 }

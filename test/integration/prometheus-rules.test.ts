@@ -24,10 +24,15 @@ function expected(alert: Alert, series: string) {
   const kept = /^(?:sum|max) by \(([^)]*)\)/.exec(expr)?.[1]?.split(', ');
   const own = kept === undefined ? all : Object.fromEntries(Object.entries(all).filter(([label]) => kept.includes(label)));
   const expand = (text: string) =>
-    text.replace(/\{\{ \$labels\.(\w+) \}\}/g, (_text, label: string) => {
-      assert(own[label] !== undefined, `${name} names the label ${label}, which its expression does not keep`);
-      return own[label];
-    });
+    text
+      .replace(
+        /\{\{ if eq \$labels\.(\w+) "\*" \}\}(.*?)\{\{ else \}\}(.*?)\{\{ end \}\}/g,
+        (_text, label: string, ofSum: string, ofName: string) => (own[label] === '*' ? ofSum : ofName),
+      )
+      .replace(/\{\{ \$labels\.(\w+) \}\}/g, (_text, label: string) => {
+        assert(own[label] !== undefined, `${name} names the label ${label}, which its expression does not keep`);
+        return own[label];
+      });
   const expanded = Object.fromEntries(Object.entries(annotations).map(([key, text]) => [key, expand(text)]));
   return { alertname: name, alerts: [{ exp_labels: { ...own, ...labels }, exp_annotations: expanded }] };
 }
@@ -70,6 +75,17 @@ test('each alert fires for its example, and not for a similar one', { skip }, as
       { alert, input: alert.quiet, fires: { [time]: false } },
     ];
   });
+  await check(cases, '1m');
+});
+
+test('an alert about the sum of names has words in place of the label *', { skip }, async () => {
+  const cases = alerts
+    .filter(({ summary }) => /\$(service|domain)/.test(summary))
+    .map((alert) => {
+      const input = Object.fromEntries(Object.entries(alert.fires).map(([series, values]) => [series.replace('"app"', '"*"'), values]));
+      assert.match(expected(alert, Object.keys(input)[0] ?? '').alerts[0]?.exp_annotations.summary ?? '', /(^At| at) least one name/);
+      return { alert, input, fires: { '8m': true } };
+    });
   await check(cases, '1m');
 });
 
