@@ -34,8 +34,7 @@ export function eventChangesCommand(io: Io): Command {
         timelineOf(client, { from: nodeMoment(io.time, from), to: nodeMoment(io.time, to, 'end'), service }),
       );
       const { entries, omitted, not_running: notRunning } = timeline;
-      if (omitted > 0)
-        reportIncomplete(io, `${omitted} earlier changes are not shown; select a shorter period`, { isInOutput: flags.json });
+      if (omitted > 0) reportIncomplete(io, omittedText(omitted, service), { isInOutput: flags.json });
       if (flags.json) return printJson(io, timeline);
       for (const period of timeline.recomputed ?? []) warn(io, recomputedText(period));
       if (timeline.beyond_log !== undefined) warn(io, beyondLogText(timeline.beyond_log));
@@ -45,6 +44,11 @@ export function eventChangesCommand(io: Io): Command {
       if (unlisted !== undefined) warn(io, unlisted);
       io.stdout.write(entries.map((entry) => `${entryText(entry)}\n`).join(''));
     });
+}
+
+/** The changes of a large drain share one time, so no period is short enough for them. */
+export function omittedText(omitted: number, service: string | undefined): string {
+  return `${omitted} earlier changes are not shown; select ${service === undefined ? 'one name with --service, or ' : ''}a shorter period`;
 }
 
 /** An answer that keeps the last healthy server after its failure does not change, so that no entry has that moment. */
