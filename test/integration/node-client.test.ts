@@ -146,7 +146,7 @@ test('limits the size of a response', async (context) => {
 });
 
 const away: readonly (readonly [name: string, answer: Answer, timeoutMs: number, complaint: RegExp])[] = [
-  ['no response', () => {}, 200, /cannot connect to .*: no response within 200ms/],
+  ['no response', () => {}, 200, /^http\S+ sent no response within 200ms/],
   ['an incomplete response', (_request, response) => void response.write('{'), 200, /no response within 200ms/],
   ['a closed connection', (request) => request.socket.destroy(), 60_000, /cannot connect to .*: connection closed by the node/],
 ];
@@ -156,6 +156,13 @@ for (const [name, answer, timeoutMs, complaint] of away) {
     assert.equal(error.kind, 'unreachable');
     assert.match(error.message, complaint);
     assert.equal(error.remedy.includes('--timeout'), error.message.includes('no response'));
+  });
+
+  test(`claims no failed connection for a command after ${name}`, async (context) => {
+    const client = await serving(context, answer, { timeoutMs });
+    const { kind, message } = await failure(client.send({ method: 'POST', path: '/x', key: 'one' }));
+    assert.equal(kind, 'unreachable');
+    assert.match(message, /^http\S+ (sent no response|closed the connection) .*; the change may have been applied$/);
   });
 }
 
@@ -190,7 +197,7 @@ test('does not blame the network for a question about the past that takes too lo
 test('waits no longer for the past of a node that answers nothing', async (context) => {
   const { endpoint } = await serving(context, () => {});
   const { message } = await failure(createClient(machineIo, { endpoint, timeoutMs: 200, pastTimeoutMs: 600_000 }).call(getPast));
-  assert.match(message, /cannot connect to .*: no response within 200ms/);
+  assert.match(message, /^http\S+ sent no response within 200ms/);
 });
 
 test('names https:// if the node requires TLS', async (context) => {

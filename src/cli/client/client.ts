@@ -114,7 +114,8 @@ export function createClient(io: Io, settings: ClientOptions): NodeClient {
     const failure = unreachable(endpoint, error, durationText(withinMs));
     if (key === undefined || !(isTimeout(error) || isClosedByNode(error))) return failure;
     const remedy = `check the node. "opengslb changes" lists what has applied, and a repetition with ${shellCommand`--key ${key}`} has no second effect`;
-    return new NodeError('unreachable', endpoint, `${failure.message}; the change may have applied`, remedy);
+    const cause = isTimeout(error) ? failure.message : `${endpoint} closed the connection without a valid response`;
+    return new NodeError('unreachable', endpoint, `${cause}; the change may have been applied`, remedy);
   }
 
   async function* contentOf(response: IncomingMessage, pauseMs: number): AsyncGenerator<Uint8Array> {

@@ -51,7 +51,9 @@ const causes: Readonly<Record<string, readonly [text: string, remedy?: string]>>
 
 /** Converts the error of a request into the error of an unreachable node. */
 export function unreachable(endpoint: string, error: unknown, timeoutText: string): NodeError {
-  const [text, remedy = reachRemedy] = causeOf(error, timeoutText);
+  // A busy node has accepted the connection, and may have received the request.
+  if (isTimeout(error)) return new NodeError('unreachable', endpoint, `${endpoint} sent no response within ${timeoutText}`, timeoutRemedy);
+  const [text, remedy = reachRemedy] = causeOf(error);
   return new NodeError('unreachable', endpoint, `cannot connect to ${endpoint}: ${text}`, remedy);
 }
 
@@ -65,7 +67,6 @@ export function tlsRequired(endpoint: string): NodeError {
   return new NodeError('unreachable', endpoint, `cannot connect to ${endpoint}: the node requires TLS`, remedy);
 }
 
-function causeOf(error: unknown, timeoutText: string): readonly [text: string, remedy?: string] {
-  if (isTimeout(error)) return [`no response within ${timeoutText}`, timeoutRemedy];
+function causeOf(error: unknown): readonly [text: string, remedy?: string] {
   return causes[connectionErrorCode(error)] ?? [(error as Error).message];
 }

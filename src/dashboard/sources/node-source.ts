@@ -39,7 +39,7 @@ export async function openNode(token: string | undefined): Promise<HistorySource
       cache: 'no-store',
       body: body ? JSON.stringify(body) : null,
     }).catch(() => {
-      const message = `the node does not respond${key === undefined ? '' : '; the change may have applied'}`;
+      const message = `the node does not respond${key === undefined ? '' : '; the change may have been applied'}`;
       throw new RequestError('unreachable', message, 'check whether it runs and whether this machine can reach it');
     });
     // The header has whole seconds, and was written between the request and now. Otherwise the clock is wrong.
