@@ -6,7 +6,7 @@ const byReason: Readonly<Record<string, string>> = {
   'token-unknown':
     'use one of the api.tokens of the node: set OPENGSLB_TOKEN, or token_file of the context. "opengslb tokens create" makes a new one',
   'tokens-needed': 'configure api.tokens on the node and set OPENGSLB_TOKEN, or run the command on the host of the node',
-  'unknown-service': 'list services with "opengslb status"',
+  'unknown-service': 'list services with "opengslb domains list"',
   'unknown-server': 'list servers with "opengslb servers list"',
   'unknown-region': 'list regions with "opengslb regions list", and those of each name with "opengslb domains list"',
   'unknown-agent': 'list agents with "opengslb agents list"',

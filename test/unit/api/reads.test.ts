@@ -33,6 +33,15 @@ async function withChecks(test: Parameters<typeof runApi>[0]) {
 }
 
 describe('GET /services', () => {
+  it('finds a name in upper case and with a final dot, and leaves out what is no name', async (test) => {
+    const { ask } = await runApi(test, { configuration: oneDomain([a]) });
+    const { services } = (await ask<{ services: { name: string }[] }>('GET', '/services?names=APP.example.com.,no..name')).body;
+    assert.deepEqual(
+      services.map(({ name }) => name),
+      [app],
+    );
+  });
+
   it('summarizes every service', async (test) => {
     const { ask } = await withChecks(test);
     const { status, body } = await ask('GET', '/services');

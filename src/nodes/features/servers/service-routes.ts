@@ -1,4 +1,5 @@
 /** Services with their active tiers, and the explanation of the answers of one. */
+
 import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
@@ -11,6 +12,7 @@ import { listServices, type serviceSchema } from '../../../api/operations/servic
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { serviceName } from '../../../base/values/scalars.ts';
 import { waitingRejection } from '../../../commands/agents/waiting-names.ts';
 import { unknownService } from '../../../commands/configuration/unknown-service.ts';
 import { encodeFamilies } from '../../../history/encode-answers.ts';
@@ -20,6 +22,7 @@ import { answerOf, type ServiceAnswer } from '../../../projections/answers/answe
 import { activeFallbackOf, shownFamilies } from '../../../projections/answers/client-answers.ts';
 import { dnsAnswerOf } from '../../../projections/answers/dns-answer.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
+import { wildcardsAbove } from '../../../projections/configuration/wildcards.ts';
 
 const shortListMax = 100;
 
@@ -31,7 +34,7 @@ export function serviceRoutes(api: Api, context: OverwatchContext): void {
   serve(api, listServices, ({ query }) => {
     const { state } = engine;
     const all = [...servicesOf(state.configuration)];
-    const wanted = query.names && new Set(query.names);
+    const wanted = query.names && new Set(query.names.map((name) => serviceName.safeParse(name).data));
     const listed = all.filter((name) => wanted?.has(name) ?? true).slice(0, query.limit);
     function* services(): Rows<z.output<typeof serviceSchema>> {
       for (const name of listed) {
@@ -55,16 +58,20 @@ export function serviceRoutes(api: Api, context: OverwatchContext): void {
       client === undefined ? undefined : { network: client, selection: value === undefined ? undefined : Number(value) };
     const { state } = engine;
     const explained = { state, geography, dnsNameProblems: dnsNames.problems };
-    const explanation =
-      at === undefined
-        ? explainService(explained, service, explainedClient)
-        : await history(identityOf(request), request.socket, (past) => past.explain(readMoment(at, context), service, explainedClient));
-    if (explanation === undefined && at !== undefined)
+    const explainPast = (name: string, moment: string) =>
+      history(identityOf(request), request.socket, (past) => past.explain(readMoment(moment, context), name, explainedClient));
+    const explanation = at === undefined ? explainService(explained, service, explainedClient) : await explainPast(service, at);
+    if (explanation === undefined && at !== undefined) {
+      // Each question replays the log, so only a wildcard that still exists is looked up.
+      const wildcard = wildcardsAbove(service).find((name) => name !== service && state.configuration?.domains.has(name));
+      const hadWildcard = wildcard !== undefined && (await explainPast(wildcard, at)) !== undefined;
+      const detail = hadWildcard ? `, but the wildcard ${wildcard}` : `; the log begins at ${formatTime(log.oldest.at)}`;
       throw new ApiError(
         'unknown-service',
-        `there was no service ${service} at ${momentName(readMoment(at, context))}; the log begins at ${formatTime(log.oldest.at)}`,
+        `there was no service ${service} at ${momentName(readMoment(at, context))}${detail}`,
         'GET /api/v1/state?at= lists the services of a moment',
       );
+    }
     if (explanation === undefined) throw rejectionError(waitingRejection(state, service) ?? unknownService(state, service));
     return { ...explanation, generated_at: generatedAt() };
   });

@@ -8,7 +8,7 @@ import type { Overview } from '../../../../../src/history/overview.ts';
 import type { PastTimeline } from '../../../../../src/history/past-timeline.ts';
 import type { RegionSummaries } from '../../../../../src/history/region-summaries.ts';
 import type { WhatIfResult } from '../../../../../src/history/what-if/what-if-result.ts';
-import { a, app, b, checked, oneDomain, order, settingOverride } from '../../../../support/given.ts';
+import { a, app, b, checked, configurationOf, oneDomain, order, settingOverride } from '../../../../support/given.ts';
 import { assertError, type RunningApi, runApi, start } from '../../../../support/running-api.ts';
 import { until } from '../../../../support/until.ts';
 
@@ -250,5 +250,19 @@ it('includes a change that is not synced yet in a timeline that ends now', async
   assert.deepEqual(
     entries.map(({ kind, at }) => [kind, at]),
     [['answer', to]],
+  );
+});
+
+it('names the wildcard above a name that was no service', async (test) => {
+  const name = '*.w.example.com';
+  const regions = [{ name: 'eu', servers: [{ address: a, port: 80, service: name }] }];
+  const { ask } = await runApi(test, { configuration: configurationOf({ regions, domains: [{ name, regions: ['eu'] }] }) });
+  const error = `there was no service x.w.example.com at position 2, but the wildcard ${name}`;
+  assertError(
+    await ask('GET', '/services/x.w.example.com/answers?at=2'),
+    404,
+    'unknown-service',
+    error,
+    'GET /api/v1/state?at= lists the services of a moment',
   );
 });
