@@ -8,9 +8,18 @@ import { provesRunning } from '../projections/evolve.ts';
 import type { State } from '../projections/state.ts';
 import type { NotRunning } from './shapes/moments.ts';
 
+/**
+ * Whether the next start is a restart. A slow first start records a stall before it, so `livedAt` alone proves nothing. An old checkpoint
+ * has no version, but it has the results of checks.
+ */
+export function hasRun({ livedAt, version, health }: State): boolean {
+  return livedAt > 0 && (version !== undefined || health.size > 0);
+}
+
 /** `state`: that of the moment. Undefined: the node was running, had never run, or has not started since. */
-export async function notRunningAt(source: EventSource, { position, at, livedAt }: State): Promise<NotRunning | undefined> {
-  if (livedAt === 0 || at === livedAt) return undefined;
+export async function notRunningAt(source: EventSource, state: State): Promise<NotRunning | undefined> {
+  const { position, at, livedAt } = state;
+  if (!hasRun(state) || at === livedAt) return undefined;
   for await (const events of source.readEvents({ from: position + 1 })) {
     const next = events.find((event) => event.position > position && provesRunning(event));
     if (next === undefined) continue;

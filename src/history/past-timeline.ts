@@ -21,7 +21,7 @@ import {
 } from '../projections/explain/timeline.ts';
 import { type ChangeGroups, changeGroups, groupOf } from './change-groups.ts';
 import { isAfter, type Moment } from './moments/moment.ts';
-import { notRunningAt } from './not-running.ts';
+import { hasRun, notRunningAt } from './not-running.ts';
 import { type StateSource, stateAt } from './past-state.ts';
 import { encodePeriods, periodStartOf, type RecomputedOptions, recomputedBetween } from './recomputed.ts';
 import type { answerEntry, timelineSchema } from './shapes/timeline.ts';
@@ -66,6 +66,7 @@ export async function timelineBetween(
       passTime(event.at);
       const isStart = state.position === 0 && event.type === 'log.checkpoint';
       const { livedAt, latencyGroups } = state;
+      const isRestart = event.type === 'node.started' && hasRun(state);
       const changed = evolve(state, event).filter(isIncluded);
       if (isStart) begins();
       // Before the first event there is no version. The first digest has it.
@@ -74,7 +75,7 @@ export async function timelineBetween(
       if (answersOnly) continue;
       const request = requestOf(event);
       if (request !== undefined && isIncluded(request.service)) others.push(request);
-      if (event.type === 'node.started' && livedAt > 0) others.push(restartOf(event, livedAt));
+      if (isRestart) others.push(restartOf(event, livedAt));
       const moved = latencyEntryOf(event, latencyGroups, state.latencyGroups);
       if (moved !== undefined && isIncluded(moved.service)) others.push(moved);
     }

@@ -1,4 +1,5 @@
 /** Applies events to a state, and records what they change as one block. It is a replay, so a running node and a rebuild share it. */
+
 import assert from 'node:assert/strict';
 import { runSteps } from '../../base/steps.ts';
 import type { Place } from '../../engine/backup/change-file-names.ts';
@@ -17,6 +18,7 @@ import {
   type Recorder,
   replayAvailability,
 } from '../availability/availability-record.ts';
+import { hasRun } from '../not-running.ts';
 import { latencyEntryOf, requestOf, restartOf } from '../past-timeline.ts';
 import type { AnswerChange, AvailabilitySection, Block, BlockHead, LatencyChange, NodeChange, TimelineSection } from './change-block.ts';
 import { type ExplanationWriter, writeExplanations } from './stored-explanations.ts';
@@ -146,13 +148,14 @@ function recordingFold(
       const expired: (readonly string[])[] = [];
       for (let fired = fire(event.at); fired !== undefined; fired = fire(event.at)) expired.push(fired.services);
       const { livedAt, latencyGroups } = state;
+      const isRestart = event.type === 'node.started' && hasRun(state);
       const changed = evolve(state, event);
       if (changed.length > 0) timeline.record(changed, { event });
       explanations?.touch(changed);
       const { position, at } = event;
       const request = requestOf(event);
       if (request !== undefined) timeline.changes.push({ position, at, entry: request });
-      if (event.type === 'node.started' && livedAt > 0) timeline.changes.push({ position, at, entry: restartOf(event, livedAt) });
+      if (isRestart) timeline.changes.push({ position, at, entry: restartOf(event, livedAt) });
       const moved = latencyEntryOf(event, latencyGroups, state.latencyGroups);
       if (moved !== undefined) timeline.latencyChanges.push({ position, at, entry: moved });
       compareRecorded(comparison, event, state, knownDigest);

@@ -8,7 +8,7 @@ import { stateAt } from '../../../src/history/past-state.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { advance, evolve } from '../../../src/projections/evolve.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { a, app, b, checked, configured, failing, oneDomain, overridden } from '../../support/given.ts';
+import { a, app, b, checked, configured, failing, oneDomain, overridden, started } from '../../support/given.ts';
 import { interruptedLog } from '../../support/interrupted-log.ts';
 
 /** Four batches, a second apart from 1,000 on; the override of the third expires at 3,500. */
@@ -80,6 +80,15 @@ test('shows when the node was not running', async () => {
     entries.filter(({ kind }) => kind === 'restart'),
     [{ kind: 'restart', at: gap.until, position: 6, not_running_since: gap.since, text }],
   );
+});
+
+test('does not show a slow first start as a restart', async () => {
+  const log = openMemoryLog({ node: 'test' });
+  await log.append([...configured(oneDomain([a])), { type: 'node.stalled', data: { forMs: 3_000 } }], 4_000, { sync: true });
+  await log.append([started()], 7_000, { sync: true });
+  const history = createHistoryQueries(log, { isRunning: true });
+  const { entries } = await history.timeline({ at: 4_000 }, { at: 9_000 }, { entriesMax: 10 });
+  assert.deepEqual([entries, (await history.overview({ at: 5_000 })).not_running], [[], undefined]);
 });
 
 test('returns figures at evenly spaced moments, without those when the node was not running', async () => {
