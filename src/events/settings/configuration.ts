@@ -78,8 +78,8 @@ export const configuration = z.strictObject({
       /** TCP listen address. Set it if Prometheus runs on another host or in another container. */
       address: listenAddress.default('127.0.0.1:9090'),
       /**
-       * Whether the node refuses to start if it cannot listen there. `false`: it logs an error. Without this setting, a node that finds
-       * `127.0.0.1:9090` taken first tries the ports up to 9099. Default: true.
+       * What the node does if it cannot listen there. `true`: it refuses to start. `false`: it logs an error. Without this setting, a node
+       * that finds `127.0.0.1:9090` taken tries the ports up to 9099, and refuses to start only if it cannot listen at all.
        */
       required: z.boolean().optional(),
       /**
