@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
+import { backendKey } from '../../../../src/projections/agents/claims.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
 import { createKeptViews } from '../../../../src/projections/kept-views.ts';
 import { namesWithoutAddress } from '../../../../src/projections/problems/names-without-address.ts';
 import type { State } from '../../../../src/projections/state.ts';
+import { frozen } from '../../../support/freezes.ts';
 import {
   a,
   app,
@@ -76,4 +78,19 @@ test('leaves out a name whose new server waits for its first check', () => {
 test('leaves out a name whose servers were removed because their agent is stale', () => {
   const served = at(1_000, ...configured(oneDomain([])), ...joined('web-1', a), checked(a, 'ok'));
   assert.deepEqual(found(stateOf(served, at(3_600_000, deregistered(a)))), []);
+});
+
+test('leaves out a name whose drained last server fails during a freeze', () => {
+  const alone = at(1_000, ...configured(oneDomain([a], { when_all_unhealthy: 'all' })), checked(a, 'ok'));
+  const failed = [alone, at(5_000, overridden(a, 'drain')), at(9_000, ...failing(a))];
+  assert.equal(found(stateOf(...failed)).length, 1);
+  assert.deepEqual(found(stateOf(...failed, at(10_000, frozen()))), []);
+});
+
+test('leaves out a name with a failed spare whose clients receive a server that a peer reaches', () => {
+  const both = at(1_000, ...configured(oneDomain([a, b], { when_all_unhealthy: 'last_healthy' })), checked(a, 'ok'), checked(b, 'ok'));
+  const state = stateOf(both, at(5_000, updated(b, { weight: 0 })), at(7_000, ...failing(b)), at(9_000, ...failing(a)));
+  const causes = runSteps(causesOf(state, { peerResults: new Map([[backendKey({ service: app, address: a, port: 80 }), 'reached']]) }));
+  assert.deepEqual([...causes.reachedNames], [app]);
+  assert.deepEqual(runSteps(namesWithoutAddress(createKeptViews(state), causes)), []);
 });
