@@ -7,7 +7,6 @@
  *     has no healthy server, or none that the clients of a region may use    no_healthy_server
  *     has no healthy server in this region, or below `min_healthy_share`     failover
  *     `failback: manual`: a command made this server its primary             failover
- *     the same with another server, which has been the primary ever since    none
  *     `failover_between: servers`: answers with a later server               failover
  *     the same without automatic failback, with one that had failed before   failover: this one may have replaced it
  *     otherwise                                                              none: the others share its load
@@ -295,39 +294,14 @@ function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (ser
   const selected = healthy.filter((candidate) => isSelected(candidate, answer) || candidate.isDecidedByPrimary);
   const firstOf = (family: Family) => selected.find((candidate) => candidate.family === family) ?? selected[0];
   const first = { A: firstOf('A'), AAAA: firstOf('AAAA') };
-  const assignedEffectOf = effectsOfAssignment(state, domain, candidates);
+  // The state has no earlier primaries, except the one that the last choice or drain has assigned.
+  const assigned = domain.failback === 'manual' ? valueOfPrimary(latestPrimaryEntry(state.intent, domain.name))?.primaries[0] : undefined;
   return ({ address, region }) => {
     const answering = first[familyOf(address)];
     if (answering === undefined || (domain.failover_between === 'regions' && regions.has(region))) return 'none';
-    const assigned = assignedEffectOf(address);
-    if (assigned !== undefined) return assigned;
+    if (assigned?.[familyOf(address)] === address) return 'failover';
     const { service, port } = answering.servers[0].server;
     const hadFailed = domain.failback !== 'auto' && healthOf(state.health, service, answering.address, port)?.lastFailedAt != null;
     return hadFailed || (places.get(address) ?? Infinity) < (places.get(answering.address) ?? 0) ? 'failover' : 'none';
-  };
-}
-
-/**
- * The state has no earlier primaries, except the one that the last choice or drain has assigned. Undefined: that assignment does not show
- * whether the address was the primary when it failed.
- */
-function effectsOfAssignment(state: State, domain: Domain, candidates: readonly Candidate[]): (address: string) => Effect | undefined {
-  const entry = domain.failback === 'manual' ? latestPrimaryEntry(state.intent, domain.name) : undefined;
-  const [assigned, ...restricted] = valueOfPrimary(entry)?.primaries ?? [];
-  if (entry === undefined || assigned === undefined) return () => undefined;
-  const { at } = entry.change;
-  const byAddress = new Map(candidates.map((candidate) => [candidate.address, candidate]));
-  // The drain of an agent and `min_healthy_share` move a primary without a trace, and a real failover must not pass for none.
-  const hasStayed = ({ address, family, tier, since, servers }: Candidate) =>
-    state.failoverStates.get(domain.name)?.primary[family] === address &&
-    tier === 'healthy' &&
-    since <= at &&
-    !domain.min_healthy_share &&
-    servers.every(({ server }) => server.agent === undefined && server.updatedAt <= at);
-  return (address) => {
-    const primary = byAddress.get(assigned[familyOf(address)] ?? '');
-    if (primary?.address === address) return 'failover';
-    const failedLater = (byAddress.get(address)?.since ?? at) > at;
-    return primary !== undefined && restricted.length === 0 && failedLater && hasStayed(primary) ? 'none' : undefined;
   };
 }
