@@ -103,8 +103,13 @@ function serverOn(truth: Truth, ledger: Ledger, overwatch: string, { service, na
   const [entry] = reader.used.keys();
   const isCertain = values.length === 1 && domains.every(Boolean) && ledger.subjects('server', service).length === 1;
   const server = isCertain ? values[0] : undefined;
-  const isUndisturbed = server !== undefined && passesChecks(truth, reader, overwatch, server);
+  const isUndisturbed = server !== undefined && isAllowedForAll(truth, server) && passesChecks(truth, reader, overwatch, server);
   return { name: service, isAlias: false, mayExist: domains.some(Boolean), target: server?.address, isUndisturbed, entry };
+}
+
+/** The server is the only one of its name, so clients that may not receive the server really have no address. */
+function isAllowedForAll({ configuration }: Truth, { region }: ListedServer): boolean {
+  return configuration.regions.every(({ allowed_regions: allowed }) => allowed?.includes(region) ?? true);
 }
 
 function passesChecks(truth: Truth, reader: Reader, overwatch: string, { address: target, port, region }: ListedServer): boolean {
