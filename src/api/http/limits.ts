@@ -9,8 +9,8 @@ export const apiLimits = {
   bodyBytesMax: 64 * 1024,
   /** The same for an applied file: 10,000 domains with 20,000 servers take about 4 MiB. */
   fileBytesMax: 16 * 1024 * 1024,
-  /** How long its connection may be idle while a busy node applies it. */
-  fileIdleMs: 600_000,
+  /** How long a connection may be idle while a busy node applies a file or reads its log. */
+  workIdleMs: 600_000,
   /** Maximum length of a raw path segment: a DNS name with every byte percent-encoded fits. */
   pathPartCharactersMax: 1024,
   /** Timeout for a TLS handshake, and for receiving a complete request. */

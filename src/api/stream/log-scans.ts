@@ -46,9 +46,13 @@ export function createLogScans(time: Time): LogScans {
       };
       // A turn without others needs no wait, but the client can be gone before it.
       const pause = () => (socket.destroyed ? Promise.reject(clientDisconnected()) : turns.pause()?.then(rejectIfGone));
+      // The client waits for this node, so its silence must not close the connection.
+      const { timeout: idleMs } = socket;
+      if (idleMs) socket.setTimeout(apiLimits.workIdleMs);
       try {
         return await scan(pause);
       } finally {
+        if (idleMs) socket.setTimeout(idleMs);
         end();
       }
     },

@@ -81,7 +81,7 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     const command = permitted.command as ApplyFile;
     // The comparison would confirm the guess of a webhook's URL.
     if (webhooks !== undefined) rejectLimited(identity, 'set webhooks');
-    request.socket.setTimeout(apiLimits.fileIdleMs);
+    request.socket.setTimeout(apiLimits.workIdleMs);
     await sharing?.caughtUp;
     const unconfirmed = (await sharing?.unconfirmedPeers?.()) ?? [];
     // Each of the following steps reads the whole file.
