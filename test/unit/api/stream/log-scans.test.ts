@@ -68,3 +68,11 @@ test('a single read ends when its client has disconnected', async () => {
     await assert.rejects(async () => pause(), /disconnected/);
   });
 });
+
+test('a connection gets a longer idle timeout only while its question runs', async () => {
+  const socket = new Socket().setTimeout(apiLimits.idleMs);
+  const identity = { actor: { name: 'scanner' }, byToken: true } as Identity;
+  const during = await createLogScans(machine.time).run(identity, socket, async () => socket.timeout);
+  assert.deepEqual([during, socket.timeout], [apiLimits.workIdleMs, apiLimits.idleMs]);
+  socket.destroy();
+});
