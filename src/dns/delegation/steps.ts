@@ -177,6 +177,9 @@ export const steps = {
         ? ['Then delete the zone on the nameservers of the parent, which answer from it in place of the delegation']
         : [`Keep the zone ${handover.from.isThisNode ? 'here' : 'at the old nameservers'}`]),
       ...(isDsUnseen && now < safeAt ? ['The wait assumes that a DS record was removed just before the first check of this node'] : []),
+      ...(ds.length === 0 && handover.from.ownKeys.length > 0
+        ? ['If you have requested a DS record that the parent does not serve yet, wait for it and check again first']
+        : []),
       ...announced.notes,
     ];
     const commands = [...announced.commands, ...comparison(handover)];

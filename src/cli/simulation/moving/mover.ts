@@ -128,15 +128,21 @@ export function createMover({ world, parties, overwatches, people, note }: Mover
     moving.checkedBy.clear();
   }
 
+  /** No check sees a request that the parent does not serve yet, so the manual tells the operator to wait for it before turning back. */
+  function awaitsParent({ to }: Move): boolean {
+    return last !== undefined && last.to !== to && !moving.parent.copies().includes(moving.parent.current());
+  }
+
   async function repeatChecks(move: Move): Promise<void> {
     for (; current === move; await pass(checkEveryMs)) {
       const running = overwatches.filter(({ name, runningSince }) => runningSince() !== undefined && name === (onlyOn ?? name));
       const overwatch = running.find(({ name }) => name === move.on) ?? running[0];
+      const isTooEarly = awaitsParent(move);
       const step = overwatch && (await check(overwatch, move));
       if (!overwatch || !step || step.kind === 'check-again' || current !== move) continue;
       moving.checkedBy.add(overwatch.name);
       // The manual tells the operator to let a TTL pass that the overwatch has never seen.
-      if (!moving.hasUnseenTtl(overwatch.name)) act(step, { ...move, on: overwatch.name });
+      if (!moving.hasUnseenTtl(overwatch.name) && !isTooEarly) act(step, { ...move, on: overwatch.name });
     }
   }
 
