@@ -77,7 +77,7 @@ const unconfirmed: Finding = {
 export async function openDelegationChecker(host: Host, options: CheckerOptions): Promise<DelegationChecker> {
   const { state, clock, logger, observeZone = (zone, options, former) => observe(host, zone, options, former) } = options;
   const delegated = await openDelegatedZones(host.files, options);
-  const seen = await openSightingsFile(host.files, join(dirname(options.path), 'moving-zones.json'), logger);
+  const seen = await openSightingsFile(host.files, join(dirname(options.path), 'moving-zones.json'), clock.now(), logger);
   const lastChecks = new Map<string, LastCheck>();
   const running = new Map<string, Promise<DelegationCheck>>();
   const stopping = new AbortController();

@@ -114,6 +114,21 @@ export function sightingsAfter(
   return now < unusedAt(next, next.otherKeys, recordTtlSeconds()) + keptMs ? next : { ...next, former: [] };
 }
 
+/** For sightings that may lack changes. Every value may have changed a moment ago, as at a first check. */
+export function withRestartedWaits({ delegation, ds, ownKeys, otherKeys, former }: Sightings, now: number): Sightings {
+  function restarted(last: Sighting, unseenSeconds = 0): Sighting {
+    const settledAt = Math.max(last.cachedUntil, last.settledAt, after(now, Math.max(last.ttlSeconds, unseenSeconds)));
+    return { ...last, cachedUntil: settledAt, settledAt };
+  }
+  return {
+    delegation: restarted(delegation, delegationLimits.unseenNsTtlSeconds),
+    ds: restarted(ds, ds.value === '' ? delegationLimits.unseenDsTtlSeconds : 0),
+    ownKeys: ownKeys && restarted(ownKeys),
+    otherKeys: otherKeys && restarted(otherKeys),
+    former,
+  };
+}
+
 /** From when no resolver asks the nameservers that have left the delegation, or caches their keys or answers. */
 export function unusedAt({ delegation }: Sightings, keys: Sighting | undefined, recordTtlSeconds: number): number {
   const askedUntil = delegation.settledAt;

@@ -168,6 +168,14 @@ describe('the next step', () => {
     assert.match(`${kind} ${commands[0]}`, /^change-ns opengslb records set _moving-to\.example\.com TXT 192\.0\.2\.9 /);
   });
 
+  it('warns of a pending DS record only while the parent has none', () => {
+    const texts = [node(ttls, { isLeaving: true })({ ...ownLive, ds: [] }, 0), node()(ready, 0)].map(({ move }) => move.step.text);
+    assert.deepEqual(
+      texts.map((text) => text.includes('If you have requested a DS record')),
+      [true, false],
+    );
+  });
+
   it('removes nothing after the zone has reached other nameservers than the given ones', () => {
     const { kind, text } = node(ttls, { isLeaving: true, to: { name: 'typo.example.net', addresses: [] } })(live, 0).move.step;
     assert.match(`${kind} ${text}`, /^prepare .*delegates to old\.example\.com, .*typo\.example\.net has no address/);
