@@ -38,6 +38,8 @@ import { createWorld, type World, type WorldOptions, workMsMax } from './world/w
 
 /** The first health checks fill the answers. The timeline begins with the result. */
 const startMs = 1_000;
+/** With more servers, checking the invariants after each step would take most of the time. No random installation has more. */
+const checkedServersMax = 200;
 
 export interface SimulationOptions extends WorldOptions {
   /** Without random parts: see `search/random-scenario.ts`. */
@@ -131,6 +133,7 @@ export async function simulate({ scenario, configuration, onSecond = () => {}, .
     note(steps.describe(step, isBegin));
     await settled(world, isBegin ? steps.begin(step) : steps.end(step), moveTo);
     judge.update();
+    if (endpoints.length <= checkedServersMax) for (const listener of world.stepListeners) listener();
   }
   await moveTo(to);
   phase = 'end';

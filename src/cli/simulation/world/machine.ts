@@ -23,6 +23,8 @@ export interface WorldParts {
   readonly scheduler: Scheduler;
   readonly network: SimulatedNetwork;
   readonly servers: Servers;
+  /** A scenario calls these listeners after each step, so that the nodes check their invariants. */
+  readonly stepListeners: Set<() => void>;
   /** `runCommandLine`, which the world cannot import, because a command creates the world. */
   readonly commandLine: (args: readonly string[], io: Io) => Promise<void>;
 }
@@ -78,7 +80,7 @@ export interface Machine extends MachineSettings {
 const commandMsMax = 86_400_000;
 
 export function createMachine(
-  { seed, slowdown, scheduler, network, servers, commandLine }: WorldParts,
+  { seed, slowdown, scheduler, network, servers, stepListeners, commandLine }: WorldParts,
   settings: MachineSettings,
 ): Machine {
   const { name } = settings;
@@ -115,7 +117,7 @@ export function createMachine(
       nodeHost: (host) => ({
         ...host,
         probes: simulatedProbes(lifetime, (server) => request(server, true)),
-        addInvariant: checkingInvariants(lifetime, name),
+        addInvariant: checkingInvariants(lifetime, name, stepListeners),
         startDnsWorkers: async () => simulatedDnsWorkers(host, (probe) => (dns = probe)),
       }),
     };

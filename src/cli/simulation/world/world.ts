@@ -45,6 +45,7 @@ export function createWorld({ seed, slowdown = 1, commandLine = noCommandLine }:
     slowdown,
     commandLine,
     scheduler,
+    stepListeners: new Set<() => void>(),
     network: createNetwork({ scheduler, seed }),
     servers: createServers(seededRandom(seed, 'servers')),
   };

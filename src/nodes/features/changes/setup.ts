@@ -122,7 +122,7 @@ function recordRepeatedly(
     if (!isStopped) cancel = clock.schedule(clock.now() + afterMs, () => void run());
   }
 
-  node.host.addInvariant('the stored changes equal those of a replay', differences);
+  node.host.addInvariant('the stored changes equal those of a replay', differences, { readsLog: true });
   node.onStart(() => schedule(intervalMs));
   node.onStop(() => {
     isStopped = true;
