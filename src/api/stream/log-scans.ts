@@ -46,13 +46,9 @@ export function createLogScans(time: Time): LogScans {
       };
       // A turn without others needs no wait, but the client can be gone before it.
       const pause = () => (socket.destroyed ? Promise.reject(clientDisconnected()) : turns.pause()?.then(rejectIfGone));
-      // The client waits for this node, so its silence must not close the connection.
-      const { timeout: idleMs } = socket;
-      if (idleMs) socket.setTimeout(apiLimits.workIdleMs);
       try {
-        return await scan(pause);
+        return await whileClientWaits(socket, () => scan(pause));
       } finally {
-        if (idleMs) socket.setTimeout(idleMs);
         end();
       }
     },
@@ -60,7 +56,7 @@ export function createLogScans(time: Time): LogScans {
       const end = scans.begin(identity, socket);
       try {
         const texts = scan(slices.join().pause);
-        const first = await texts.next();
+        const first = await whileClientWaits(socket, () => texts.next());
         const content = Readable.from(beginningWith(first.value ?? '', texts)).on('close', () => {
           end();
           // A scan may have a thread, which must also end if no text was read.
@@ -76,6 +72,17 @@ export function createLogScans(time: Time): LogScans {
     },
   };
   return scans;
+}
+
+/** The client waits for this node, so its silence must not close the connection. */
+async function whileClientWaits<T>(socket: Socket, work: () => Promise<T>): Promise<T> {
+  const { timeout: idleMs } = socket;
+  if (idleMs) socket.setTimeout(apiLimits.workIdleMs);
+  try {
+    return await work();
+  } finally {
+    if (idleMs) socket.setTimeout(idleMs);
+  }
 }
 
 async function* beginningWith(first: string, others: AsyncIterable<string>): AsyncGenerator<string> {

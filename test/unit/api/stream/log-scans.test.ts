@@ -76,3 +76,14 @@ test('a connection gets a longer idle timeout only while its question runs', asy
   assert.deepEqual([during, socket.timeout], [apiLimits.workIdleMs, apiLimits.idleMs]);
   socket.destroy();
 });
+
+test('a streamed read gets the longer idle timeout until its first text', async () => {
+  const socket = new Socket().setTimeout(apiLimits.idleMs);
+  const identity = { actor: { name: 'scanner' }, byToken: true } as Identity;
+  const content = await createLogScans(machine.time).stream(identity, socket, async function* () {
+    yield String(socket.timeout);
+    yield String(socket.timeout);
+  });
+  assert.deepEqual((await content.toArray()).map(Number), [apiLimits.workIdleMs, apiLimits.idleMs]);
+  socket.destroy();
+});
