@@ -14,7 +14,7 @@ import {
   type TimelineEntry,
 } from '../projections/explain/timeline.ts';
 import { beginComparison, compareRecorded, type RecomputedPeriod } from '../projections/node/recorded-answers.ts';
-import { initialState, type MutableState } from '../projections/state.ts';
+import { hasRun, initialState, type MutableState } from '../projections/state.ts';
 import { type FoldOptions, foldSource } from './fold-source.ts';
 import type { EventSource } from './log/log.ts';
 import { createPublishedFold } from './published-fold.ts';
@@ -76,7 +76,7 @@ export async function replay(
 
   function apply(event: Event): void {
     isFirst &&= state.position === begin.position;
-    if (event.type === 'node.started' && state.livedAt > 0) notRunning.push({ since: state.livedAt, until: event.at });
+    if (event.type === 'node.started' && hasRun(state)) notRunning.push({ since: state.livedAt, until: event.at });
     foldEvents([event]);
     compareRecorded(comparison, event, state);
   }

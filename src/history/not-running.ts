@@ -5,16 +5,8 @@
 import { formatTime } from '../base/format-time.ts';
 import type { EventSource } from '../engine/log/log.ts';
 import { provesRunning } from '../projections/evolve.ts';
-import type { State } from '../projections/state.ts';
+import { hasRun, type State } from '../projections/state.ts';
 import type { NotRunning } from './shapes/moments.ts';
-
-/**
- * Whether the next start is a restart. A slow first start records a stall before it, so `livedAt` alone proves nothing. An old checkpoint
- * has no version, but it has the results of checks.
- */
-export function hasRun({ livedAt, version, health }: State): boolean {
-  return livedAt > 0 && (version !== undefined || health.size > 0);
-}
 
 /** `state`: that of the moment. Undefined: the node was running, had never run, or has not started since. */
 export async function notRunningAt(source: EventSource, state: State): Promise<NotRunning | undefined> {

@@ -19,9 +19,10 @@ import {
   type Timeline,
   type TimelineEntry,
 } from '../projections/explain/timeline.ts';
+import { hasRun } from '../projections/state.ts';
 import { type ChangeGroups, changeGroups, groupOf } from './change-groups.ts';
 import { isAfter, type Moment } from './moments/moment.ts';
-import { hasRun, notRunningAt } from './not-running.ts';
+import { notRunningAt } from './not-running.ts';
 import { type StateSource, stateAt } from './past-state.ts';
 import { encodePeriods, periodStartOf, type RecomputedOptions, recomputedBetween } from './recomputed.ts';
 import type { answerEntry, timelineSchema } from './shapes/timeline.ts';

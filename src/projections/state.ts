@@ -289,3 +289,11 @@ export function initialState(): MutableState {
 export function stateWith<S extends State>(state: S, fields: Partial<S>): S {
   return Object.assign(initialState(), state, fields);
 }
+
+/**
+ * Whether the next start is a restart. A slow first start records a stall before it, so `livedAt` alone proves nothing. An old checkpoint
+ * has no version, but it has the results of checks.
+ */
+export function hasRun({ livedAt, version, health }: State): boolean {
+  return livedAt > 0 && (version !== undefined || health.size > 0);
+}

@@ -32,7 +32,7 @@ import { advanceOnce, evolve, provesRunning } from '../../projections/evolve.ts'
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { effectiveStatusOf, observedStatusOf } from '../../projections/servers/effective-status.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
-import type { MutableState, State } from '../../projections/state.ts';
+import { hasRun, type MutableState, type State } from '../../projections/state.ts';
 import { hasOnePrimary } from '../../projections/traffic-moves/traffic-moves.ts';
 import { notRunningAt } from '../not-running.ts';
 import { type PastStateOptions, type StateSource, stateAt } from '../past-state.ts';
@@ -236,7 +236,7 @@ export function replayAvailability(recorder: Recorder, state: State, fold: Fold)
   }
   return {
     apply(event) {
-      const isRestart = event.type === 'node.started' && state.livedAt > 0;
+      const isRestart = event.type === 'node.started' && hasRun(state);
       if (isRestart) {
         settle(state.livedAt, true);
         recorder.interrupt(state.livedAt, event.at);

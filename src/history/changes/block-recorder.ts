@@ -9,7 +9,7 @@ import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve } from '../../projections/evolve.ts';
 import { type AnswerView, answerViewOf, causeOf } from '../../projections/explain/timeline.ts';
 import { beginComparison, compareRecorded, type DigestComparison } from '../../projections/node/recorded-answers.ts';
-import type { MutableState, State } from '../../projections/state.ts';
+import { hasRun, type MutableState, type State } from '../../projections/state.ts';
 import {
   type AvailabilityReplay,
   createAvailabilityRecorder,
@@ -18,7 +18,6 @@ import {
   type Recorder,
   replayAvailability,
 } from '../availability/availability-record.ts';
-import { hasRun } from '../not-running.ts';
 import { latencyEntryOf, requestOf, restartOf } from '../past-timeline.ts';
 import type { AnswerChange, AvailabilitySection, Block, BlockHead, LatencyChange, NodeChange, TimelineSection } from './change-block.ts';
 import { type ExplanationWriter, writeExplanations } from './stored-explanations.ts';

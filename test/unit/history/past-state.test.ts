@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogError } from '../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
+import { replay } from '../../../src/engine/replay.ts';
 import { createHistoryQueries } from '../../../src/history/history-queries.ts';
 import { type Moment, newestMoment } from '../../../src/history/moments/moment.ts';
 import { stateAt } from '../../../src/history/past-state.ts';
@@ -89,6 +90,7 @@ test('does not show a slow first start as a restart', async () => {
   const history = createHistoryQueries(log, { isRunning: true });
   const { entries } = await history.timeline({ at: 4_000 }, { at: 9_000 }, { entriesMax: 10 });
   assert.deepEqual([entries, (await history.overview({ at: 5_000 })).not_running], [[], undefined]);
+  assert.deepEqual((await replay(log)).notRunning, []);
 });
 
 test('returns figures at evenly spaced moments, without those when the node was not running', async () => {
