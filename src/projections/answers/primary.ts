@@ -28,7 +28,7 @@ import type { Candidate } from './candidate-tiers.ts';
 import { endDeletedPrimaries, waitForDeleted } from './deleted-primary.ts';
 import { ranks } from './fallback.ts';
 import { areFamiliesIndependent } from './family-groups.ts';
-import { isUnchecked, isUsable } from './primary-choice.ts';
+import { hasOnlyFailed, isUnchecked, isUsable } from './primary-choice.ts';
 import { takeoverMsMin, takeoverMsOf, takesOverAtOnce } from './takeover.ts';
 
 /** Whether a recovered server may have to wait before it answers again. */
@@ -97,7 +97,8 @@ function determineGroup(state: State, { domain, candidates, allowed = domain.reg
   // The first primary waits for IPv4 addresses without a check, or the check of IPv6 that ends first would select the region.
   const unchecked = remembered.length === 0 && isAtLeast(state.version, '0.4') ? ofFamily('A').filter(isUnchecked) : [];
   const whileOut = unchecked.length === 0 ? withoutIpv4 : inRegionOrder([...withoutIpv4, ...unchecked]);
-  const competing = isIpv4Out ? whileOut : inRegionOrder(leading);
+  const isRemoved = remembered.length === 0 && families.some((family) => before.primary[family] !== null);
+  const competing = (isIpv4Out ? whileOut : inRegionOrder(leading)).filter((each) => !(isRemoved && hasOnlyFailed(state, each)));
   const primary = remembered.find((each) => competing.includes(each)) ?? competing.find((each) => sharesRegion(each, remembered[0]));
   const takeoverSince = before.takeoverSince[(primary ?? competing[0])?.family ?? 'A'];
   const decision = determinePrimary(state, competing, domain, { primary: primary?.address, takeoverSince }, allowed);

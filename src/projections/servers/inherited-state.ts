@@ -14,7 +14,7 @@ import { isOfCluster } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { candidatesWithin } from '../answers/answers.ts';
 import { leadingAddress, primariesOfService } from '../answers/primaries.ts';
-import { isUnchecked } from '../answers/primary-choice.ts';
+import { hasOnlyFailed, isUnchecked } from '../answers/primary-choice.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
 import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
@@ -62,7 +62,8 @@ function replacedIn(
   const added = inRegion.filter(({ servers }) => servers.some(({ server }) => server.registeredAt >= updatedAt));
   const prefersCluster = isOfCluster(removed) && isAtLeast(state.version, '0.4');
   const ofCluster = prefersCluster ? [...added, ...inRegion].filter(({ servers }) => servers[0].server.agent === agent) : [];
-  const successor = [...ofName, ...ofCluster, ...added, ...inRegion].find(
+  const neighbours = inRegion.filter((candidate) => !hasOnlyFailed(state, candidate));
+  const successor = [...ofName, ...ofCluster, ...added, ...neighbours].find(
     (candidate) => candidate.tier === 'healthy' || isUnchecked(candidate),
   );
   const next = successor?.address ?? (hasOnePrimary(state.configuration?.domains.get(service)) ? address : null);

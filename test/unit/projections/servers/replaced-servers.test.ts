@@ -16,6 +16,7 @@ import {
   failing,
   oneDomain,
   registered,
+  started,
   stateOf,
 } from '../../../support/given.ts';
 
@@ -72,6 +73,26 @@ describe('a removed server leaves at once', () => {
     'if the other has another address family': [...begin(), at(3_000, registered(a6), deregistered(a))],
   };
   for (const [name, moments] of Object.entries(table)) it(name, () => assert.deepEqual(answered(...moments), [c]));
+});
+
+describe('a removed primary with failback: manual', () => {
+  for (const region of ['eu', 'us']) {
+    const file = oneDomain([a, { address: b, region }, { address: c, region: 'us' }], {
+      routing_algorithm: 'failover',
+      failback: 'manual',
+    });
+    const removedAfter = (...results) => [
+      at(1_000, started(), ...configured(file)),
+      at(2_000, checked(a, 'ok'), checked(c, 'ok'), ...results),
+      at(3_000, deregistered(a)),
+    ];
+    it(`is not followed by a server in ${region} that has only failed its checks`, () => {
+      assert.deepEqual(answered(...removedAfter(checked(b, 'failed'))), [c]);
+    });
+    it(`is followed by a server in ${region} whose first check is still running`, () => {
+      assert.deepEqual(answered(...removedAfter(), at(3_010, checked(b, 'ok'))), [b]);
+    });
+  }
 });
 
 it('remembers the last healthy addresses of a large service once for many results', () => {
