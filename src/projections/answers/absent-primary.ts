@@ -18,6 +18,7 @@ import { addressBits } from '../../base/network-bits.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { viewKey } from '../clients/client-views.ts';
 import { derivedFrom } from '../configuration/discovered-domains.ts';
+import { healthOf } from '../health/health.ts';
 import { chosenPrimaryEntry, latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { FailoverMemory, State } from '../state.ts';
 import type { Family } from './address-family.ts';
@@ -123,6 +124,17 @@ export function inAddressOrder(state: State, group: PrimaryGroup): PrimaryGroup 
 /** Whether only the order in which agents reached this overwatch can have made the other server the primary. */
 export function hasArrivedWith(state: State, candidate: Candidate, { servers: [{ server }] }: Candidate): boolean {
   return ignoresArrival(state) && isOfAgent(candidate) && Math.abs(candidate.since - server.registeredAt) <= arrivalMs;
+}
+
+/**
+ * Whether the candidate may still turn out to be the next primary, so that the name waits for its checks and answers it meanwhile. A server
+ * that was added to a working name and has only failed since is probably a mistake, and must not get the clients of a removed primary.
+ */
+export function isAwaited(state: State, candidate: Candidate, others: readonly Candidate[]): boolean {
+  if (!isUnchecked(candidate)) return false;
+  const { service, address, port, registeredAt } = candidate.servers[0].server;
+  const hasOnlyFailed = healthOf(state.health, service, address, port)?.lastOkAt === null && isAtLeast(state.version, '0.4');
+  return !hasOnlyFailed || !others.some((other) => isUsable(other) && other.since + arrivalMs < registeredAt);
 }
 
 function isOfAgent({ servers: [{ server }] }: Candidate): boolean {

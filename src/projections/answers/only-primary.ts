@@ -23,13 +23,13 @@ import { isUnconfirmed } from '../agents/container-servers.ts';
 import { fallbackPolicyOf } from '../configuration/configuration.ts';
 import type { PrimaryPlace, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
-import type { PrimaryMemory } from './absent-primary.ts';
+import { isAwaited, type PrimaryMemory } from './absent-primary.ts';
 import { type Family, families, familyOf, otherFamily } from './address-family.ts';
 import { type Candidate, failoverMemoryOf, type ServiceContext } from './candidate-tiers.ts';
 import { awaitedPrimaryOf, isAtPlace } from './deleted-primary.ts';
 import { ranks } from './fallback.ts';
 import type { FamilyGroup } from './family-groups.ts';
-import { isTakenOut, isUnchecked, isUsable, mayBeUsable } from './primary-choice.ts';
+import { isTakenOut, isUnchecked, isUsable } from './primary-choice.ts';
 
 type Groups = readonly FamilyGroup<Candidate>[];
 
@@ -75,7 +75,7 @@ function answeredOf(
 ): ReadonlySet<Candidate> | undefined {
   const isWaiting = candidates.some(({ family }) => takeoverSince[family] !== null);
   const isPrimary = ({ address, family }: Candidate) => address === primary[family];
-  const leader = candidates.find(isPrimary) ?? (isWaiting ? awaitedAmong(candidates) : undefined);
+  const leader = candidates.find(isPrimary) ?? (isWaiting ? awaitedAmong(state, candidates) : undefined);
   if (leader === undefined) return isWaiting ? new Set() : undefined;
   const isInRegion = ({ regions }: Candidate) => regions.some((region) => leader.regions.includes(region));
   const inRegion = candidates.filter(isInRegion);
@@ -104,8 +104,8 @@ function answeredOf(
 }
 
 /** At a first start: the server that the first healthy one waits for. */
-function awaitedAmong(candidates: readonly Candidate[]): Candidate | undefined {
-  const first = candidates.find(mayBeUsable);
+function awaitedAmong(state: State, candidates: readonly Candidate[]): Candidate | undefined {
+  const first = candidates.find((each) => isUsable(each) || isAwaited(state, each, candidates));
   return first !== undefined && isUnchecked(first) ? first : undefined;
 }
 

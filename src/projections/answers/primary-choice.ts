@@ -12,7 +12,6 @@
  */
 import { isAtLeast } from '../../base/compatibility/versions.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
-import { healthOf } from '../health/health.ts';
 import type { FailoverMemory, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { type Family, families } from './address-family.ts';
@@ -32,15 +31,6 @@ export function isUsable({ tier, leftAtShare }: Candidate): boolean {
 
 export function isUnchecked({ servers: [{ effectiveStatus }] }: Candidate): boolean {
   return effectiveStatus.status === 'unknown';
-}
-
-/**
- * Whether the candidate has no status yet, but has failed all its checks so far. Such a server must not get the clients of a removed
- * primary. Releases before 0.4 waited for its status.
- */
-export function hasOnlyFailed(state: State, candidate: Candidate): boolean {
-  const { service, address, port } = candidate.servers[0].server;
-  return isUnchecked(candidate) && healthOf(state.health, service, address, port)?.lastOkAt === null && isAtLeast(state.version, '0.4');
 }
 
 export function mayBeUsable(candidate: Candidate): boolean {

@@ -18,6 +18,7 @@ import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import {
   hasArrivedWith,
   inAddressOrder,
+  isAwaited,
   type PrimaryGroup,
   type PrimaryMemory,
   waitForAbsent,
@@ -28,7 +29,7 @@ import type { Candidate } from './candidate-tiers.ts';
 import { endDeletedPrimaries, waitForDeleted } from './deleted-primary.ts';
 import { ranks } from './fallback.ts';
 import { areFamiliesIndependent } from './family-groups.ts';
-import { hasOnlyFailed, isUnchecked, isUsable } from './primary-choice.ts';
+import { isUnchecked, isUsable } from './primary-choice.ts';
 import { takeoverMsMin, takeoverMsOf, takesOverAtOnce } from './takeover.ts';
 
 /** Whether a recovered server may have to wait before it answers again. */
@@ -97,8 +98,7 @@ function determineGroup(state: State, { domain, candidates, allowed = domain.reg
   // The first primary waits for IPv4 addresses without a check, or the check of IPv6 that ends first would select the region.
   const unchecked = remembered.length === 0 && isAtLeast(state.version, '0.4') ? ofFamily('A').filter(isUnchecked) : [];
   const whileOut = unchecked.length === 0 ? withoutIpv4 : inRegionOrder([...withoutIpv4, ...unchecked]);
-  const isRemoved = remembered.length === 0 && families.some((family) => before.primary[family] !== null);
-  const competing = (isIpv4Out ? whileOut : inRegionOrder(leading)).filter((each) => !(isRemoved && hasOnlyFailed(state, each)));
+  const competing = isIpv4Out ? whileOut : inRegionOrder(leading);
   const primary = remembered.find((each) => competing.includes(each)) ?? competing.find((each) => sharesRegion(each, remembered[0]));
   const takeoverSince = before.takeoverSince[(primary ?? competing[0])?.family ?? 'A'];
   const decision = determinePrimary(state, competing, domain, { primary: primary?.address, takeoverSince }, allowed);
@@ -139,7 +139,7 @@ const noPrimary: PrimaryDecision = { primary: null, takeoverSince: null, dueAt: 
  *     any                                            none                   unchanged
  *     none yet, an earlier DNS name has no address   any                    none yet; with `manual`, after the wait the first healthy server
  *     its region or an earlier one lacks checks      any                    the first healthy server, after the wait
- *     none yet, and no earlier server is unknown     any                    the first healthy server
+ *     none yet, and no earlier server is awaited     any                    the first healthy server
  *     not healthy, or that earlier server            any                    the first healthy server, at once or after a wait: `takeover.ts`
  */
 function determinePrimary(
@@ -159,7 +159,7 @@ function determinePrimary(
   const awaitsName = primary === undefined && followsUnresolvedName(state, domain, first, allowed);
   if (awaitsName && !hasOnePrimary(domain)) return unchanged;
   const earlier = candidates.slice(0, candidates.indexOf(first));
-  const expected = primary ?? earlier.find(isUnchecked);
+  const expected = primary ?? earlier.find((each) => isAwaited(state, each, healthy));
   const takeoverSince = before.takeoverSince ?? state.at;
   const dueAt = takeoverSince + takeoverMsOf(state, (expected ?? first).servers[0].server);
   const isAtOnce = expected === undefined ? !awaitsName : takesOverAtOnce(state, first, expected);

@@ -11,10 +11,11 @@
 import { isAtLeast } from '../../base/compatibility/versions.ts';
 import type { EventOf } from '../../events/event.ts';
 import { isOfCluster } from '../agents/cluster-names.ts';
+import { isAwaited } from '../answers/absent-primary.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { candidatesWithin } from '../answers/answers.ts';
 import { leadingAddress, primariesOfService } from '../answers/primaries.ts';
-import { hasOnlyFailed, isUnchecked } from '../answers/primary-choice.ts';
+import { isUnchecked } from '../answers/primary-choice.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
 import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
@@ -62,10 +63,9 @@ function replacedIn(
   const added = inRegion.filter(({ servers }) => servers.some(({ server }) => server.registeredAt >= updatedAt));
   const prefersCluster = isOfCluster(removed) && isAtLeast(state.version, '0.4');
   const ofCluster = prefersCluster ? [...added, ...inRegion].filter(({ servers }) => servers[0].server.agent === agent) : [];
-  const neighbours = inRegion.filter((candidate) => !hasOnlyFailed(state, candidate));
-  const successor = [...ofName, ...ofCluster, ...added, ...neighbours].find(
-    (candidate) => candidate.tier === 'healthy' || isUnchecked(candidate),
-  );
+  const successor =
+    [...ofName, ...ofCluster, ...added].find((candidate) => candidate.tier === 'healthy' || isUnchecked(candidate)) ??
+    inRegion.find((candidate) => candidate.tier === 'healthy' || isAwaited(state, candidate, others));
   const next = successor?.address ?? (hasOnePrimary(state.configuration?.domains.get(service)) ? address : null);
   const replacements = ofName.length > 0 ? ofName : inRegion.filter(isUnchecked);
   const remaining = [...lastHealthy[family], ...replacements.map((candidate) => candidate.address)].filter((other) => other !== address);

@@ -76,21 +76,23 @@ describe('a removed server leaves at once', () => {
 });
 
 describe('a removed primary with failback: manual', () => {
+  const domain = { routing_algorithm: 'failover', failback: 'manual' };
+  const [dead, later] = ['192.0.2.98', '192.0.2.99'];
+  const file = oneDomain([a, { address: dead, region: 'us' }, { address: c, region: 'ap' }], domain);
   for (const region of ['eu', 'us']) {
-    const file = oneDomain([a, { address: b, region }, { address: c, region: 'us' }], {
-      routing_algorithm: 'failover',
-      failback: 'manual',
-    });
-    const removedAfter = (...results) => [
+    const removedAfter = (...events) => [
       at(1_000, started(), ...configured(file)),
-      at(2_000, checked(a, 'ok'), checked(c, 'ok'), ...results),
-      at(3_000, deregistered(a)),
+      at(2_000, checked(a, 'ok'), checked(c, 'ok'), ...failing(dead)),
+      at(10_000, registered(b, { region }), ...events),
+      at(11_000, deregistered(a)),
     ];
-    it(`is not followed by a server in ${region} that has only failed its checks`, () => {
+    it(`is not followed by a new server in ${region} that has only failed its checks`, () => {
       assert.deepEqual(answered(...removedAfter(checked(b, 'failed'))), [c]);
+      const waiting = removedAfter(checked(b, 'failed'), registered(later, { region: 'us' }));
+      assert.deepEqual([answered(...waiting), answered(...waiting, at(11_010, checked(later, 'ok')))], [[later], [later]]);
     });
-    it(`is followed by a server in ${region} whose first check is still running`, () => {
-      assert.deepEqual(answered(...removedAfter(), at(3_010, checked(b, 'ok'))), [b]);
+    it(`is followed by a new server in ${region} whose first check is still running`, () => {
+      assert.deepEqual(answered(...removedAfter(), at(11_010, checked(b, 'ok'))), [b]);
     });
   }
 });
