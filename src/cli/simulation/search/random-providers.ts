@@ -10,7 +10,16 @@ import { seededRandom } from '../world/seeded-random.ts';
 import type { Choices } from './choices.ts';
 import { selectsClusters } from './random-clusters.ts';
 import { selectsMove } from './random-moves.ts';
-import { anyOverwatch, type GroupStep, type RandomInstallation, type RandomScene, type StepKind, second, twoOverwatches } from './scene.ts';
+import {
+  anyOverwatch,
+  type GroupStep,
+  type RandomInstallation,
+  type RandomScene,
+  type StepKind,
+  second,
+  serversIn,
+  twoOverwatches,
+} from './scene.ts';
 
 /** The resolvers are neighbours, and share no /16 with their clients. */
 const providers = [
@@ -112,11 +121,7 @@ export const providerKinds = {
     const network = scene.oneOf(scene.oneOf(providers).networks.slice(0, 2));
     return [{ run: { on: anyOverwatch(scene), command: `geo set ${network} ${anyRegion(scene)}`, at_end: `geo remove ${network}` } }];
   },
-  'a region fails': (scene) => {
-    const region = scene.configuration.regions.indexOf(scene.oneOf(scene.configuration.regions)) + 1;
-    const isInRegion = (address: string): boolean => address.startsWith(`10.0.${region}.`) || address.startsWith(`fd00:${region}:`);
-    return scene.servers.flatMap(({ address }) => (isInRegion(address) ? { down: address } : []));
-  },
+  'a region fails': (scene) => serversIn(scene, [anyRegion(scene)]).map(({ address }) => ({ down: address })),
   'agents are revoked': revocations,
   'an overwatch starts without its databases': (scene) => {
     const node = anyOverwatch(scene);

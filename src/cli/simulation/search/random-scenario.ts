@@ -8,6 +8,7 @@ import { learnedDomainOf } from '../scenario-servers.ts';
 import { seededRandom } from '../world/seeded-random.ts';
 import { calmScenario, isCalm } from './calm-scenario.ts';
 import { type Choices, choicesFrom } from './choices.ts';
+import { narrowIncident } from './narrow-incidents.ts';
 import { selectsClusters } from './random-clusters.ts';
 import { containerKinds, withRandomContainers } from './random-containers.ts';
 import { randomInstallation } from './random-installation.ts';
@@ -42,7 +43,7 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
   if (selected && hasTargets) selected = withOutsideNames(ofTargets, selected);
   let configuration = given ?? configurationSchema.parse(selected?.configuration);
   const ofLatencies = choicesFor('latencies');
-  const hasLatencies = given === undefined && !hasProviders && learnedDomainOf(configuration) !== undefined && ofLatencies.chance(0.5);
+  const hasLatencies = given === undefined && !hasProviders && learnedDomainOf(configuration) !== undefined && ofLatencies.chance(0.9);
   if (selected && hasLatencies) {
     selected = withLatencyLearning(ofLatencies, selected);
     configuration = configurationSchema.parse(selected.configuration);
@@ -63,6 +64,7 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
     ...(hasContainers ? stepsOf(third, { ...ofContainers, theme: only(containerKinds) }) : []),
     ...(hasTargets ? stepsOf(third, { ...ofTargets, theme: only(targetKinds) }) : []),
     ...(given === undefined && selectsTeams(seed) ? stepsOf(third, { ...choicesFor('teams'), theme: only(teamKinds) }) : []),
+    ...(given === undefined ? narrowIncident(choicesFor('narrow incident'), scenario, configuration, theme) : []),
     ...(hasMove ? randomMoves(ofMoves, scenario) : []),
     ...(hasProviders ? firstConnections(ofProviders, configuration) : []),
     ...(hasLatencies ? randomLatencies(ofLatencies, scenario, configuration, scenario.duration - quietMs) : []),

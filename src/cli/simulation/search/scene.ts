@@ -49,6 +49,14 @@ export const anyOverwatch = ({ oneOf, overwatches, suspect }: RandomScene): stri
 /** The first server is the primary of most names, so it is chosen more often. */
 export const anyAddress = ({ oneOf, servers }: RandomScene): string => oneOf([...servers.slice(0, 1), ...servers]).address;
 
+/** In an installation that a seed selects, each address contains the number of its region. */
+export function serversIn({ configuration, servers }: RandomScene, regions: readonly string[]): readonly ServiceEndpoint[] {
+  const prefixes = configuration.regions.flatMap(({ name }, index) =>
+    regions.includes(name) ? [`10.0.${index + 1}.`, `fd00:${index + 1}:`] : [],
+  );
+  return servers.filter(({ address }) => prefixes.some((prefix) => address.startsWith(prefix)));
+}
+
 /** Undefined: there is only one. */
 export function twoOverwatches(scene: RandomScene): readonly [string, string] | undefined {
   const one = anyOverwatch(scene);

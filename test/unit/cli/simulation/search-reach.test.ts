@@ -130,10 +130,10 @@ test('about one seed in twelve has providers, after `init` and with files, and t
   assert(found.every(({ seed }) => seed > 4));
 });
 
-test('about half of the other seeds with `learned_latency` enter latencies, also for restricted clients, after `init` and with files', () => {
+test('most other seeds with `learned_latency` enter latencies, also for restricted clients, after `init` and with files', () => {
   const learned = trials.filter((trial) => learnedDomainOf(trial.configuration) !== undefined && trial.scenario.providers.length === 0);
   const found = learned.filter(({ scenario }) => scenario.steps.some(({ latency }) => latency));
-  assert(found.length > learned.length / 4 && found.length < (3 * learned.length) / 4, `${found.length} of ${learned.length}`);
+  assert(found.length > learned.length / 2, `${found.length} of ${learned.length}`);
   assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
   const isRestricted = ({ regions, overwatch }) =>
     regions.some(({ name, allowed_regions: allowed }) => allowed && name === overwatch.geolocation.default_region);
