@@ -32,6 +32,7 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
   return {
     now: world.now,
     configuration,
+    installation: scenario.installation,
     overwatches: overwatches.map(({ name }) => name),
     agents: scenario.agents,
     clusters: clustersWithAllNames(scenario),

@@ -161,9 +161,9 @@ function lostPlaces(name: string, context: CommandContext): readonly Edit[] {
   return perhaps(own.map(removal), context);
 }
 
-/** A mapping of the configuration file applies again. */
+/** A mapping of the configuration file applies again. After `init`, the file has none, because commands have set the mappings. */
 const unmapNetwork: Effect = ({ words: [network = ''] }, { truth }) => {
-  const { custom_mappings: mappings } = truth.configuration.overwatch.geolocation;
+  const mappings = truth.installation === 'init' ? [] : truth.configuration.overwatch.geolocation.custom_mappings;
   return [edit('network', '', network, mappings.find(({ cidr }) => cidr === network)?.region)];
 };
 

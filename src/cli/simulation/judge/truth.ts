@@ -11,6 +11,7 @@ export interface Truth {
   readonly now: () => number;
   /** At the beginning, with the settings that all overwatches have. */
   readonly configuration: Configuration;
+  readonly installation: Scenario['installation'];
   readonly overwatches: readonly string[];
   readonly agents: Scenario['agents'];
   /** With the names that each has at some time. */
