@@ -10,7 +10,7 @@ import type { Choices } from './choices.ts';
 import { clusterKinds } from './random-clusters.ts';
 import { providerKinds } from './random-providers.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { type StepKind, second, serversIn } from './scene.ts';
+import { type GroupStep, type StepKind, second, serversIn } from './scene.ts';
 import type { Theme } from './themes.ts';
 
 const canaryFailsForAWhile: StepKind = (scene) => {
@@ -65,7 +65,7 @@ const latencyRoutingIsInterrupted: StepKind = ({ template, suspect: on }) => {
 /** By then, the first connections have moved a provider. */
 const databasesAreLost: StepKind = (scene) => {
   const steps = scene.scenario.providers.length === 0 ? [] : providerKinds['an overwatch starts without its databases'](scene);
-  return steps.map((step) => ({ ...step, at: 90 * second + (step.at ?? 0) }));
+  return steps.map((step: GroupStep) => ({ ...step, at: 90 * second + (step.at ?? 0) }));
 };
 
 /** The fewer installations allow an incident, the higher its chance in one of them. */
