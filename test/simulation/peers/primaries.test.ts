@@ -14,13 +14,16 @@ const starts = ['start from the whole log', 'start from a snapshot', 'start from
 /** Without these, a run would show less than it claims. */
 const required = [...commands, ...starts, 'drain that expires', 'end of a drain', 'command while a peer is away'];
 
-async function campaign(seeds: number, isApart: boolean, context: TestContext): Promise<void> {
+const seedsMax = 8;
+
+/** The network and the steps share their random numbers, so a new message changes the steps. Further seeds then supply a missing kind. */
+async function campaign(seedsMin: number, isApart: boolean, context: TestContext): Promise<void> {
   const counts: Record<string, number> = {};
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1)
-    await playPrimaries(seed, isApart, (what) => void (counts[what] = (counts[what] ?? 0) + 1));
+  const missing = () => (isApart ? ['separated', 'failover', 'end of a drain'] : required).filter((what) => counts[what] === undefined);
+  for (let played = 0; played < (missing().length === 0 ? seedsMin : seedsMax); played += 1)
+    await playPrimaries(firstSeed + played, isApart, (what) => void (counts[what] = (counts[what] ?? 0) + 1));
   context.diagnostic(JSON.stringify(counts));
-  const missing = (isApart ? ['separated', 'failover', 'end of a drain'] : required).filter((what) => counts[what] === undefined);
-  assert.deepEqual(missing, [], 'these never occurred');
+  assert.deepEqual(missing(), [], 'these never occurred');
 }
 
 it('overwatches have the same primaries after absences, restarts, drains and failovers', (context) => campaign(3, false, context));
