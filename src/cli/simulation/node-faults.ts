@@ -1,5 +1,6 @@
 /** The faults of nodes in a scenario. They may overlap: a node starts again when its last one ends. */
 import { describeError } from '../../base/program-error.ts';
+import { latencyLimits } from '../../projections/clients/latencies.ts';
 import type { Installation } from './installation.ts';
 import type { Judge } from './judge/judge.ts';
 import type { Findings } from './judge/laws.ts';
@@ -40,6 +41,7 @@ export function createNodeFaults({ world, overwatches, agents, clusters, judge, 
     const isAgent = overwatchOf(node.name) === undefined;
     const results = findings.resultsOf(node.name, null);
     if (node.machine.clockOffsetMs() !== 0) ledger.doubtTime();
+    if (!isAgent && node.machine.clockOffsetMs() >= latencyLimits.lifeMs) ledger.expireMeasurements(node.name);
     try {
       await node.start();
       results.reach('node-starts');

@@ -60,6 +60,8 @@ export interface Ledger {
   withdraw(change: Change): void;
   /** The overwatch has lost what it received since then. */
   lose(overwatch: string, since: number): void;
+  /** The measurements that the overwatch has received may have expired, and agents do not repeat them soon. */
+  expireMeasurements(overwatch: string): void;
   /** Call it after each change of the network or of nodes, and once a second. */
   deliver(): void;
   /** From now on, the judge cannot know when something expires. */
@@ -180,6 +182,12 @@ export function createLedger(truth: Truth, links: Links, initial: readonly Edit[
       for (const { origin, isSentOnce, mustBeOn } of changes) {
         if ((mustBeOn.get(overwatch) ?? -1) >= since) mustBeOn.delete(overwatch);
         if (isSentOnce && !mustBeOn.has(overwatch)) mustBeOn.delete(origin);
+      }
+    },
+    expireMeasurements(overwatch) {
+      for (const { origin, mustBeOn } of changes.filter(({ isSentOnce }) => isSentOnce)) {
+        mustBeOn.delete(overwatch);
+        mustBeOn.delete(origin);
       }
     },
     deliver() {
