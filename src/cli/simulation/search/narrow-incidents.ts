@@ -10,7 +10,7 @@ import type { Choices } from './choices.ts';
 import { clusterKinds } from './random-clusters.ts';
 import { providerKinds } from './random-providers.ts';
 import { placed, scenesOf } from './random-steps.ts';
-import { type GroupStep, type StepKind, second, serversIn } from './scene.ts';
+import { endpointsInRegions, type GroupStep, type StepKind, second } from './scene.ts';
 import type { Theme } from './themes.ts';
 
 const canaryFailsForAWhile: StepKind = (scene) => {
@@ -18,7 +18,7 @@ const canaryFailsForAWhile: StepKind = (scene) => {
   if (regions.length === 1 || (algorithm !== 'round-robin' && algorithm !== 'weighted')) return [];
   const region = scene.oneOf(regions);
   const command = `shift ${name} --to ${region} --percent 50 --reason canary`;
-  const failures = serversIn(scene, [region]).map(({ address }) => ({ at: 40 * second, for: 60 * second, down: address }));
+  const failures = endpointsInRegions(scene, [region]).map(({ address }) => ({ at: 40 * second, for: 60 * second, down: address }));
   return [{ run: { on: scene.suspect, command, at_end: `shift ${name} --end` } }, ...failures];
 };
 
@@ -29,7 +29,7 @@ const allowedServersFailAfterCommands: StepKind = (scene) => {
     (address, port) => `servers set ${domain.name} ${joinHostPort(address, port)} --weight 0`,
     (address) => `overrides set ${domain.name} ${address} up`,
   ]);
-  return serversIn(scene, configuration.regions[0]?.allowed_regions ?? []).flatMap(({ address, port }, index) => [
+  return endpointsInRegions(scene, configuration.regions[0]?.allowed_regions ?? []).flatMap(({ address, port }, index) => [
     { at: index * second, run: { on, command: `${commandFor(address, port)} --reason work --force` } },
     { at: 20 * second, down: address },
   ]);

@@ -12,12 +12,12 @@ import { selectsClusters } from './random-clusters.ts';
 import { selectsMove } from './random-moves.ts';
 import {
   anyOverwatch,
+  endpointsInRegions,
   type GroupStep,
   type RandomInstallation,
   type RandomScene,
   type StepKind,
   second,
-  serversIn,
   twoOverwatches,
 } from './scene.ts';
 
@@ -121,7 +121,7 @@ export const providerKinds = {
     const network = scene.oneOf(scene.oneOf(providers).networks.slice(0, 2));
     return [{ run: { on: anyOverwatch(scene), command: `geo set ${network} ${anyRegion(scene)}`, at_end: `geo remove ${network}` } }];
   },
-  'a region fails': (scene) => serversIn(scene, [anyRegion(scene)]).map(({ address }) => ({ down: address })),
+  'a region fails': (scene) => endpointsInRegions(scene, [anyRegion(scene)]).map(({ address }) => ({ down: address })),
   'agents are revoked': revocations,
   'an overwatch starts without its databases': (scene) => {
     const node = anyOverwatch(scene);

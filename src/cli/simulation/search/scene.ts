@@ -50,7 +50,7 @@ export const anyOverwatch = ({ oneOf, overwatches, suspect }: RandomScene): stri
 export const anyAddress = ({ oneOf, servers }: RandomScene): string => oneOf([...servers.slice(0, 1), ...servers]).address;
 
 /** In an installation that a seed selects, each address contains the number of its region. */
-export function serversIn({ configuration, servers }: RandomScene, regions: readonly string[]): readonly ServiceEndpoint[] {
+export function endpointsInRegions({ configuration, servers }: RandomScene, regions: readonly string[]): readonly ServiceEndpoint[] {
   const prefixes = configuration.regions.flatMap(({ name }, index) =>
     regions.includes(name) ? [`10.0.${index + 1}.`, `fd00:${index + 1}:`] : [],
   );
