@@ -120,8 +120,9 @@ export async function rejectOpenLog(directory: string): Promise<void> {
   if (lock === undefined) return;
   for (const line of locks.split('\n')) {
     // 1: POSIX  ADVISORY  WRITE 4711 08:01:131090 0 EOF
-    const [, , , , process = '', file = ''] = line.split(/\s+/);
-    if (!file.endsWith(`:${lock.ino}`) || !(await hasOpen(process, lock))) continue;
+    const [, kind, , , process = '', file = ''] = line.split(/\s+/);
+    // Other kinds of locks, as systemd takes them, may name no process whose files could be compared.
+    if (kind !== 'POSIX' || !file.endsWith(`:${lock.ino}`) || !(await hasOpen(process, lock))) continue;
     throw inUseByNode(directory);
   }
 }
