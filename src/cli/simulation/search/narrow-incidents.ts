@@ -62,6 +62,17 @@ const latencyRoutingIsInterrupted: StepKind = ({ template, suspect: on }) => {
   return template.routing_algorithm === 'latency' ? [{ run: { on, command: `${set}=weighted`, at_end: `${set}=latency` } }] : [];
 };
 
+const oneOverwatchLosesThePrimary: StepKind = ({ domain, servers: [primary, standby], overwatches, suspect: from }) => {
+  if (domain.failback !== 'manual' || overwatches.length === 1 || primary === undefined || standby === undefined) return [];
+  return [{ block: { from, to: [primary.address], only: 'checks' }, for: 60 * second }];
+};
+
+const agentReportsFailureToBlindOverwatch: StepKind = ({ domain, servers, scenario, suspect: from }) => {
+  const backend = scenario.agents.flatMap(({ backends }) => backends).find(({ service }) => service === domain.name);
+  if (backend === undefined || servers.length === 1 || domain.routing_algorithm === 'failover') return [];
+  return [{ block: { from, to: ['servers'], only: 'checks' } }, { at: 40 * second, for: 120 * second, down: backend.address }];
+};
+
 /** By then, the first connections have moved a provider. */
 const databasesAreLost: StepKind = (scene) => {
   const steps = scene.scenario.providers.length === 0 ? [] : providerKinds['an overwatch starts without its databases'](scene);
@@ -79,6 +90,8 @@ const incidents: readonly (readonly [chance: number, StepKind])[] = [
   [0.25, primaryFailsAsItsAgentExpires],
   [0.2, canaryFailsForAWhile],
   [0.15, primaryFailsBesideOverriddenStandby],
+  [0.4, oneOverwatchLosesThePrimary],
+  [0.3, agentReportsFailureToBlindOverwatch],
 ];
 
 /** Returns the steps of at most one incident, which begins before most other steps. */
