@@ -18,7 +18,7 @@ import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
 import { viewKey } from '../clients/client-views.ts';
 import { derivedFrom } from '../configuration/discovered-domains.ts';
-import { chosenPrimaryEntry } from '../intent/primary-entries.ts';
+import { chosenPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { Server } from '../servers/registry.ts';
 import type { DeletedPrimary, FailoverMemory, MutableState, PrimaryPlace, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
@@ -32,17 +32,23 @@ import { takeoverMsOf } from './takeover.ts';
 /** Beyond it, the oldest name is forgotten. */
 const namesMax = clusterLimits.namesMax;
 
-/** One for each view that has an entry. A later choice replaces them, also one that arrived while the name had no domain. */
+/**
+ * Returns the entry of each view that has one. A later choice replaces the entries, even if the name had no domain at that time. But a
+ * person who moves the wildcard to the region of the deleted primary has not promoted a standby, so that choice replaces nothing.
+ */
 export function deletedPrimariesOf(state: State, service: string): readonly DeletedPrimary[] {
   const entries = state.deletedPrimaries.get(service);
   if (entries === undefined || !hasOnePrimary(state.configuration?.domains.get(service))) return [];
-  const latest = latestChoice(state, service);
-  return entries.filter(({ choice }) => choice >= latest);
+  const [own, latest] = [choiceVersionOf(state, service), latestChoice(state, service)];
+  const chosenRegion = valueOfPrimary(chosenPrimaryEntry(state.intent, derivedFrom(state.discovered, service) ?? service))?.region;
+  return entries.filter(({ choice, awaited, lost }) => choice >= ((awaited ?? lost)?.region === chosenRegion ? own : latest));
 }
 
-function latestChoice({ intent, discovered }: State, service: string): string {
-  const versionOf = (name: string) => chosenPrimaryEntry(intent, name)?.change.version ?? '';
-  const [own, inherited] = [versionOf(service), versionOf(derivedFrom(discovered, service) ?? service)];
+const choiceVersionOf = ({ intent }: State, name: string): string => chosenPrimaryEntry(intent, name)?.change.version ?? '';
+
+function latestChoice(state: State, service: string): string {
+  const own = choiceVersionOf(state, service);
+  const inherited = choiceVersionOf(state, derivedFrom(state.discovered, service) ?? service);
   return own > inherited ? own : inherited;
 }
 

@@ -3,12 +3,13 @@
 import type { EventOf } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { servicesOf } from '../configuration/configuration.ts';
+import { namesDerivedFrom } from '../configuration/discovered-domains.ts';
 import { evolveExecutedCommands, rememberedMs } from '../executed-commands.ts';
 import type { MutableState } from '../state.ts';
 import { changesIn, changesSection, historyAfter, mergeInto } from './intent.ts';
 import { isOfFile, sectionsOfFile, targetOfName } from './intent-subjects.ts';
 
-/** Returns the services whose servers may be in another order, or under other terms. */
+/** Returns the services whose servers may be in another order, or under other terms, and the names that inherit a choice of primary. */
 export function evolveIntent(state: MutableState, event: EventOf<'intent.changed' | 'intent.merged'>): readonly string[] {
   const changes = changesIn(event);
   mergeInto(state.intent, changes);
@@ -20,8 +21,18 @@ export function evolveIntent(state: MutableState, event: EventOf<'intent.changed
   }
   if (changesSection(event, 'cluster')) return [...servicesOf(state.configuration)];
   if (changesSection(event, 'agent-token')) return [...state.registry.keys()];
-  const servers = changes.flatMap(({ entries }) => entries.filter(({ section, setting }) => section === 'server' && setting === undefined));
-  return [...new Set(servers.map(({ name }) => targetOfName(name).service))].filter((service) => state.registry.has(service));
+  const entries = changes.flatMap((change) => change.entries);
+  const servers = entries.filter(({ section, setting }) => section === 'server' && setting === undefined);
+  const reordered = servers.map(({ name }) => targetOfName(name).service).filter((service) => state.registry.has(service));
+  return [...new Set([...reordered, ...namesInheritingChoice(state, entries)])];
+}
+
+/** A name that could not follow the failover of its wildcard has no event of its own, but may no longer await its deleted primary. */
+function namesInheritingChoice({ discovered, deletedPrimaries }: MutableState, entries: readonly IntentEntry[]): readonly string[] {
+  const chosen = new Set(entries.flatMap(({ section, name }) => (section === 'primary' ? name : [])));
+  return [...chosen]
+    .flatMap((name) => namesDerivedFrom(discovered, name))
+    .filter((name) => deletedPrimaries.has(name) && !chosen.has(name));
 }
 
 /** Drops the earlier values of the changes, also where the history lists them. */

@@ -254,6 +254,42 @@ for (const [kind, configuration] of Object.entries({
   });
 }
 
+describe('a deleted primary after a failover of its wildcard that the name cannot follow', () => {
+  function withDeletedPrimary() {
+    const node = givenNode(withWildcard(manual, [], checking));
+    for (const [cluster, name, address] of [
+      ['eu', shop, a],
+      ['us', shop, b],
+      ['eu', apps, c],
+      ['us', apps, d],
+    ]) {
+      node.report(cluster, { name, addresses: [address] });
+      node.pass(address, name);
+      node.wait(5_000);
+    }
+    node.remove('eu');
+    return node;
+  }
+
+  it('is still awaited, and later reported as lost, if the person chose its region', () => {
+    const node = withDeletedPrimary();
+    node.execute(failover('eu', { service: apps }));
+    assert.deepEqual(node.answered(), []);
+    assert.match(node.status(), /cluster eu has deleted the primary/);
+    node.wait(300_000);
+    node.execute(failover('eu', { service: apps }));
+    assert.match(node.status(), /^warning: a standby took over because cluster eu had deleted/);
+  });
+
+  it('is forgotten at once if the person chose another region', () => {
+    const node = withDeletedPrimary();
+    node.wait(300_000);
+    assert.equal(node.state.deletedPrimaries.size, 1);
+    node.execute(failover(d, { service: apps }));
+    assert.deepEqual([node.answered(), node.status(), node.state.deletedPrimaries.size], [[b], '', 0]);
+  });
+});
+
 describe('a primary with `failover_between: regions`', () => {
   it('is awaited in its region, with both families', () => {
     const node = givenNode(withWildcard({ ...manual, failover_between: 'regions' }, [], checking));
