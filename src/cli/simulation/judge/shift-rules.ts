@@ -11,6 +11,13 @@ export interface ShiftMemory {
 
 export const newShiftMemory = (): ShiftMemory => ({ shift: undefined, target: 'unknown' });
 
+/** Clients of both families leave a region whose IPv4 addresses are all out (`docs/reference/routing.md`). */
+function keepsRegionAvailable({ family, regions }: Address, name: Answer['name']): boolean {
+  if (family === 'A' || settingOf(name, (domain) => domain.address_families) === 'independent') return true;
+  const withIpv4 = name.addresses.flatMap((each) => (each.family === 'A' && each.mayBeListed ? each.regions : []));
+  return regions.some((region) => !withIpv4.includes(region));
+}
+
 export function checkShift({ name, view, usable, answered, results }: Answer, memory: ShiftMemory): void {
   const [shift, isUncertain] = [...name.used].find(([{ kind }]) => kind === 'shift') ?? [];
   const isTarget = ({ address, regions }: Address): boolean => [address, ...regions].includes(shift?.values[0] as string);
@@ -19,7 +26,8 @@ export function checkShift({ name, view, usable, answered, results }: Answer, me
   const isRunning = isUncertain === false && targets.length > 0 && targets.every(({ isListed, mayBeUp }) => isListed && !mayBeUp);
   if (!isRunning || shift !== memory.shift) Object.assign(memory, { shift: isRunning ? shift : undefined, target: 'unknown' });
   if (!isRunning) return;
-  const stable = usable.filter((each) => !isTarget(each) && each.weight > 0);
+  const others = usable.filter((each) => !isTarget(each) && each.weight > 0);
+  const stable = others.some((each) => keepsRegionAvailable(each, name)) ? others : [];
   const hasFailed = ({ failingMs, leavesMs, mayBeOutByPlan, balancer }: Address): boolean =>
     (failingMs > leavesMs || balancer?.isOut === true) &&
     !mayBeOutByPlan &&
