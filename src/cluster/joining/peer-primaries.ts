@@ -2,7 +2,8 @@
 
 import type { AdoptPrimaries } from '../../commands/primaries/primary-commands.ts';
 import type { Engine } from '../../engine/engine.ts';
-import { arePrimariesApart, leadingAddress, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
+import { families } from '../../projections/answers/address-family.ts';
+import { arePrimariesApart, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
 import { delaysFailback } from '../../projections/answers/primary.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
 import type { State } from '../../projections/state.ts';
@@ -19,12 +20,17 @@ export async function adoptPrimariesOf(peers: readonly PeerView[], engine: Engin
   );
 }
 
-/** Whether this node has the view, and neither has these primaries nor waits for them. */
+/**
+ * Whether this node has the view, and neither has these primaries nor waits for them. Each family counts, because a node that reaches only
+ * IPv6 would otherwise select the IPv4 server that happens to pass a check first.
+ */
 function isMissing(state: State, theirs: RecordedPrimary): boolean {
   const { service, allowed } = theirs;
   const waiting = state.failoverStates.get(service)?.choice?.primaries ?? [];
-  const own = [...waiting, ...primariesOfService(state, service)].find((view) => viewKey(view.allowed) === viewKey(allowed));
+  const views = [...waiting, ...primariesOfService(state, service)].filter((view) => viewKey(view.allowed) === viewKey(allowed));
+  const [own] = views;
   const domain = state.configuration?.domains.get(service);
   if (own === undefined || domain === undefined || !delaysFailback(domain)) return false;
-  return leadingAddress(own) === null || arePrimariesApart(state, service, own, theirs);
+  const lacksFamily = families.some((family) => theirs[family] !== null && views.every((view) => view[family] === null));
+  return lacksFamily || arePrimariesApart(state, service, own, theirs);
 }
