@@ -82,7 +82,9 @@ const databasesAreLost: StepKind = (scene) => {
 /** The fewer installations allow an incident, the higher its chance in one of them. */
 const incidents: readonly (readonly [chance: number, StepKind])[] = [
   [0.8, deadServerLowersHealthyShare],
+  [0.35, clusterKinds['a wildcard loses its primary for a while']],
   [0.8, clusterKinds['a wildcard is switched']],
+  [0.5, clusterKinds['a person acts while the primary is deleted']],
   [0.6, databasesAreLost],
   [0.3, latencyRoutingIsInterrupted],
   [0.25, clusterKinds['a Service is scaled to zero']],

@@ -81,11 +81,11 @@ export const clusterKinds = {
   }),
   'a wildcard is switched': inCluster(({ domain, template, suspect: on, oneOf }, { name: cluster, region }, places) => {
     if (template === domain || template.failback !== 'manual') return [];
-    const later = oneOf([
-      { ingress_added: { cluster, name: template.name.replace('*', 'new') } },
-      ...places.map((place) => ({ ingress_deleted: place })),
-    ]);
-    return [{ run: { on, command: `failover ${template.name} --to ${region} --reason work` } }, { ...later, at: 5 * second }];
+    return [
+      { run: { on, command: `failover ${template.name} --to ${region} --reason work` } },
+      { at: 5 * second, ingress_added: { cluster, name: template.name.replace('*', 'new') } },
+      { at: 5 * second, ingress_deleted: oneOf(places) },
+    ];
   }),
   'a wildcard loses its primary for a while': inCluster(({ template, suspect: on }, { name: cluster, region }) => {
     if (!template.name.startsWith('*') || template.failback !== 'manual') return [];
