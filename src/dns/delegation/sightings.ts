@@ -17,6 +17,8 @@ const sighting = z.object({
   cachedUntil: z.number(),
   /** From when no cache holds another value. */
   settledAt: z.number(),
+  /** Caches may hold a value until then if a check has seen a longer TTL that was not stored. */
+  assumedUntil: z.number().optional(),
 });
 type Sighting = Readonly<z.output<typeof sighting>>;
 
@@ -44,7 +46,7 @@ function sighted(last: Sighting | undefined, value: string, ttlSeconds: number, 
   if (last.value === value && last.ttlSeconds === ttlSeconds) return last;
   const cachedUntil = Math.max(last.cachedUntil, after(now, last.ttlSeconds));
   if (last.value === value) return { ...last, ttlSeconds, cachedUntil };
-  return { value, before: last.value, ttlSeconds, cachedUntil, settledAt: cachedUntil };
+  return { ...last, value, before: last.value, ttlSeconds, cachedUntil, settledAt: Math.max(cachedUntil, last.assumedUntil ?? 0) };
 }
 
 function sightedKeys(last: Sighting | undefined, { serving, silent, keys, keyTtlSeconds }: Side, now: number): Sighting | undefined {
@@ -117,8 +119,9 @@ export function sightingsAfter(
 /** For sightings that may lack changes. Every value may have changed a moment ago, as at a first check. */
 export function withRestartedWaits({ delegation, ds, ownKeys, otherKeys, former }: Sightings, now: number): Sightings {
   function restarted(last: Sighting, unseenSeconds = 0): Sighting {
-    const settledAt = Math.max(last.cachedUntil, last.settledAt, after(now, Math.max(last.ttlSeconds, unseenSeconds)));
-    return { ...last, cachedUntil: settledAt, settledAt };
+    const cachedUntil = Math.max(last.cachedUntil, after(now, last.ttlSeconds));
+    const settledAt = Math.max(cachedUntil, last.settledAt, after(now, unseenSeconds));
+    return { ...last, cachedUntil, settledAt, assumedUntil: settledAt };
   }
   return {
     delegation: restarted(delegation, delegationLimits.unseenNsTtlSeconds),
@@ -127,6 +130,11 @@ export function withRestartedWaits({ delegation, ds, ownKeys, otherKeys, former 
     otherKeys: otherKeys && restarted(otherKeys),
     former,
   };
+}
+
+/** Only the TTLs that were seen count. An assumed TTL justifies a wait, but no alarm about a move that was finished on another overwatch. */
+export function areFormerAsked({ delegation }: Sightings, now: number): boolean {
+  return now < Math.min(delegation.cachedUntil, delegation.settledAt);
 }
 
 /** From when no resolver asks the nameservers that have left the delegation, or caches their keys or answers. */
