@@ -109,7 +109,7 @@ export function authenticateRequests(
       const currentGrant = ofShared ?? (shared && keys && (await findProviderToken(host.time, { ...shared, keys, clock }, secret)));
       isGenuine = currentGrant !== undefined;
       if (currentGrant !== undefined) return sharedIdentity(currentGrant, client);
-      if (settings.tokens.length === 0) return undefined;
+      if (settings.tokens.length === 0) return secret === undefined ? undefined : ignoreToken(request, shared);
       if (secret === undefined) throw new ApiError('token-missing', 'missing API token', `send the header ${howToSend}`);
       throw new ApiError('token-unknown', 'unknown API token', 'use a token from api.tokens');
     } catch (error) {
@@ -150,6 +150,17 @@ export function authenticateRequests(
     const identity = tokenIdentity ?? identifyByAddress(client, mayBeLocal && !(await isServiceAccount(request.socket)));
     authorize(request, identity, needed);
   });
+}
+
+/** A node that has lost data may have lost the token too. Its client would get the role admin, and could prune the names of other teams. */
+function ignoreToken(request: FastifyRequest, shared: TokenSource | undefined): undefined {
+  if (!shared?.isUnconfirmed() || neededRole(request) === 'viewer') return undefined;
+  const error = 'this node has lost data, so it does not know the rights of the token until a peer confirms its data';
+  throw new ApiError(
+    'not-available',
+    error,
+    'use another overwatch. The administrator of this host needs no token, and then has all rights',
+  );
 }
 
 function authorize(request: FastifyRequest, identity: Identity, needed: Role): void {
