@@ -109,7 +109,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const lights = createLights(truth, links, ledger, findings, move === undefined ? [targets] : [targets, move]);
   const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched(overwatch, findings)]));
   const recovering = new Set<string>();
-  const zones = new Set(configuration.dns.zones.map(({ name }) => name));
+  const zones = new Map(configuration.dns.zones.map(({ name }) => [name, new Set<string>()]));
   const served = new Set<string>();
   const services = (): readonly string[] => servicesOf(truth, ledger);
   let commands = 0;
@@ -221,7 +221,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
     },
     followCommand(overwatch, line, { file, services: limit, isAdvised = false }) {
       commands += 1;
-      if (line.name === 'zones add') zones.add(line.words[0] ?? '');
+      if (line.name === 'zones add') zones.set(line.words[0] ?? '', new Set());
       const followers = [requests.begin(overwatch, line, file, limit), advice.follow(overwatch, line, isAdvised)];
       return {
         print(text) {

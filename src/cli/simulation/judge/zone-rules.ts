@@ -18,6 +18,8 @@ export interface ZoneContext {
 const client = '198.19.0.1';
 /** Enough for a change to pass over a third overwatch. */
 const agreeWithinMs = 30_000;
+/** Each overwatch removes a retired key after a wait of its own, which begins again at a restart (`docs/reference/zones.md`). */
+const retiresWithinMs = 150_000;
 
 export function checkRecords(context: ZoneContext): void {
   const { ledger, findings, serving } = context;
@@ -45,15 +47,20 @@ export function checkRecords(context: ZoneContext): void {
   }
 }
 
-/** A resolver may get the keys from one overwatch, and a signature from another. `zones`: all that have existed. */
-export function checkKeys(context: ZoneContext, zones: Iterable<string>): void {
+/**
+ * A resolver may get the keys from one overwatch, and a signature from another. `zones` has each zone that has existed, with the keys that
+ * have signed it so far.
+ */
+export function checkKeys(context: ZoneContext, zones: ReadonlyMap<string, Set<string>>): void {
   const { truth, findings, serving, links, lasting } = context;
   if (!truth.arePeers) return;
-  for (const zone of zones) {
+  for (const [zone, haveSigned] of zones) {
+    const signing = new Set<string>();
     const keysOf = (ask: Ask): readonly string[] => ask(zone, 'DNSKEY', client, 1).data;
     for (const [overwatch, ask] of serving) {
       const results = findings.resultsOf(overwatch, zone);
       const { signers, data: soa } = ask(zone, 'SOA', client, 1);
+      for (const tag of signers) signing.add(tag);
       if (truth.configuration.overwatch.dnssec.enabled && soa.length > 0)
         results.check('answer-validates', signers.length === 0 && 'it answers without a signature');
       const twoKeysMs = lasting(`${overwatch} ${zone} has two keys`, keysOf(ask).length > 1);
@@ -69,7 +76,10 @@ export function checkKeys(context: ZoneContext, zones: Iterable<string>): void {
         );
       }
     }
-    checkAgreement(context, zone, 'the set of keys', (ask) => keysOf(ask).join(' '));
+    for (const tag of signing) haveSigned.add(tag);
+    const currentKeysOf = (ask: Ask): readonly string[] => keysOf(ask).filter((tag) => signing.has(tag) || !haveSigned.has(tag));
+    checkAgreement(context, zone, 'the set of keys', (ask) => currentKeysOf(ask).join(' '));
+    if (haveSigned.size > 1) checkAgreement(context, zone, 'the set with retired keys', (ask) => keysOf(ask).join(' '), retiresWithinMs);
   }
 }
 
@@ -78,6 +88,7 @@ function checkAgreement(
   name: string,
   what: string,
   read: (ask: Ask) => string,
+  withinMs = agreeWithinMs,
 ): void {
   for (const one of truth.overwatches) {
     for (const other of truth.overwatches.filter((each) => each > one)) {
@@ -88,7 +99,7 @@ function checkAgreement(
         canAgree && own !== theirs && links(one, other) > agreeWithinMs,
       );
       const reason = `${what} is ${own || 'missing'}, and ${theirs || 'missing'} on ${other}, although they reach each other`;
-      if (canAgree) findings.resultsOf(one, name).check('overwatches-agree', forMs > agreeWithinMs && reason);
+      if (canAgree) findings.resultsOf(one, name).check('overwatches-agree', forMs > withinMs && reason);
     }
   }
 }
