@@ -90,13 +90,14 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
     if (!options.isConfirmed())
       return { zone, at: clock.now(), observation: notObserved, findings: [unconfirmed], move: undefined, situation: undefined };
     const last = seen.zones.get(zone.name);
+    const startedAt = clock.now();
     const observation = await withQueries(host, parents(), delegationLimits.checkMs, stopping.signal, (queries) =>
       observeZone(zone, queries, last?.former ?? []),
     );
     const at = clock.now();
     const contents = (): ZoneContents => zoneContentsOf(state, zone.name);
     const sides = sidesOf(zone, observation, last?.former ?? []);
-    const sightings = sightingsAfter(last, observation, sides, at, () => contents().ttlSeconds);
+    const sightings = sightingsAfter(last, observation, sides, { startedAt, at }, () => contents().ttlSeconds);
     if (!stopping.signal.aborted) seen.set(zone.name, sightings);
     const situation = { zone, at, observation, sides, sightings, contents };
     return { zone, at, observation, situation, ...judgeZone(situation) };

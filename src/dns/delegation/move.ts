@@ -10,7 +10,7 @@ import { handoverOf, type MoveOptions, parentDsOf, type Situation } from './hand
 import { nextStep } from './next-step.ts';
 import type { Nameserver } from './own-zones.ts';
 import { borrowedKeys, isOwnKey, type Side } from './sides.ts';
-import { areFormerAsked, isParentKnown } from './sightings.ts';
+import { isParentKnown } from './sightings.ts';
 import { type Step, steps } from './steps.ts';
 
 export interface Move {
@@ -131,7 +131,7 @@ function findingsOfOthers(situation: Situation): readonly Finding[] {
   const { at, sides, sightings } = situation;
   const { nameservers, lame, serving } = sides.other;
   if (sides.place === 'here') {
-    if (lame.length === 0 || sightings === undefined || !areFormerAsked(sightings, at)) return [];
+    if (lame.length === 0 || at >= (sightings?.formerAskedUntil ?? 0)) return [];
     const message = `${firstOf(lame)} no longer serves the zone, but resolvers may still ask it`;
     return [{ kind: 'former-nameserver-lame', message, remedy: 'restore the zone there until the move is complete' }];
   }

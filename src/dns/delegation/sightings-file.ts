@@ -19,7 +19,9 @@ export interface SightingsFile {
   written(): Promise<unknown>;
 }
 
-const storedText = (sightings: Sightings | undefined): string => (sightings?.former.length ? JSON.stringify(sightings) : '');
+/** `formerAskedUntil` grows with each check, and an earlier value shortens no wait, so it is only written with other changes. */
+const storedText = (sightings: Sightings | undefined): string =>
+  sightings?.former.length ? JSON.stringify({ ...sightings, formerAskedUntil: 0 }) : '';
 
 export async function openSightingsFile(files: Files, path: string, now: number, logger: Pick<Logger, 'warn'>): Promise<SightingsFile> {
   const warn = (error: unknown): undefined => {

@@ -17,8 +17,6 @@ const sighting = z.object({
   cachedUntil: z.number(),
   /** From when no cache holds another value. */
   settledAt: z.number(),
-  /** Caches may hold a value until then if a check has seen a longer TTL that was not stored. */
-  assumedUntil: z.number().optional(),
 });
 type Sighting = Readonly<z.output<typeof sighting>>;
 
@@ -30,6 +28,11 @@ export const sightingsSchema = z.object({
   otherKeys: sighting.optional(),
   /** The other nameservers that the parent names, or has named last. */
   former: z.array(z.object({ name: z.string(), addresses: z.array(z.string()).readonly() })).readonly(),
+  /**
+   * Resolvers may ask the other nameservers at least until then. The time counts from the last check that saw them in the delegation, so an
+   * overwatch that learns of the change late raises no alarm about a move that was completed on a peer.
+   */
+  formerAskedUntil: z.number().optional(),
 });
 export type Sightings = Readonly<z.output<typeof sightingsSchema>>;
 
@@ -46,7 +49,7 @@ function sighted(last: Sighting | undefined, value: string, ttlSeconds: number, 
   if (last.value === value && last.ttlSeconds === ttlSeconds) return last;
   const cachedUntil = Math.max(last.cachedUntil, after(now, last.ttlSeconds));
   if (last.value === value) return { ...last, ttlSeconds, cachedUntil };
-  return { ...last, value, before: last.value, ttlSeconds, cachedUntil, settledAt: Math.max(cachedUntil, last.assumedUntil ?? 0) };
+  return { value, before: last.value, ttlSeconds, cachedUntil, settledAt: cachedUntil };
 }
 
 function sightedKeys(last: Sighting | undefined, { serving, silent, keys, keyTtlSeconds }: Side, now: number): Sighting | undefined {
@@ -66,9 +69,13 @@ export function dsVariants({ parent }: Observation): readonly string[] {
 }
 
 /** A resolver may fetch the NS records of the zone itself just before those of the parent expire, so both TTLs add up. */
-function delegationTtlSeconds(last: Sighting | undefined, { parent }: Observation, { place, own, other, reused }: Sides): number {
+function seenNsTtlSeconds({ parent }: Observation, sides: readonly Side[]): number {
+  return Math.max(0, ...parent.views.map((view) => view.ttlSeconds)) + Math.max(0, ...sides.map((side) => side.nsTtlSeconds));
+}
+
+function delegationTtlSeconds(last: Sighting | undefined, observation: Observation, { place, own, other, reused }: Sides): number {
   const sides = { here: [own], elsewhere: [other], both: [own, other], nowhere: [] }[place];
-  const seen = Math.max(0, ...parent.views.map((view) => view.ttlSeconds)) + Math.max(0, ...sides.map((side) => side.nsTtlSeconds));
+  const seen = seenNsTtlSeconds(observation, sides);
   // The resolver of this node does not show the whole TTL of the address of a name.
   if (reused.length > 0) return Math.max(seen, delegationLimits.unseenNsTtlSeconds);
   if (sides.every(({ serving, silent }) => serving.length > 0 || silent.length === 0)) return seen;
@@ -96,7 +103,7 @@ export function sightingsAfter(
   last: Sightings | undefined,
   observation: Observation,
   sides: Sides,
-  now: number,
+  { startedAt, at: now }: { readonly startedAt: number; readonly at: number },
   recordTtlSeconds: () => number,
 ): Sightings | undefined {
   if (!isParentKnown(observation)) return last;
@@ -104,12 +111,14 @@ export function sightingsAfter(
   const ttlSeconds = delegationTtlSeconds(last?.delegation, observation, sides);
   const delegation = sighted(last?.delegation, place, ttlSeconds, now, Math.max(ttlSeconds, delegationLimits.unseenNsTtlSeconds));
   const isElsewhere = place === 'elsewhere' || place === 'both';
+  const askedUntil = isElsewhere ? startedAt + 1_000 * seenNsTtlSeconds(observation, [other]) : 0;
   const next = {
     delegation,
     ds: sightedDs(last?.ds, observation, sides, now),
     ownKeys: sightedKeys(last?.ownKeys, own, now),
     otherKeys: isElsewhere ? sightedKeys(last?.otherKeys, other, now) : last?.otherKeys,
     former: other.nameservers,
+    formerAskedUntil: Math.max(last?.formerAskedUntil ?? 0, askedUntil),
   };
   if (isElsewhere || next.former.length === 0) return next;
   const keptMs = other.serving.length > 0 ? delegationLimits.formerMs : 0;
@@ -117,24 +126,18 @@ export function sightingsAfter(
 }
 
 /** For sightings that may lack changes. Every value may have changed a moment ago, as at a first check. */
-export function withRestartedWaits({ delegation, ds, ownKeys, otherKeys, former }: Sightings, now: number): Sightings {
+export function withRestartedWaits({ delegation, ds, ownKeys, otherKeys, ...rest }: Sightings, now: number): Sightings {
   function restarted(last: Sighting, unseenSeconds = 0): Sighting {
-    const cachedUntil = Math.max(last.cachedUntil, after(now, last.ttlSeconds));
-    const settledAt = Math.max(cachedUntil, last.settledAt, after(now, unseenSeconds));
-    return { ...last, cachedUntil, settledAt, assumedUntil: settledAt };
+    const settledAt = Math.max(last.cachedUntil, last.settledAt, after(now, Math.max(last.ttlSeconds, unseenSeconds)));
+    return { ...last, cachedUntil: settledAt, settledAt };
   }
   return {
     delegation: restarted(delegation, delegationLimits.unseenNsTtlSeconds),
     ds: restarted(ds, ds.value === '' ? delegationLimits.unseenDsTtlSeconds : 0),
     ownKeys: ownKeys && restarted(ownKeys),
     otherKeys: otherKeys && restarted(otherKeys),
-    former,
+    ...rest,
   };
-}
-
-/** Only the TTLs that were seen count. An assumed TTL justifies a wait, but no alarm about a move that was finished on another overwatch. */
-export function areFormerAsked({ delegation }: Sightings, now: number): boolean {
-  return now < Math.min(delegation.cachedUntil, delegation.settledAt);
 }
 
 /** From when no resolver asks the nameservers that have left the delegation, or caches their keys or answers. */

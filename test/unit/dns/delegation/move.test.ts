@@ -37,7 +37,7 @@ function node(ttl = ttls, { isLeaving = false, isUnsigned = false, isEmpty = fal
       ...changes,
     });
     const [at, sides] = [second * 1_000, sidesOf(zone, observation, sightings?.former ?? [])];
-    sightings = sightingsAfter(sightings, observation, sides, at, () => ttl.records);
+    sightings = sightingsAfter(sightings, observation, sides, { startedAt: at, at }, () => ttl.records);
     const situation = {
       zone,
       at,
@@ -252,4 +252,15 @@ describe('a zone at another provider', () => {
     const judged = node()({ ...ownLive, here: [active, ksk], ds: [ours, theirs] }, 0, { udp });
     assert.deepEqual([judged.move, kinds(judged)], [undefined, ['ds-extra']]);
   });
+});
+
+it('warns of a deleted old zone for the TTLs after the last check that saw the old delegation', () => {
+  function isWarnedAt(second: number) {
+    const check = node();
+    check(live, 0);
+    check(live, 100);
+    const { findings } = check(ownLive, second, { others: { '192.0.2.9': { lame: 'REFUSED' } } });
+    return findings.some(({ kind }) => kind === 'former-nameserver-lame');
+  }
+  assert.deepEqual([101, 139, 140].map(isWarnedAt), [true, true, false]);
 });
