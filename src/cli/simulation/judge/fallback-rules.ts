@@ -107,13 +107,23 @@ function checkBlindness({ name, view, results }: Answer, { kept, servedAt }: Fal
   if (name.isFrozen) results.reach('blind under a freeze');
   // The judge observes once a second, so the failures count from just after a start.
   if (name.now - (truth.runningSince(name.overwatch) ?? 0) <= blindMs + 1_000) results.reach('restart while blind');
-  const lost = kept.find((text) => !view.answered.includes(text) && !mayBeWithheld(addressIn(name, text) as Address));
+  const required = settingOf(name, (domain) => domain.overflow === 'proportional') === true ? withoutOverflow(kept, name, view) : kept;
+  const lost = required.find((text) => !view.answered.includes(text) && !mayBeWithheld(addressIn(name, text) as Address));
   // With both families, `sticky` gives a client the addresses of one region, and the fallback can return a family.
   const isInOneRegion =
     settingOf(name, (domain) => domain.routing_algorithm) === 'sticky' && name.addresses.some(({ family }) => family === 'AAAA');
   if (isInOneRegion && kept.some((text) => view.answered.includes(text))) return;
   const reason = `${lost} works, and is no longer answered${clientText(view)} after ${secondsText(blindMs)} in which no server passed a check`;
   results.check('blindness-keeps-answers', lost !== undefined && reason);
+}
+
+/** Overflow moves clients only to healthy capacity, so it ends without sight. The region that remains must keep all its addresses. */
+function withoutOverflow(kept: readonly string[], name: SeenName, { answered }: Answer['view']): readonly string[] {
+  const regionsOf = (text: string): readonly string[] => addressIn(name, text)?.regions ?? [];
+  const remaining = new Set(answered.flatMap(regionsOf));
+  const inRemaining = kept.filter((text) => regionsOf(text).some((region) => remaining.has(region)));
+  const hasWeakRegion = name.addresses.some(({ address, mayBeListed }) => mayBeListed && !kept.includes(address));
+  return hasWeakRegion && inRemaining.length > 0 ? inRemaining : kept;
 }
 
 /** A new server that has never passed must not take the place of one that was answered and still works. */
