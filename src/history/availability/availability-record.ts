@@ -22,7 +22,7 @@ import type { Event } from '../../events/event.ts';
 import { awaitsFirstHeartbeat } from '../../projections/agents/container-servers.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
-import { regionsWithoutHealthyServer, unavailableRegionsOf } from '../../projections/answers/client-answers.ts';
+import { hasStrandedClients, unavailableRegionsOf } from '../../projections/answers/client-answers.ts';
 import { awaitsCheck } from '../../projections/answers/primary.ts';
 import { waitingStandbyOf } from '../../projections/answers/primary-wait.ts';
 import { type Causes, causesOf } from '../../projections/causes/causes.ts';
@@ -200,7 +200,7 @@ function gradeOf(state: State, service: string, before: Grade): Grade {
   if (healthy === 0) return failed === 0 || (unknown > 0 && isValidationEnabled(state.configuration)) ? '-' : 'd';
   const answer = answerOf(state, service);
   const isHealthy = ({ tier }: Candidate) => tier === 'healthy';
-  return answer?.candidates.some(isHealthy) && regionsWithoutHealthyServer(answer).length === 0 ? 's' : 'd';
+  return answer?.candidates.some(isHealthy) && !hasStrandedClients(state, answer) ? 's' : 'd';
 }
 
 /** Changes a state. Both return the services whose answers may have changed. */

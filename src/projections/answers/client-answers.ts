@@ -8,7 +8,9 @@
  *                              neither                     the default one of the view
  */
 
+import { clientViewsOf } from '../clients/client-views.ts';
 import type { AnswerSet, AnswerVariant } from '../routing/answer-variants.ts';
+import type { State } from '../state.ts';
 import { type Family, families, otherFamily } from './address-family.ts';
 import type { FamilyAnswer, FamilyView, ServiceAnswer } from './answers.ts';
 import type { Tier } from './candidate-tiers.ts';
@@ -116,8 +118,19 @@ export function unavailableRegionsOf(answer: ServiceAnswer): readonly string[] {
 
 /** The same, and those whose clients receive only draining or unhealthy servers. */
 export function regionsWithoutHealthyServer(answer: ServiceAnswer): readonly string[] {
-  if (answer.canaries !== undefined) return unavailableRegionsOf(answer);
-  return restrictedRegionsWith(answer, (tier) => tier !== 'healthy' && tier !== 'unknown');
+  return restrictedRegionsWith(answer, (tier) => lacksHealthyServer(answer, tier));
+}
+
+/** `regionsWithoutHealthyServer` does not list the default region, which can have `allowed_regions` too. */
+export function hasStrandedClients({ configuration }: Pick<State, 'configuration'>, answer: ServiceAnswer): boolean {
+  if (regionsWithoutHealthyServer(answer).length > 0) return true;
+  const domain = configuration?.domains.get(answer.service);
+  const isRestricted = configuration !== undefined && domain !== undefined && clientViewsOf(configuration, domain)[0].allowed !== undefined;
+  return isRestricted && shownFamilies(answer).every(([, { tier }]) => lacksHealthyServer(answer, tier));
+}
+
+function lacksHealthyServer({ canaries }: ServiceAnswer, tier: Tier | undefined): boolean {
+  return canaries === undefined ? tier !== 'healthy' && tier !== 'unknown' : tier === undefined;
 }
 
 /** Whether all clients, or the clients of a restricted region, receive no other servers than unhealthy ones. */

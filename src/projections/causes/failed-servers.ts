@@ -26,7 +26,7 @@ import { backendKey } from '../agents/claims.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { answerOf, isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
-import { activeFallbackOf, regionsWithoutHealthyServer, unavailableRegionsOf } from '../answers/client-answers.ts';
+import { activeFallbackOf, hasStrandedClients, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
@@ -286,7 +286,7 @@ function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (ser
   const healthy = candidates.filter(({ address, tier }) => tier === 'healthy' || answer.canaries?.includes(address));
   const isAwaited = ({ servers }: Candidate) => servers.some(({ effectiveStatus }) => effectiveStatus.status === 'unknown');
   if (healthy.length === 0 && isValidationEnabled(state.configuration) && candidates.some(isAwaited)) return () => 'none';
-  if (healthy.length === 0 || regionsWithoutHealthyServer(answer).length > 0) return () => 'no_healthy_server';
+  if (healthy.length === 0 || hasStrandedClients(state, answer)) return () => 'no_healthy_server';
   const regions = new Set(healthy.flatMap((candidate) => (candidate.leftAtShare === undefined ? candidate.regions : [])));
   if (domain.routing_algorithm !== 'failover') return ({ region }) => (regions.has(region) ? 'none' : 'failover');
   const places = new Map(candidates.map(({ address }, place) => [address, place]));
