@@ -47,7 +47,7 @@ export function createNodeFaults({ world, overwatches, agents, clusters, judge, 
       results.reach('node-starts');
       if (isAgent) ledger.acknowledge(ledger.begin(node.name, [edit('agent-leave', '', node.name, undefined)]));
     } catch (error) {
-      const hasSpace = overwatchOf(node.name)?.fullSince() === undefined;
+      const hasSpace = !overwatchOf(node.name)?.hasFullDisk();
       results.check('node-starts', hasSpace && `it does not start: ${describeError(error).message}`);
       world.scheduler.schedule(world.now() + restartDelayMs, () => void start(node));
     }
@@ -55,9 +55,9 @@ export function createNodeFaults({ world, overwatches, agents, clusters, judge, 
 
   function end(name: string, how: Ending): End {
     const node = nodeOf(name);
-    const fullSince = overwatchOf(name)?.fullSince();
+    const unstoredSince = overwatchOf(name)?.unstoredSince();
     if (how === 'stop' && overwatchOf(name) === undefined) ledger.acknowledge(ledger.begin(name, [edit('agent-leave', '', name, true)]));
-    if (fullSince !== undefined) judge.loseEvents(name, fullSince);
+    if (unstoredSince !== undefined) judge.loseEvents(name, unstoredSince);
     outages.set(name, (outages.get(name) ?? 0) + 1);
     node.end(how);
     return () => {

@@ -23,8 +23,9 @@ export interface ScenarioOverwatch extends ScenarioNode {
   state(): State | undefined;
   /** Undefined: the service is unknown, or the node does not run. */
   answerOf(service: string): ServiceAnswer | undefined;
-  /** Since when its disk has been full. Undefined: it is not. */
-  fullSince(): number | undefined;
+  hasFullDisk(): boolean;
+  /** Since when its events may be only in memory. A node notices free space only at its next attempt to reopen the log. */
+  unstoredSince(): number | undefined;
   fillDisk(): () => void;
   /** Deletes the log of the node, which must have ended. */
   loseLog(): void;
@@ -44,12 +45,16 @@ export interface ScenarioOverwatchOptions {
 /** Some rules of the projections depend on the release. */
 export const version = `${release}+simulated`;
 
+/** The longest delay between two attempts to reopen a log, and the time for the write. */
+const reopensWithinMs = 31_000;
+
 const logFolder = join(dataFolder, 'log');
 
 export function createScenarioOverwatch({ world, machine, configuration, changed }: ScenarioOverwatchOptions): ScenarioOverwatch {
   const { name } = machine;
-  /** With the times at which they began. */
-  const diskClearers = new Map<() => void, number>();
+  const diskClearers = new Set<() => void>();
+  const unstored = { since: 0, until: 0 };
+  const unstoredSince = (): number | undefined => (diskClearers.size > 0 || world.now() < unstored.until ? unstored.since : undefined);
   let answers: Answers | undefined;
   /** Up to which the log of the last process is known to equal its state. */
   let storedPosition = -1;
@@ -74,11 +79,17 @@ export function createScenarioOverwatch({ world, machine, configuration, changed
       storedPosition = isStored ? engine.state.position : -1;
       child.end(how);
     },
-    fullSince: () => [...diskClearers.values()][0],
+    hasFullDisk: () => diskClearers.size > 0,
+    unstoredSince,
     fillDisk() {
       const clearDisk = machine.disk.fill();
-      const clear = (): void => void (diskClearers.delete(clear) && clearDisk());
-      diskClearers.set(clear, world.now());
+      function clear(): void {
+        if (!diskClearers.delete(clear)) return;
+        clearDisk();
+        unstored.until = world.now() + reopensWithinMs;
+      }
+      unstored.since = unstoredSince() ?? world.now();
+      diskClearers.add(clear);
       return clear;
     },
     loseLog() {
@@ -87,7 +98,7 @@ export function createScenarioOverwatch({ world, machine, configuration, changed
     },
     execute: (command, actor) => child.run(({ engine }) => engine.execute({ command, actor })),
     async finish() {
-      for (const clear of diskClearers.keys()) clear();
+      for (const clear of diskClearers) clear();
       if (child.runningSince() === undefined) await child.start();
       const state = (await child.run(({ engine }) => engine.stop().then(() => engine.state))) as State;
       child.end('crash');

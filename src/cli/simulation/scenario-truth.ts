@@ -52,7 +52,7 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
     },
     isSilent: (agent, overwatch) => !nodeOf(agent).hasProcess() || !network.passes(agent, overwatch, 'gossip'),
     containerOf: (agent, server) => agents.find(({ name }) => name === agent)?.engine?.statusOf(server),
-    hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.fullSince() !== undefined),
+    hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.hasFullDisk()),
     mayLackDatabases: (overwatch) => scene.databases.mayBeMissing(nodeOf(overwatch)),
     hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
     conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),
