@@ -10,7 +10,7 @@
  */
 import type { Steps } from '../../base/steps.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
-import { leavesClientsWithUnhealthyServers } from '../answers/client-answers.ts';
+import { activeFallbackOf, leavesClientsWithUnhealthyServers } from '../answers/client-answers.ts';
 import { primaryWaitOf } from '../answers/primary-wait.ts';
 import type { Cause, Causes } from '../causes/causes.ts';
 import { servicesOf } from '../configuration/configuration.ts';
@@ -33,7 +33,8 @@ export function* namesWithoutAddress(views: KeptViews, causes: Causes): Steps<re
     const ranking = views.of(rankingOf, name);
     if (ranking === undefined || severities[ranking.rank] !== 'critical' || codeOf(ranking) === 'service-affected') continue;
     const answer = answerOf(state, name) as ServiceAnswer;
-    if (!ranking.hasNoAddress && (causes.reachedNames.has(name) || !hasLostLastSpare(state, answer))) continue;
+    const hasNoServer = ranking.hasNoAddress || (answer.behind === undefined && activeFallbackOf(answer) !== undefined);
+    if (!hasNoServer && (causes.reachedNames.has(name) || !hasLostLastSpare(state, answer))) continue;
     const servers = answer.candidates.flatMap((candidate) => candidate.servers);
     if (servers.length === 0 && ofStaleAgents.has(name)) continue;
     if (servers.some(({ tier, effectiveStatus }) => tier === undefined && effectiveStatus.status === 'unknown')) continue;

@@ -44,6 +44,14 @@ test('finds a name whose last server was removed', () => {
   );
 });
 
+for (const [how, event] of Object.entries({ removed: deregistered(a), 'set down': overridden(a, 'down') })) {
+  test(`finds a name whose clients receive the fallback because its last server was ${how}`, () => {
+    const alone = at(1_000, ...configured(oneDomain([a], { fallback_cname: 'status.example.net' })), checked(a, 'ok'));
+    assert.deepEqual(found(stateOf(alone)), []);
+    assert.match(found(stateOf(alone, at(5_000, event)))[0]?.text ?? 'not found', /clients receive a CNAME to status.example.net/);
+  });
+}
+
 test('finds a name whose servers fail after they were set down, which is no cause', () => {
   const state = stateOf(healthy, at(5_000, overridden(a, 'down'), overridden(b, 'down')), at(9_000, ...failing(a), ...failing(b)));
   assert.equal(found(state).length, 1);
