@@ -65,12 +65,14 @@ export const mayFormGroup = (networks: readonly SeenNetwork[]): boolean => netwo
 export const hasOwnLatencies = (networks: readonly SeenNetwork[], client: string): boolean =>
   networks.some(({ network }) => networkContains(network, client));
 
-/** Undefined: a value is uncertain, the sources of a region differ, or there is nothing to compare. */
+/** Undefined: a value is uncertain, the sources of a region differ, two regions are equally near, or there is nothing to compare. */
 function nearestRegionOf(latencies: readonly SeenLatency[]): string | undefined {
   const isCertain = ({ region, ms }: SeenLatency): boolean =>
     ms !== undefined && latencies.every((other) => other.region !== region || other.ms === ms);
   if (regionsOf(latencies).size < 2 || !latencies.every(isCertain)) return undefined;
-  return latencies.reduce((a, b) => (Number(b.ms) < Number(a.ms) ? b : a)).region;
+  const leastMs = Math.min(...latencies.map(({ ms }) => Number(ms)));
+  const [nearest, ...equals] = regionsOf(latencies.filter(({ ms }) => ms === leastMs));
+  return equals.length === 0 ? nearest : undefined;
 }
 
 /** Two agents may have measured different networks of a group. */
