@@ -2,6 +2,7 @@
  * Prepares the candidates of a service for routing. Both address families are routed as one group, so that they lead to the same region;
  * with `address_families: independent`, each is a group of its own.
  */
+import { isAtLeast } from '../../base/compatibility/versions.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { AddedServers } from '../agents/added-servers.ts';
@@ -11,13 +12,14 @@ import { availableRegions } from '../routing/available-regions.ts';
 import { planService } from '../routing/plan.ts';
 import { isWeak, regionHealthOf } from '../routing/region-health.ts';
 import type { Plan, RoutedService, RoutedView, RoutingCandidate, Shift } from '../routing/routed-service.ts';
-import { leftRegions } from '../routing/select-regions.ts';
+import { canOverflow, leftRegions } from '../routing/select-regions.ts';
 import { withFullWeightOfNames } from '../servers/dns-names.ts';
 import type { EffectiveStatus } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { type ActiveShift, keptSharesOf, shiftOf } from '../traffic-moves/traffic-moves.ts';
 import type { Family } from './address-family.ts';
+import { ranks } from './fallback.ts';
 
 export interface GroupedCandidate extends RoutingCandidate {
   /** Set if clients leave or pass over its regions because of `min_healthy_share`: the healthy share of the region. */
@@ -38,9 +40,16 @@ export function areFamiliesIndependent({ dns }: Pick<Configuration, 'dns'>, doma
   return (domain.address_families ?? dns.address_families) === 'independent';
 }
 
+interface GroupContext {
+  readonly state: State;
+  readonly active: ActiveConfiguration;
+  readonly domain: Domain;
+  readonly added: AddedServers;
+}
+
 /** One group, or that of IPv4 and that of IPv6. */
 export function familyGroupsOf<C extends GroupedCandidate>(
-  { active, domain, added }: { readonly active: ActiveConfiguration; readonly domain: Domain; readonly added: AddedServers },
+  { state, active, domain, added }: GroupContext,
   { A, AAAA }: Readonly<Record<Family, readonly C[]>>,
   primary: RoutedService['primary'],
 ): readonly FamilyGroup<C>[] {
@@ -50,13 +59,23 @@ export function familyGroupsOf<C extends GroupedCandidate>(
       domain,
       candidates: withFullWeightOfNames(first).concat(withFullWeightOfNames(second)),
       regions,
-      health: regionHealthOf({ candidates: first.concat(second), domain, regions }),
+      health: regionHealthOf({ candidates: withLastCapacity(state, domain, first.concat(second)), domain, regions }),
       defaultRegion: configuration.overwatch.geolocation.default_region,
       neighbours: neighboursIn(active),
       primary,
       addedPercentMax: added.maxShare,
     });
   return areFamiliesIndependent(configuration, domain) ? [groupOf(A), groupOf(AAAA)] : [groupOf(A, AAAA)];
+}
+
+/**
+ * While no server is healthy, overflow counts the servers that were healthy last. Otherwise a firewall that blocks the checks would return
+ * all clients to a weakened region. Releases before 0.4 ended the overflow, and a replay of their logs must give their answers.
+ */
+function withLastCapacity(state: State, domain: Domain, candidates: readonly RoutingCandidate[]): readonly RoutingCandidate[] {
+  if (domain.overflow !== 'proportional' || !canOverflow(domain) || !isAtLeast(state.version, '0.4')) return candidates;
+  if (candidates.some(({ tierRank }) => tierRank < ranks.healthyLast)) return candidates;
+  return candidates.map((each) => (each.tierRank === ranks.healthyLast ? { ...each, tierRank: ranks.healthy } : each));
 }
 
 /** Marks the effect of `min_healthy_share` in the candidates, for the failover state and for explanations. */

@@ -84,7 +84,8 @@ function remember({ name, view, answered, usable }: Answer, memory: FallbackMemo
   const follows = ({ family, regions }: Address): boolean => family === 'AAAA' && regions.some((region) => left.has(region));
   // With `sticky`, the first address of a client selects its further ones, unless all are answered.
   const isSelected = settingOf(name, (domain) => domain.routing_algorithm === 'sticky' && domain.answers !== 'all') === true;
-  const isReassigned = isSelected && disputed.size > 0;
+  // With overflow, a reported failure takes capacity, which changes the shares of the other servers.
+  const isReassigned = (isSelected || overflows(name)) && disputed.size > 0;
   memory.kept = kept.filter((each) => !isReassigned && !disputed.has(each) && !follows(each)).map(({ address }) => address);
 }
 
@@ -107,7 +108,8 @@ function checkBlindness({ name, view, results }: Answer, { kept, servedAt }: Fal
   if (name.isFrozen) results.reach('blind under a freeze');
   // The judge observes once a second, so the failures count from just after a start.
   if (name.now - (truth.runningSince(name.overwatch) ?? 0) <= blindMs + 1_000) results.reach('restart while blind');
-  const required = settingOf(name, (domain) => domain.overflow === 'proportional') === true ? withoutOverflow(kept, name, view) : kept;
+  const endsOverflow = overflows(name) && !name.isFrozen && settingOf(name, (domain) => domain.failback) === 'manual';
+  const required = endsOverflow ? withoutOverflow(kept, name, view) : kept;
   const lost = required.find((text) => !view.answered.includes(text) && !mayBeWithheld(addressIn(name, text) as Address));
   // With both families, `sticky` gives a client the addresses of one region, and the fallback can return a family.
   const isInOneRegion =
@@ -117,13 +119,16 @@ function checkBlindness({ name, view, results }: Answer, { kept, servedAt }: Fal
   results.check('blindness-keeps-answers', lost !== undefined && reason);
 }
 
-/** Overflow moves clients only to healthy capacity, so it ends without sight. The region that remains must keep all its addresses. */
+function overflows(name: SeenName): boolean {
+  return settingOf(name, (domain) => domain.overflow) === 'proportional';
+}
+
+/** With `failback: manual`, only the region of a primary that is not healthy is answered. That region must keep all its addresses. */
 function withoutOverflow(kept: readonly string[], name: SeenName, { answered }: Answer['view']): readonly string[] {
   const regionsOf = (text: string): readonly string[] => addressIn(name, text)?.regions ?? [];
   const remaining = new Set(answered.flatMap(regionsOf));
   const inRemaining = kept.filter((text) => regionsOf(text).some((region) => remaining.has(region)));
-  const hasWeakRegion = name.addresses.some(({ address, mayBeListed }) => mayBeListed && !kept.includes(address));
-  return hasWeakRegion && inRemaining.length > 0 ? inRemaining : kept;
+  return inRemaining.length > 0 ? inRemaining : kept;
 }
 
 /** A new server that has never passed must not take the place of one that was answered and still works. */

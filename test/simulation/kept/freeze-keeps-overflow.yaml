@@ -1,5 +1,5 @@
 # opengslb simulate --scenario FILE --seed 1
-description: "Law 3: the overflow of a weakened region ends on a blind overwatch, and the region keeps its working server"
+description: "Law 3: with manual failback, a freeze keeps the overflow on a blind overwatch. Without a freeze, the region of the primary remains"
 configuration:
   regions:
     - name: eu
@@ -7,10 +7,12 @@ configuration:
       servers: [{ service: app.example.com, address: 10.0.1.1 }, { service: app.example.com, address: 10.0.1.2 }]
     - { name: us, health_check: { interval: 3s, timeout: 1s }, servers: [{ service: app.example.com, address: 10.0.2.1 }] }
   domains:
-    - { name: app.example.com, regions: [eu, us], ttl: 5, routing_algorithm: failover, failover_between: regions, overflow: proportional }
+    - { name: app.example.com, regions: [eu, us], ttl: 5, routing_algorithm: failover, failover_between: regions, overflow: proportional, failback: manual }
   dns: { return_last_healthy: true }
-duration: 3m
+duration: 6m
 overwatches: 1
 steps:
   - { at: 20s, down: 10.0.1.2 }
+  - { at: 90s, run: { on: ow-1, command: freeze --for 2m --reason work } }
   - { at: 2m, for: 40s, block: { from: overwatches, to: [servers], only: checks } }
+  - { at: 5m, for: 40s, block: { from: overwatches, to: [servers], only: checks } }
