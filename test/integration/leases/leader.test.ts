@@ -53,6 +53,9 @@ describe('the leader of overwatches', { timeout: 240_000 }, () => {
     paused.kill('SIGSTOP');
     const third = others.find((name) => name !== second)!;
     await until('the last node is the leader', () => leadersOf(site).includes(third));
+    // The lease of the writer can expire later than that of the leader, so a shorter pause could leave the paused node as the writer.
+    const written = tokensIn(site).length;
+    await until('the last node writes records', () => tokensIn(site).length > written);
     const continuedAt = Date.now();
     paused.kill('SIGCONT');
     const lost = await until('the paused leader stops its work', () =>
