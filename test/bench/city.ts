@@ -13,7 +13,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Reader } from 'mmdb-lib';
 import { stringify } from 'yaml';
-import { freePort } from '../../src/cli/demo/ports.ts';
+import { freePort } from '../../src/demo/ports.ts';
 import { answer } from '../../src/dns/compiled/answer.ts';
 import { packetBufferOf } from '../../src/dns/compiled/parsed-query.ts';
 import { createPrefetch } from '../../src/dns/compiled/prefetch.ts';

@@ -10,8 +10,8 @@
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { getOrCreate } from '../../src/base/maps.ts';
-import { seededRandom } from '../../src/cli/simulation/world/seeded-random.ts';
-import { createWorld } from '../../src/cli/simulation/world/world.ts';
+import { seededRandom } from '../../src/simulation/world/seeded-random.ts';
+import { createWorld } from '../../src/simulation/world/world.ts';
 import { servers, startNodes } from './providers/nodes.ts';
 import { createPopulation, logNormal, type Network, type Provider, seed, sitesFor } from './providers/population.ts';
 import { createResolver, type Resolver } from './providers/resolver.ts';

@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { runAgentDemo } from '../../src/cli/demo/agents/demo.ts';
-import { openAgentEnvironment } from '../../src/cli/demo/agents/environment.ts';
-import type { AgentMachines, AgentPorts, Machine } from '../../src/cli/demo/agents/machines.ts';
-import type { DnsAnswer, DnsFailure } from '../../src/cli/demo/client-log.ts';
-import { createResolver } from '../../src/cli/demo/resolver.ts';
-import { service } from '../../src/cli/demo/servers.ts';
+import { runAgentDemo } from '../../src/demo/agents/demo.ts';
+import { openAgentEnvironment } from '../../src/demo/agents/environment.ts';
+import type { AgentMachines, AgentPorts, Machine } from '../../src/demo/agents/machines.ts';
+import type { DnsAnswer, DnsFailure } from '../../src/demo/client-log.ts';
+import { createResolver } from '../../src/demo/resolver.ts';
+import { service } from '../../src/demo/servers.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { machine as realMachine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';

@@ -9,7 +9,7 @@ import { readdirSync } from 'node:fs';
 import { before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { AgentSummary } from '../../src/cli/demo/agents/summary.ts';
+import type { AgentSummary } from '../../src/demo/agents/summary.ts';
 import { missing } from '../support/programs.ts';
 import type { PartitionSeen } from './agents-in-namespaces.ts';
 import { inOwnNetwork, whyNoNamespaces } from './network-namespaces.ts';

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
-import { createDemoClient } from '../../src/cli/demo/client.ts';
-import { createClientLog, isRequest } from '../../src/cli/demo/client-log.ts';
+import { createDemoClient } from '../../src/demo/client.ts';
+import { createClientLog, isRequest } from '../../src/demo/client-log.ts';
 import { requestAgentStatus } from '../../src/nodes/agent/control/control-socket.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';

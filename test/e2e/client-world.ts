@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { mmdbFile } from '../../src/cli/demo/mmdb-file.ts';
+import { mmdbFile } from '../../src/demo/mmdb-file.ts';
 import { api, freePort, startOverwatchProcess, startWebServer } from './overwatch-process.ts';
 
 /** The latencies are those to `fra`, `iad` and `sin`. A higher `demand` gives each network more samples. */

@@ -1,7 +1,7 @@
 /** `opengslb demo constellation` with the programs that this machine has: a lease store, and if they are installed, Traefik and a nameserver. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ConstellationSummary } from '../../src/cli/demo/constellation/messages.ts';
+import type { ConstellationSummary } from '../../src/demo/constellation/messages.ts';
 import { etcdMissing } from '../support/etcd-server.ts';
 import { assertNothingLeft, linuxOnly, processesOf, startDemo, untilNoneIsLeft } from './running-demo.ts';
 

@@ -8,10 +8,10 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import type { getClientAdvice } from '../../src/api/operations/client-advice.ts';
 import type { ResponseOf } from '../../src/api/operations/operation.ts';
-import type { AgentSummary } from '../../src/cli/demo/agents/summary.ts';
-import type { LatencySummary } from '../../src/cli/demo/latency/demo.ts';
-import type { SitesSummary } from '../../src/cli/demo/sites/demo.ts';
-import type { DemoSummary } from '../../src/cli/demo/summary.ts';
+import type { AgentSummary } from '../../src/demo/agents/summary.ts';
+import type { LatencySummary } from '../../src/demo/latency/demo.ts';
+import type { SitesSummary } from '../../src/demo/sites/demo.ts';
+import type { DemoSummary } from '../../src/demo/summary.ts';
 import { assertNothingLeft, linuxOnly, processesOf, program, startDemo, untilNoneIsLeft } from './running-demo.ts';
 
 test('completes all steps and prints the measurements as JSON', linuxOnly, async () => {

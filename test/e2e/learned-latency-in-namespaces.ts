@@ -5,11 +5,11 @@
 import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { siteServersOf } from '../../src/cli/demo/latency/configurations.ts';
-import type { Observation } from '../../src/cli/demo/latency/place-table.ts';
-import { centre, type Place, resolverOf } from '../../src/cli/demo/latency/places.ts';
-import { playLatencyScenario } from '../../src/cli/demo/latency/scenario.ts';
-import { service } from '../../src/cli/demo/servers.ts';
+import { siteServersOf } from '../../src/demo/latency/configurations.ts';
+import type { Observation } from '../../src/demo/latency/place-table.ts';
+import { centre, type Place, resolverOf } from '../../src/demo/latency/places.ts';
+import { playLatencyScenario } from '../../src/demo/latency/scenario.ts';
+import { service } from '../../src/demo/servers.ts';
 import { pathWithServers } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 import { program } from './overwatch-process.ts';

@@ -13,17 +13,10 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { cidrsOf } from '../../src/cli/demo/latency/delaying-router.ts';
-import { missingForDelays } from '../../src/cli/demo/latency/own-network.ts';
-import {
-  nearestShare,
-  nearestTo,
-  type Observation,
-  observationsOf,
-  type Phase,
-  placeRows,
-} from '../../src/cli/demo/latency/place-table.ts';
-import { clientNetworksOf, places, regionNames, swappedPlaces } from '../../src/cli/demo/latency/places.ts';
+import { cidrsOf } from '../../src/demo/latency/delaying-router.ts';
+import { missingForDelays } from '../../src/demo/latency/own-network.ts';
+import { nearestShare, nearestTo, type Observation, observationsOf, type Phase, placeRows } from '../../src/demo/latency/place-table.ts';
+import { clientNetworksOf, places, regionNames, swappedPlaces } from '../../src/demo/latency/places.ts';
 import { missing } from '../support/programs.ts';
 import { inOwnNetwork } from './network-namespaces.ts';
 

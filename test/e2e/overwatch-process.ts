@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { decode, encode, type RecordType } from 'dns-packet';
-import { freePort as freePortOn } from '../../src/cli/demo/ports.ts';
+import { freePort as freePortOn } from '../../src/demo/ports.ts';
 import { deadlineSignal } from '../../src/platform/deadline-signal.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { until } from '../support/until.ts';

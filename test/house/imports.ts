@@ -1,9 +1,10 @@
-/** Import rules: the sixteen folders depend on each other in one direction, files have no cycles, and each package has few importers. */
+/** Import rules: the eighteen folders depend on each other in one direction, files have no cycles, and each package has few importers. */
 import { dirname, join } from 'node:path/posix';
 import type { Import, Rule, Source } from './parsed-source.ts';
 
 const core = ['base', 'events', 'projections', 'commands'];
 const engine = [...core, 'platform', 'engine'];
+const programs = [...engine, 'native', 'cluster', 'dns', 'inputs', 'history', 'outputs', 'api', 'nodes'];
 
 /** What each folder of `src/` may import, from the bottom up. A folder that is not listed does not exist. */
 const folders: Readonly<Record<string, readonly string[]>> = {
@@ -22,7 +23,9 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   api: [...engine, 'cluster', 'dns', 'inputs', 'history'],
   nodes: [...engine, 'native', 'cluster', 'dns', 'inputs', 'history', 'outputs', 'api'],
   dashboard: ['base', 'events', 'projections', 'history', 'api/operations'],
-  cli: [...engine, 'native', 'cluster', 'dns', 'inputs', 'history', 'outputs', 'api', 'nodes'],
+  demo: [...programs, 'cli'],
+  simulation: [...programs, 'demo', 'cli'],
+  cli: [...programs, 'demo', 'simulation'],
 };
 
 interface Room {
@@ -44,13 +47,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   commander: { rooms: ['src/cli/'] },
   croner: { rooms: ['src/projections/monitors/schedule.ts'] },
   'dns-packet': {
-    rooms: [
-      'src/dns/',
-      'src/cli/demo/',
-      'src/cli/simulation/judge/',
-      'src/cli/simulation/moving/',
-      'src/inputs/health/checks/dns-check.ts',
-    ],
+    rooms: ['src/dns/', 'src/demo/', 'src/simulation/judge/', 'src/simulation/moving/', 'src/inputs/health/checks/dns-check.ts'],
   },
   fastify: { rooms: ['src/api/', 'src/nodes/features/'] },
   'fastify-type-provider-zod': { rooms: ['src/api/'] },
@@ -136,7 +133,7 @@ export const noCircles: Rule = (sources) =>
 /** A judge that used the rules of the product would agree with their mistakes. */
 export const theJudgeIsIndependent: Rule = (sources) =>
   sources
-    .filter(({ path }) => path.startsWith('src/cli/simulation/judge/'))
+    .filter(({ path }) => path.startsWith('src/simulation/judge/'))
     .flatMap((source) =>
       source.imports
         .filter((entry) => /^src\/(projections|commands|engine|nodes)\//.test(target(source, entry)))

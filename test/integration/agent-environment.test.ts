@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { type AgentEnvironmentOptions, chooseAgentPorts, openAgentEnvironment } from '../../src/cli/demo/agents/environment.ts';
-import { loopbackMachines } from '../../src/cli/demo/agents/machines.ts';
+import { type AgentEnvironmentOptions, chooseAgentPorts, openAgentEnvironment } from '../../src/demo/agents/environment.ts';
+import { loopbackMachines } from '../../src/demo/agents/machines.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 

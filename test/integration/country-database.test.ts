@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
-import { mmdbFile } from '../../src/cli/demo/mmdb-file.ts';
+import { mmdbFile } from '../../src/demo/mmdb-file.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';

@@ -5,7 +5,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { addressAt, type Path, type Site, startDelayingRouter } from '../../src/cli/demo/latency/delaying-router.ts';
+import { addressAt, type Path, type Site, startDelayingRouter } from '../../src/demo/latency/delaying-router.ts';
 import { whyNoRouter } from './why-no-router.ts';
 
 const here: Site = { name: 'here', network4: '198.18.0', network6: '2001:db8:f' };

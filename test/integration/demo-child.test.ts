@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { type Child, siblingFile, startChild } from '../../src/cli/demo/child.ts';
-import { freePort } from '../../src/cli/demo/ports.ts';
+import { type Child, siblingFile, startChild } from '../../src/demo/child.ts';
+import { freePort } from '../../src/demo/ports.ts';
 import { until } from '../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-child-'));
@@ -61,7 +61,7 @@ test('stops a child in order when its parent is killed', async () => {
     process.send(process.pid);`,
   );
   const parent = run(`
-    import { startChild } from ${JSON.stringify(new URL('../../src/cli/demo/child.ts', import.meta.url).href)};
+    import { startChild } from ${JSON.stringify(new URL('../../src/demo/child.ts', import.meta.url).href)};
     const child = startChild([${JSON.stringify(childFile)}], { folder: ${JSON.stringify(folder)}, environment: process.env });
     process.send(await child.firstMessage);
   `);

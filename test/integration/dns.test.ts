@@ -7,7 +7,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { describe, it, type TestContext } from 'node:test';
 import { pino } from 'pino';
-import { freePort } from '../../src/cli/demo/ports.ts';
+import { freePort } from '../../src/demo/ports.ts';
 import { createResponder } from '../../src/dns/authority/responder.ts';
 import { dnsLimits } from '../../src/dns/protocol/limits.ts';
 import { createDnsCounter, type DropReason } from '../../src/dns/protocol/statistics.ts';

@@ -1,7 +1,6 @@
 /** Signing in worker threads: the same signatures as one by one, without blocking the event loop. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { validated } from '../../src/cli/simulation/judge/dnssec-validator.ts';
 import { createResponder } from '../../src/dns/authority/responder.ts';
 import { recordsToSign } from '../../src/dns/authority/zone-contents.ts';
 import { createAnswerTable } from '../../src/dns/compiled/answer-table.ts';
@@ -11,6 +10,7 @@ import type { SigningKey, ZoneSigning } from '../../src/dns/dnssec/zone-signing.
 import { types } from '../../src/dns/protocol/codes.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import { machine } from '../../src/platform/host/machine.ts';
+import { validated } from '../../src/simulation/judge/dnssec-validator.ts';
 import { anchorsOf, named, newKey, signingWith } from '../support/dnssec-keys.ts';
 import { asker, configure, query, serviceAnswer } from '../unit/dns/authority/demo.ts';
 

@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
-import { createEngineApi, type EngineContainer } from '../../src/cli/simulation/world/engine-api.ts';
 import { engineLimits } from '../../src/inputs/discovery/docker/engine-client.ts';
 import type { AgentSettings } from '../../src/nodes/agent/agent-settings.ts';
 import { openAgentContainers } from '../../src/nodes/agent/backends/agent-containers.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';
+import { createEngineApi, type EngineContainer } from '../../src/simulation/world/engine-api.ts';
 import { configurationOf } from '../support/given.ts';
 import { until } from '../support/until.ts';
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { addressAt, type Path, type Site, startDelayingRouter } from '../../src/cli/demo/latency/delaying-router.ts';
+import { addressAt, type Path, type Site, startDelayingRouter } from '../../src/demo/latency/delaying-router.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { startLatencyCollector } from '../../src/inputs/latency/latency-collector.ts';
 import { openTcpInfo } from '../../src/native/select-tcp-info.ts';

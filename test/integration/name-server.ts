@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { TestContext } from 'node:test';
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode, TRUNCATED_RESPONSE } from 'dns-packet';
-import { freePort } from '../../src/cli/demo/ports.ts';
+import { freePort } from '../../src/demo/ports.ts';
 
 export interface NameServerOptions {
   readonly records: readonly Answer[];

@@ -1,5 +1,5 @@
 /** For each operation by which an operator may change something: random requests about the names of a team, and about other names. */
-import type { Choices } from '../../src/cli/simulation/search/choices.ts';
+import type { Choices } from '../../src/simulation/search/choices.ts';
 
 export interface Request {
   readonly params?: Readonly<Record<string, string>>;

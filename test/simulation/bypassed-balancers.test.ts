@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createSimulatedCluster } from '../../src/cli/simulation/world/kubernetes/cluster.ts';
+import { createSimulatedCluster } from '../../src/simulation/world/kubernetes/cluster.ts';
 import { addresses, createInstallation, zone } from './installation.ts';
 
 const [shop, database] = [`shop.${zone}`, `db.${zone}`];

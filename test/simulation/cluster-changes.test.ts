@@ -1,7 +1,7 @@
 /** DNS through new names, moving load balancers and deployments that delete their objects, with the real agent and overwatch. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createSimulatedCluster } from '../../src/cli/simulation/world/kubernetes/cluster.ts';
+import { createSimulatedCluster } from '../../src/simulation/world/kubernetes/cluster.ts';
 import { addresses, createInstallation, zone } from './installation.ts';
 
 const shop = { name: 'shop', host: `shop.${zone}` };

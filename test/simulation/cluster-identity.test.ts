@@ -1,7 +1,7 @@
 /** Tokens and Secrets in the wrong cluster, and overwatches that lack the reports of a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createSimulatedCluster } from '../../src/cli/simulation/world/kubernetes/cluster.ts';
+import { createSimulatedCluster } from '../../src/simulation/world/kubernetes/cluster.ts';
 import { addresses, createInstallation, type HostName, zone } from './installation.ts';
 
 const shop = { name: 'shop', host: `shop.${zone}` };

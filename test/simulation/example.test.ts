@@ -1,4 +1,4 @@
-/** The example of `src/cli/simulation/world/README.md`. */
+/** The example of `src/simulation/world/README.md`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { read } from '../house/source.ts';
@@ -16,6 +16,6 @@ test('keeps an override through a power loss', async () => {
 });
 
 test('is the example of the page', () => {
-  const example = blocksOf(read('src/cli/simulation/world/README.md'), 'ts');
+  const example = blocksOf(read('src/simulation/world/README.md'), 'ts');
   assert(example !== '' && read('test/simulation/example.test.ts').replaceAll('\n  ', '\n').includes(example));
 });

@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { runCommandLine } from '../../src/cli/command-line.ts';
-import { commandWords } from '../../src/cli/simulation/judge/commands.ts';
-import { lookUp } from '../../src/cli/simulation/world/dns-client.ts';
-import type { CommandResult, Machine } from '../../src/cli/simulation/world/machine.ts';
-import { createWorld } from '../../src/cli/simulation/world/world.ts';
+import { commandWords } from '../../src/simulation/judge/commands.ts';
+import { lookUp } from '../../src/simulation/world/dns-client.ts';
+import type { CommandResult, Machine } from '../../src/simulation/world/machine.ts';
+import { createWorld } from '../../src/simulation/world/world.ts';
 import { read } from '../house/source.ts';
 
 export const zone = 'gslb.example.com';

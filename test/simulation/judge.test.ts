@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCommandLine } from '../../src/cli/command-line.ts';
-import { dataFolder } from '../../src/cli/simulation/node-configurations.ts';
-import { scenario as schema } from '../../src/cli/simulation/scenario.ts';
-import type { ScenarioOverwatch } from '../../src/cli/simulation/scenario-overwatch.ts';
-import { simulate } from '../../src/cli/simulation/simulation.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
+import { dataFolder } from '../../src/simulation/node-configurations.ts';
+import { scenario as schema } from '../../src/simulation/scenario.ts';
+import type { ScenarioOverwatch } from '../../src/simulation/scenario-overwatch.ts';
+import { simulate } from '../../src/simulation/simulation.ts';
 
 const service = 'app.example.com';
 const configuration = configurationSchema.parse({

@@ -1,8 +1,8 @@
 /** The real agent of a cluster, between a simulated API server and a real overwatch. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createSimulatedCluster } from '../../src/cli/simulation/world/kubernetes/cluster.ts';
 import { requestJson } from '../../src/platform/http-request.ts';
+import { createSimulatedCluster } from '../../src/simulation/world/kubernetes/cluster.ts';
 import { addresses, createInstallation, zone } from './installation.ts';
 import { withRealResources } from './real-resources.ts';
 

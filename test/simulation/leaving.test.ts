@@ -1,9 +1,9 @@
 /** Runs the commands of `docs/when-a-person-leaves.md`, also while an overwatch is away. Each test continues the previous one. */
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import type { CommandResult } from '../../src/cli/simulation/world/machine.ts';
 import { parseJoinToken } from '../../src/cluster/peers/join-protocol.ts';
 import { redeemToken } from '../../src/nodes/install/redeem-token.ts';
+import type { CommandResult } from '../../src/simulation/world/machine.ts';
 import { addresses, blocksOf, type HostName, sectionsOf, service, wordsOf, zone } from './installation.ts';
 import { configFile, createOperator } from './operator.ts';
 

@@ -1,8 +1,8 @@
 /** Two monitor nodes lose the store of their lease. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { leaseStoreParty, zoneParty } from '../../src/cli/simulation/parties.ts';
-import { startPublishedZone } from '../../src/cli/simulation/publishing/published-zone.ts';
+import { leaseStoreParty, zoneParty } from '../../src/simulation/parties.ts';
+import { startPublishedZone } from '../../src/simulation/publishing/published-zone.ts';
 import { addresses } from './installation.ts';
 import { createOperator } from './operator.ts';
 import { startReceiver } from './webhook-receiver.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runCommandLine } from '../../src/cli/command-line.ts';
-import { scenario as schema } from '../../src/cli/simulation/scenario.ts';
-import { simulate } from '../../src/cli/simulation/simulation.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
+import { scenario as schema } from '../../src/simulation/scenario.ts';
+import { simulate } from '../../src/simulation/simulation.ts';
 
 const [zone, service] = ['example.com', 'app.example.com'];
 const configuration = configurationSchema.parse({

@@ -1,9 +1,9 @@
 /** `drain --wait` with a name that is also published in the zone of another provider, and with an overwatch that restarts meanwhile. */
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { zoneKey } from '../../src/cli/simulation/node-configurations.ts';
-import { leaseStoreParty, zoneParty } from '../../src/cli/simulation/parties.ts';
-import { startPublishedZone } from '../../src/cli/simulation/publishing/published-zone.ts';
+import { zoneKey } from '../../src/simulation/node-configurations.ts';
+import { leaseStoreParty, zoneParty } from '../../src/simulation/parties.ts';
+import { startPublishedZone } from '../../src/simulation/publishing/published-zone.ts';
 import { threeOverwatches } from './overwatches.ts';
 
 const name = 'app.example.com';

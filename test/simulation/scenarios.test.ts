@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { runCommandLine } from '../../src/cli/command-line.ts';
-import { unsimulatedSettings } from '../../src/cli/simulation/node-configurations.ts';
-import { readScenario, shippedScenarios } from '../../src/cli/simulation/read-scenario.ts';
-import { scenario as schema } from '../../src/cli/simulation/scenario.ts';
-import { type SimulationReport, simulate as simulateWith } from '../../src/cli/simulation/simulation.ts';
 import { exportLines } from '../../src/engine/log/export.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { machine } from '../../src/platform/host/machine.ts';
+import { unsimulatedSettings } from '../../src/simulation/node-configurations.ts';
+import { readScenario, shippedScenarios } from '../../src/simulation/read-scenario.ts';
+import { scenario as schema } from '../../src/simulation/scenario.ts';
+import { type SimulationReport, simulate as simulateWith } from '../../src/simulation/simulation.ts';
 import { read } from '../house/source.ts';
 
 const configurationOf = (path: string) => readConfiguration(machine, { path, environment: {}, hostProblems: () => [] }).configuration;

@@ -4,12 +4,12 @@ import { readdirSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { runCommandLine } from '../../src/cli/command-line.ts';
-import { readScenario } from '../../src/cli/simulation/read-scenario.ts';
-import { scenarioText, scenario as schema } from '../../src/cli/simulation/scenario.ts';
-import { randomScenario } from '../../src/cli/simulation/search/random-scenario.ts';
-import { firstFailureIn, shrink } from '../../src/cli/simulation/search/shrink.ts';
-import { simulate } from '../../src/cli/simulation/simulation.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
+import { readScenario } from '../../src/simulation/read-scenario.ts';
+import { scenarioText, scenario as schema } from '../../src/simulation/scenario.ts';
+import { randomScenario } from '../../src/simulation/search/random-scenario.ts';
+import { firstFailureIn, shrink } from '../../src/simulation/search/shrink.ts';
+import { simulate } from '../../src/simulation/simulation.ts';
 import { read } from '../house/source.ts';
 
 const run = (trial) => simulate({ ...trial, commandLine: runCommandLine });

@@ -1,7 +1,7 @@
 /** What the command line shows of a cluster that is only invited, and of one whose copy has taken over. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createSimulatedCluster } from '../../src/cli/simulation/world/kubernetes/cluster.ts';
+import { createSimulatedCluster } from '../../src/simulation/world/kubernetes/cluster.ts';
 import { addresses, createInstallation, zone } from './installation.ts';
 
 const configuration = `

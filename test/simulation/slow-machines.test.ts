@@ -12,9 +12,9 @@ test('I12 finds a publication that leaves out the names with queries', () => {
     import { register } from 'node:module';
     register(${urlOf('../torture/soak/edit-sources.mjs')}, { data: [${JSON.stringify(fault)}] });
     const { runCommandLine } = await import(${urlOf('../../src/cli/command-line.ts')});
-    const { readScenario } = await import(${urlOf('../../src/cli/simulation/read-scenario.ts')});
-    const { randomScenario } = await import(${urlOf('../../src/cli/simulation/search/random-scenario.ts')});
-    const { simulate } = await import(${urlOf('../../src/cli/simulation/simulation.ts')});
+    const { readScenario } = await import(${urlOf('../../src/simulation/read-scenario.ts')});
+    const { randomScenario } = await import(${urlOf('../../src/simulation/search/random-scenario.ts')});
+    const { simulate } = await import(${urlOf('../../src/simulation/simulation.ts')});
     await simulate({ ...randomScenario(readScenario('random').scenario, undefined, 69), commandLine: runCommandLine });`;
   const { stderr } = spawnSync(process.execPath, ['--import', 'tsx', '--input-type=module'], { input: program, encoding: 'utf8' });
   assert.match(stderr, /the answer table equals one that is compiled from nothing, but: \S+ has another answer/);

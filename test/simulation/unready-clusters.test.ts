@@ -1,7 +1,7 @@
 /** Clusters without pods, and one that is rebuilt empty, with the real agent and a real overwatch. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createSimulatedCluster } from '../../src/cli/simulation/world/kubernetes/cluster.ts';
+import { createSimulatedCluster } from '../../src/simulation/world/kubernetes/cluster.ts';
 import { addresses, createInstallation, zone } from './installation.ts';
 
 const shop = { name: 'shop', host: `shop.${zone}`, minorServices: ['reports'] };

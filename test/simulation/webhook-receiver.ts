@@ -1,7 +1,7 @@
 /** A program in the simulated world that accepts every webhook. */
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
-import type { Machine } from '../../src/cli/simulation/world/machine.ts';
+import type { Machine } from '../../src/simulation/world/machine.ts';
 
 export function startReceiver(machine: Machine): { readonly url: string; readonly bodies: readonly string[] } {
   const bodies: string[] = [];

@@ -1,12 +1,12 @@
 /** Keys and signed zones for tests: real ones, made when they are asked for. */
 
-import type { Anchors } from '../../src/cli/simulation/judge/dnssec-validator.ts';
 import type { ZoneSigningSource } from '../../src/dns/authority/records-at.ts';
 import { createSignatureStore, type SignatureStore } from '../../src/dns/dnssec/signatures.ts';
 import { dnskeyRRset, signingKey } from '../../src/dns/dnssec/signing-key.ts';
 import type { SigningKey, ZoneSigning } from '../../src/dns/dnssec/zone-signing.ts';
 import { type Name, nameOf, textOf } from '../../src/dns/protocol/names.ts';
 import { machineRandomness } from '../../src/platform/host/randomness.ts';
+import type { Anchors } from '../../src/simulation/judge/dnssec-validator.ts';
 
 export function named(text: string): Name {
   const name = nameOf(text);

@@ -1,6 +1,6 @@
 /** What the client of a demo observed, as it is stored beside a recorded log. */
-import { type ClientEntry, isAnswer, isRequest } from '../../src/cli/demo/client-log.ts';
-import { answerSets, type ObservedAnswer } from '../../src/cli/demo/observations.ts';
+import { type ClientEntry, isAnswer, isRequest } from '../../src/demo/client-log.ts';
+import { answerSets, type ObservedAnswer } from '../../src/demo/observations.ts';
 
 /** Consecutive failed requests with the same address and error. */
 export interface FailureRun {

@@ -2,10 +2,10 @@
 
 import type { Io } from '../../src/cli/io.ts';
 import { machineIo } from '../../src/cli/machine-io.ts';
-import { createDisk } from '../../src/cli/simulation/world/disk/disk.ts';
-import { createLifetime } from '../../src/cli/simulation/world/lifetime.ts';
-import { createScheduler } from '../../src/cli/simulation/world/scheduler.ts';
 import type { Files } from '../../src/platform/host/files.ts';
+import { createDisk } from '../../src/simulation/world/disk/disk.ts';
+import { createLifetime } from '../../src/simulation/world/lifetime.ts';
+import { createScheduler } from '../../src/simulation/world/scheduler.ts';
 
 interface Trial {
   /** What it writes is synced. */

@@ -1,9 +1,9 @@
 /** A simulated network with bare processes on it, for tests of the network itself. */
 import assert from 'node:assert/strict';
-import { createLifetime } from '../../src/cli/simulation/world/lifetime.ts';
-import { createNetwork } from '../../src/cli/simulation/world/network/network.ts';
-import { createScheduler } from '../../src/cli/simulation/world/scheduler.ts';
-import { simulatedTime } from '../../src/cli/simulation/world/simulated-time.ts';
+import { createLifetime } from '../../src/simulation/world/lifetime.ts';
+import { createNetwork } from '../../src/simulation/world/network/network.ts';
+import { createScheduler } from '../../src/simulation/world/scheduler.ts';
+import { simulatedTime } from '../../src/simulation/world/simulated-time.ts';
 
 export function bareNetwork({ seed = 1, beginning = Date.UTC(2026, 0, 1) } = {}) {
   const scheduler = createScheduler(beginning);

@@ -1,8 +1,8 @@
 /** The logs of a simulated machine whose events run as soon as possible, so that a test awaits them as it awaits a real disk. */
-import { createDisk } from '../../src/cli/simulation/world/disk/disk.ts';
-import { createLifetime } from '../../src/cli/simulation/world/lifetime.ts';
-import { createScheduler, type Scheduler } from '../../src/cli/simulation/world/scheduler.ts';
-import { type LogLocks, simulatedLogs } from '../../src/cli/simulation/world/simulated-logs.ts';
+import { createDisk } from '../../src/simulation/world/disk/disk.ts';
+import { createLifetime } from '../../src/simulation/world/lifetime.ts';
+import { createScheduler, type Scheduler } from '../../src/simulation/world/scheduler.ts';
+import { type LogLocks, simulatedLogs } from '../../src/simulation/world/simulated-logs.ts';
 
 export function simulatedStorage(seed = 1) {
   const scheduler: Scheduler = {

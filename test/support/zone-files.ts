@@ -1,5 +1,5 @@
 /** Random zone files of `example.com` that BIND loads, with the spellings that the format allows. */
-import { seededRandom } from '../../src/cli/simulation/world/seeded-random.ts';
+import { seededRandom } from '../../src/simulation/world/seeded-random.ts';
 
 const digest = '0123456789abcdefABCDEF'.repeat(3).slice(0, 64);
 

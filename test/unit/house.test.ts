@@ -65,8 +65,8 @@ const house: Readonly<Record<string, House>> = {
   },
   'the judge shares no rule with the product': {
     rule: theJudgeIsIndependent,
-    violations: [impure("import { b } from '../../../projections/b.ts';", /the judge may not import/, 'src/cli/simulation/judge/a.ts')],
-    valid: { 'src/cli/simulation/judge/a.ts': "import { b } from '../../../events/b.ts';" },
+    violations: [impure("import { b } from '../../../projections/b.ts';", /the judge may not import/, 'src/simulation/judge/a.ts')],
+    valid: { 'src/simulation/judge/a.ts': "import { b } from '../../../events/b.ts';" },
   },
   'only borders touch the machine': {
     rule: onlyBordersTouchTheMachine,

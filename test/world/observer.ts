@@ -1,6 +1,6 @@
 /** Queries each overwatch directly twice a second, and so shows current answers, independent of resolver caches. */
 
-import { createResolver } from '../../src/cli/demo/resolver.ts';
+import { createResolver } from '../../src/demo/resolver.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { nowMs } from './clients.ts';

@@ -8,7 +8,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { Machine } from '../../src/cli/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/agents/machines.ts';
 import { buildNetwork, type Cable, type Traffic } from '../e2e/network-namespaces.ts';
 import { program as opengslb } from '../e2e/overwatch-process.ts';
 import { fakedClock } from '../support/faked-clock.ts';
@@ -36,7 +36,7 @@ import {
 
 /** On a busy machine a dozen programs need some time to start. */
 const readyWithinMs = 120_000;
-const webServer = fileURLToPath(new URL('../../dist/cli/demo/web-server.js', import.meta.url));
+const webServer = fileURLToPath(new URL('../../dist/demo/web-server.js', import.meta.url));
 
 export interface WorldOptions {
   readonly folder: string;

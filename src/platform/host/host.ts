@@ -1,6 +1,6 @@
 /**
  * A host gives a program its access to the outside, such as time, files and sockets. The host is a plain value that is passed down from the
- * start of the program. It is either the real machine (`machine.ts`) or a process in the simulated world (`cli/simulation/world`).
+ * start of the program. It is either the real machine (`machine.ts`) or a process in the simulated world (`simulation/world`).
  * A function that needs only one part of the host receives only that part.
  */
 import type { Files } from './files.ts';

@@ -1,11 +1,5 @@
 /** The real overwatch and the real agents of the model. The model writes the location databases, and takes the place of the agents' kernel. */
 
-import { closedConnections } from '../../../src/cli/simulation/client-connections.ts';
-import { writeBlocks } from '../../../src/cli/simulation/location-databases.ts';
-import { version } from '../../../src/cli/simulation/scenario-overwatch.ts';
-import type { Machine } from '../../../src/cli/simulation/world/machine.ts';
-import type { DnsProbe } from '../../../src/cli/simulation/world/simulated-dns-workers.ts';
-import type { World } from '../../../src/cli/simulation/world/world.ts';
 import { timingPresets } from '../../../src/cluster/gossip/swim/timing.ts';
 import { configuration as schema } from '../../../src/events/settings/configuration.ts';
 import { pollIntervals } from '../../../src/inputs/connections/connection-counter.ts';
@@ -14,6 +8,12 @@ import { startAgent } from '../../../src/nodes/agent/agent.ts';
 import type { NodeHost } from '../../../src/nodes/node-host.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { silentLogger as logger } from '../../../src/platform/logger.ts';
+import { closedConnections } from '../../../src/simulation/client-connections.ts';
+import { writeBlocks } from '../../../src/simulation/location-databases.ts';
+import { version } from '../../../src/simulation/scenario-overwatch.ts';
+import type { Machine } from '../../../src/simulation/world/machine.ts';
+import type { DnsProbe } from '../../../src/simulation/world/simulated-dns-workers.ts';
+import type { World } from '../../../src/simulation/world/world.ts';
 import { type Network, type Population, regions } from './population.ts';
 
 export const service = 'app.example.com';

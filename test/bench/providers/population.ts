@@ -4,7 +4,7 @@
  */
 
 import { type AddressLength, clientPrefixes, networkText } from '../../../src/base/network-bits.ts';
-import { seededRandom } from '../../../src/cli/simulation/world/seeded-random.ts';
+import { seededRandom } from '../../../src/simulation/world/seeded-random.ts';
 
 export const seed = 1;
 export const regions = [

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { decode, encode, type Packet } from 'dns-packet';
 import { getOrCreate } from '../../../src/base/maps.ts';
 import { clientPrefixes } from '../../../src/base/network-bits.ts';
-import type { DnsProbe } from '../../../src/cli/simulation/world/simulated-dns-workers.ts';
+import type { DnsProbe } from '../../../src/simulation/world/simulated-dns-workers.ts';
 import { servers, service } from './nodes.ts';
 import { cidrOf, type Network } from './population.ts';
 

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { after, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
-import { createDisk } from '../../../src/cli/simulation/world/disk/disk.ts';
-import { createScheduler } from '../../../src/cli/simulation/world/scheduler.ts';
 import { type Files, machineFiles } from '../../../src/platform/host/files.ts';
+import { createDisk } from '../../../src/simulation/world/disk/disk.ts';
+import { createScheduler } from '../../../src/simulation/world/scheduler.ts';
 import { tries } from '../../support/tries.ts';
 
 process.umask(0o077);

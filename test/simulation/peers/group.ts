@@ -4,8 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import type { Io } from '../../../src/cli/io.ts';
-import type { SimulatedProcess } from '../../../src/cli/simulation/world/process.ts';
-import { createWorld, type World } from '../../../src/cli/simulation/world/world.ts';
 import { fingerprintOfOverwatch } from '../../../src/cluster/identity/node-identity.ts';
 import { type Command, type CommandEnvelope, isRejection } from '../../../src/commands/command.ts';
 import { statementOf } from '../../../src/commands/configuration/apply-shared-file.ts';
@@ -25,6 +23,8 @@ import { digest } from '../../../src/projections/digest.ts';
 import { isRestored } from '../../../src/projections/intent/change-kinds.ts';
 import { serialOf } from '../../../src/projections/intent/serials.ts';
 import type { State } from '../../../src/projections/state.ts';
+import type { SimulatedProcess } from '../../../src/simulation/world/process.ts';
+import { createWorld, type World } from '../../../src/simulation/world/world.ts';
 import type { Draws } from '../../torture/chance.ts';
 import { zone } from './files.ts';
 import { createTraffic, type Traffic, type TrafficParts } from './traffic.ts';

@@ -3,10 +3,10 @@
  * and get lost. The network of the world, which has the partitions, loses no data of a connection.
  */
 import type { IncomingMessage, RequestListener, Server } from 'node:http';
-import type { Lifetime } from '../../../src/cli/simulation/world/lifetime.ts';
 import type { IntentChange } from '../../../src/events/intent/intent.ts';
 import type { Network } from '../../../src/platform/host/network.ts';
 import { readLimited } from '../../../src/platform/read-limited.ts';
+import type { Lifetime } from '../../../src/simulation/world/lifetime.ts';
 import type { Draws } from '../../torture/chance.ts';
 
 const delayMsMax = 400;

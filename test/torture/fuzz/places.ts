@@ -1,6 +1,6 @@
 /** Where the clients of a fuzzer's world are: their addresses, random location databases, the places of regions, and latencies. */
 import { addressBits } from '../../../src/base/network-bits.ts';
-import { mmdbFile } from '../../../src/cli/demo/mmdb-file.ts';
+import { mmdbFile } from '../../../src/demo/mmdb-file.ts';
 import { readCountryDatabase } from '../../../src/dns/geography/country-database.ts';
 import type { Databases } from '../../../src/dns/geography/databases.ts';
 import type { NewEventOf } from '../../../src/events/event.ts';

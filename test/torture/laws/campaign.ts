@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { simulationFlags } from '../../../scripts/simulation-flags.mjs';
-import { guarantees, rareStates } from '../../../src/cli/simulation/judge/laws.ts';
-import { isCalm } from '../../../src/cli/simulation/search/calm-scenario.ts';
-import { selectsClusters } from '../../../src/cli/simulation/search/random-clusters.ts';
-import { selectsMove } from '../../../src/cli/simulation/search/random-moves.ts';
-import { selectsProviders } from '../../../src/cli/simulation/search/random-providers.ts';
+import { guarantees, rareStates } from '../../../src/simulation/judge/laws.ts';
+import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
+import { selectsClusters } from '../../../src/simulation/search/random-clusters.ts';
+import { selectsMove } from '../../../src/simulation/search/random-moves.ts';
+import { selectsProviders } from '../../../src/simulation/search/random-providers.ts';
 
 /** Fewer seeds need not reach every state. */
 const longRunSeeds = 500;

@@ -3,10 +3,10 @@ import { countRows } from './rows.ts';
 
 const listRows = countRows();
 const { runCommandLine } = await import('../../../dist/cli/command-line.js');
-const { readScenario } = await import('../../../dist/cli/simulation/read-scenario.js');
-const { violationText } = await import('../../../dist/cli/simulation/report-text.js');
-const { randomScenario } = await import('../../../dist/cli/simulation/search/random-scenario.js');
-const { simulate } = await import('../../../dist/cli/simulation/simulation.js');
+const { readScenario } = await import('../../../dist/simulation/read-scenario.js');
+const { violationText } = await import('../../../dist/simulation/report-text.js');
+const { randomScenario } = await import('../../../dist/simulation/search/random-scenario.js');
+const { simulate } = await import('../../../dist/simulation/simulation.js');
 
 const { scenario } = readScenario('random');
 

@@ -5,7 +5,7 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { WebSocket } from 'ws';
 import type { Io } from '../../../src/cli/io.ts';
-import { lookUp } from '../../../src/cli/simulation/world/dns-client.ts';
+import { lookUp } from '../../../src/simulation/world/dns-client.ts';
 import { addresses, type HostName, service, zone } from '../../simulation/installation.ts';
 import type { Draws } from '../chance.ts';
 import { addressesOf, appliedFile, names, newAddress, overwatches, regions, type SoakedInstallation } from './installation.ts';

@@ -90,8 +90,8 @@ const limits = [
   ['outputs/notifications/sent-causes.ts', 'expiryMs: ', '86_400_000', '40_000'],
   ['dns/server/recent-queries.ts', 'sliceMs = ', '30_000', '10_000'],
   // The world keeps the output of each process, and deleted files until their folder is synced.
-  ['cli/simulation/world/disk/volume.ts', 'journalMax = ', '1000', '5'],
-  ['cli/simulation/world/standard-streams.ts', 'keptBytes = ', '1024 * 1024', '2048'],
+  ['simulation/world/disk/volume.ts', 'journalMax = ', '1000', '5'],
+  ['simulation/world/standard-streams.ts', 'keptBytes = ', '1024 * 1024', '2048'],
 ] as const;
 
 /** The sources send the name of a collection to this channel each time that it is at its limit. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { shellCommand } from '../../../src/base/shell-command.ts';
-import { commandWords } from '../../../src/cli/simulation/judge/commands.ts';
+import { commandWords } from '../../../src/simulation/judge/commands.ts';
 import { pastedWords } from '../../support/pasted-words.ts';
 
 const visibleNames = [

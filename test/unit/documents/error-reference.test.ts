@@ -8,7 +8,7 @@ import { filesBelow, read } from '../../house/source.ts';
 
 const page = readFileSync(target, 'utf8');
 const source = filesBelow('src')
-  .filter((path) => /\.tsx?$/.test(path) && !path.startsWith('src/cli/demo/'))
+  .filter((path) => /\.tsx?$/.test(path) && !path.startsWith('src/demo/'))
   .map(read)
   .join('\n');
 const listen = read('src/platform/listen.ts');

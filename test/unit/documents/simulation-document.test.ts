@@ -1,9 +1,9 @@
 /** The documents about laws and simulations agree with the code. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { guarantees, laws } from '../../../src/cli/simulation/judge/laws.ts';
-import { shippedScenarios } from '../../../src/cli/simulation/read-scenario.ts';
-import { actionNames } from '../../../src/cli/simulation/scenario.ts';
+import { guarantees, laws } from '../../../src/simulation/judge/laws.ts';
+import { shippedScenarios } from '../../../src/simulation/read-scenario.ts';
+import { actionNames } from '../../../src/simulation/scenario.ts';
 import { read } from '../../house/source.ts';
 
 const rowsOf = (path: string) => [...read(path).matchAll(/^\| (.*) \|$/gm)].map(([, row = '']) => row.split(' | '));

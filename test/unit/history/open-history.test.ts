@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Io } from '../../../src/cli/io.ts';
-import { createWorld } from '../../../src/cli/simulation/world/world.ts';
 import { type History, openHistory } from '../../../src/history/open-history.ts';
 import { version } from '../../../src/platform/version.ts';
+import { createWorld } from '../../../src/simulation/world/world.ts';
 import { a, app, checked, configured, oneDomain } from '../../support/given.ts';
 import { asNode } from '../../support/simulated-storage.ts';
 

@@ -1,5 +1,5 @@
 /** The summary of `demo agents`: a server failure and a drain side by side, as measured by the client. */
-import type { AgentSummary, ScenarioSummary } from '../../demo/agents/summary.ts';
+import type { AgentSummary, ScenarioSummary } from '../../../demo/agents/summary.ts';
 import { style } from '../../terminal/colours.ts';
 import { columns } from '../../terminal/table.ts';
 import { after, totalsText } from './demo-summary.ts';

@@ -5,12 +5,12 @@
  */
 
 import { Command } from 'commander';
+import { runAgentDemo } from '../../../demo/agents/demo.ts';
+import { chooseAgentPorts } from '../../../demo/agents/environment.ts';
+import { loopbackMachines } from '../../../demo/agents/machines.ts';
+import { service } from '../../../demo/servers.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import { machine } from '../../../platform/host/machine.ts';
-import { runAgentDemo } from '../../demo/agents/demo.ts';
-import { chooseAgentPorts } from '../../demo/agents/environment.ts';
-import { loopbackMachines } from '../../demo/agents/machines.ts';
-import { service } from '../../demo/servers.ts';
 import { machineIo } from '../../machine-io.ts';
 import { jsonOutput } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';

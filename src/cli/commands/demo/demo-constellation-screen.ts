@@ -1,9 +1,9 @@
 /** Output of `demo constellation` while it runs: a table redrawn in place on a terminal, otherwise one line per step and change. */
 
 import { assertNever } from '../../../base/assert-never.ts';
-import { type HostName, hostNames } from '../../demo/constellation/hosts.ts';
-import type { ConstellationEvent, Programs, RequestCounts } from '../../demo/constellation/messages.ts';
-import type { Situation } from '../../demo/constellation/situation.ts';
+import { type HostName, hostNames } from '../../../demo/constellation/hosts.ts';
+import type { ConstellationEvent, Programs, RequestCounts } from '../../../demo/constellation/messages.ts';
+import type { Situation } from '../../../demo/constellation/situation.ts';
 import { style } from '../../terminal/colours.ts';
 import { columns } from '../../terminal/table.ts';
 import { canRedraw, type DemoScreen, fitted, redrawnFrame, type ShownStep, stepLine, timedLines } from './demo-screen.ts';

@@ -3,12 +3,12 @@
  * clients noticed.
  */
 import { Command } from 'commander';
+import { runConstellationDemo } from '../../../demo/constellation/demo.ts';
+import { services } from '../../../demo/constellation/hosts.ts';
+import type { ConstellationSummary } from '../../../demo/constellation/messages.ts';
+import type { FailoverSummary } from '../../../demo/constellation/summary.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import { machine } from '../../../platform/host/machine.ts';
-import { runConstellationDemo } from '../../demo/constellation/demo.ts';
-import { services } from '../../demo/constellation/hosts.ts';
-import type { ConstellationSummary } from '../../demo/constellation/messages.ts';
-import type { FailoverSummary } from '../../demo/constellation/summary.ts';
 import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { columns, seconds } from '../../terminal/table.ts';

@@ -6,11 +6,11 @@
 import { Command } from 'commander';
 import { assertNever } from '../../../base/assert-never.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
-import { explorationPercent } from '../../demo/latency/configurations.ts';
-import { type LatencySummary, runLatencyDemo } from '../../demo/latency/demo.ts';
-import { learningLimitMs, type Observation, type Phase, type PlaceRow, phases } from '../../demo/latency/place-table.ts';
-import { type Place, places, regionNames, resolverOf } from '../../demo/latency/places.ts';
-import { service } from '../../demo/servers.ts';
+import { explorationPercent } from '../../../demo/latency/configurations.ts';
+import { type LatencySummary, runLatencyDemo } from '../../../demo/latency/demo.ts';
+import { learningLimitMs, type Observation, type Phase, type PlaceRow, phases } from '../../../demo/latency/place-table.ts';
+import { type Place, places, regionNames, resolverOf } from '../../../demo/latency/places.ts';
+import { service } from '../../../demo/servers.ts';
 import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { columns } from '../../terminal/table.ts';

@@ -1,7 +1,7 @@
 /** Shared parts of the demo commands: program start, output and interruption. */
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { DemoServer } from '../../demo/servers.ts';
+import type { DemoServer } from '../../../demo/servers.ts';
 import { canRedraw, type DemoScreen, liveScreen, plainScreen } from './demo-screen.ts';
 
 /** The `opengslb` entry file: next to this one, in TypeScript or JavaScript like this one. */

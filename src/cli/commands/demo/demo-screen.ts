@@ -4,12 +4,12 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
+import type { DnsAnswer } from '../../../demo/client-log.ts';
+import type { DemoEvent } from '../../../demo/demo.ts';
+import { type DemoProgress, emptyProgress, type StepProgress, updateProgress } from '../../../demo/progress.ts';
+import type { StepOutcome } from '../../../demo/run-steps.ts';
+import { type DemoServer, servers } from '../../../demo/servers.ts';
 import { truncateWithEllipsis } from '../../../platform/truncate-text.ts';
-import type { DnsAnswer } from '../../demo/client-log.ts';
-import type { DemoEvent } from '../../demo/demo.ts';
-import { type DemoProgress, emptyProgress, type StepProgress, updateProgress } from '../../demo/progress.ts';
-import type { StepOutcome } from '../../demo/run-steps.ts';
-import { type DemoServer, servers } from '../../demo/servers.ts';
 import { style } from '../../terminal/colours.ts';
 import { columns, seconds, styledStatus } from '../../terminal/table.ts';
 

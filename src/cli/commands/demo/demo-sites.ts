@@ -2,11 +2,11 @@
 
 import { Command } from 'commander';
 import { shellCommand } from '../../../base/shell-command.ts';
+import type { DemoEvent } from '../../../demo/demo.ts';
+import { service } from '../../../demo/servers.ts';
+import { runSitesDemo, type SitesSummary, siteMachines } from '../../../demo/sites/demo.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import { machine } from '../../../platform/host/machine.ts';
-import type { DemoEvent } from '../../demo/demo.ts';
-import { service } from '../../demo/servers.ts';
-import { runSitesDemo, type SitesSummary, siteMachines } from '../../demo/sites/demo.ts';
 import { machineIo } from '../../machine-io.ts';
 import { style } from '../../terminal/colours.ts';
 import { jsonOutput } from '../../terminal/compatibility.ts';

@@ -2,7 +2,7 @@
  * The summary of the demo: the cost of each step as measured by the client, and whether a replay gives the same
  * result.
  */
-import type { ClientSummary, DemoSummary, StepSummary } from '../../demo/summary.ts';
+import type { ClientSummary, DemoSummary, StepSummary } from '../../../demo/summary.ts';
 import { style } from '../../terminal/colours.ts';
 import { columns, seconds } from '../../terminal/table.ts';
 

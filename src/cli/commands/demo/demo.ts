@@ -5,12 +5,12 @@
 
 import { Command } from 'commander';
 import { shellCommand } from '../../../base/shell-command.ts';
+import { type DemoOptions, keepDemo, runDemo } from '../../../demo/demo.ts';
+import { DemoError } from '../../../demo/demo-error.ts';
+import type { DemoEnvironment } from '../../../demo/environment.ts';
+import { overwatchAddress, servers, service, web2, web3 } from '../../../demo/servers.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import { machine } from '../../../platform/host/machine.ts';
-import { type DemoOptions, keepDemo, runDemo } from '../../demo/demo.ts';
-import { DemoError } from '../../demo/demo-error.ts';
-import type { DemoEnvironment } from '../../demo/environment.ts';
-import { overwatchAddress, servers, service, web2, web3 } from '../../demo/servers.ts';
 import { machineIo } from '../../machine-io.ts';
 import { style } from '../../terminal/colours.ts';
 import { jsonOutput } from '../../terminal/compatibility.ts';

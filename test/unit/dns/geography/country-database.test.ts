@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { addressBits } from '../../../../src/base/network-bits.ts';
-import { mmdbFile } from '../../../../src/cli/demo/mmdb-file.ts';
+import { mmdbFile } from '../../../../src/demo/mmdb-file.ts';
 import {
   type CountryDatabase,
   CountryDatabaseError,

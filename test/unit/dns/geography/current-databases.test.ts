@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { pino } from 'pino';
-import { mmdbFile } from '../../../../src/cli/demo/mmdb-file.ts';
+import { mmdbFile } from '../../../../src/demo/mmdb-file.ts';
 import { startDelayMaxMs, watchCountryDatabase } from '../../../../src/dns/geography/current-databases.ts';
 import { createGeography } from '../../../../src/dns/geography/geography.ts';
 import { createEngine } from '../../../../src/engine/engine.ts';

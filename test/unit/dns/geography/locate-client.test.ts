@@ -1,7 +1,7 @@
 /** From a configuration, databases and a query to the region of the client, its answer and the explanation. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { mmdbFile } from '../../../../src/cli/demo/mmdb-file.ts';
+import { mmdbFile } from '../../../../src/demo/mmdb-file.ts';
 import { locateClient, numberClient } from '../../../../src/dns/authority/client-address.ts';
 import { answerSetFor } from '../../../../src/dns/authority/client-answer-set.ts';
 import { readCountryDatabase } from '../../../../src/dns/geography/country-database.ts';

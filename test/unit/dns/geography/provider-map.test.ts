@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { networksOfSpan, spanOf } from '../../../../src/base/client-networks.ts';
 import { runSteps } from '../../../../src/base/steps.ts';
-import { mmdbFile } from '../../../../src/cli/demo/mmdb-file.ts';
+import { mmdbFile } from '../../../../src/demo/mmdb-file.ts';
 import { readCountryDatabase } from '../../../../src/dns/geography/country-database.ts';
 import { providerMapOf } from '../../../../src/dns/geography/provider-map.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';

@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Io } from '../../../../src/cli/io.ts';
-import type { Machine } from '../../../../src/cli/simulation/world/machine.ts';
-import { createWorld } from '../../../../src/cli/simulation/world/world.ts';
 import { withNewFile } from '../../../../src/cli/terminal/new-file.ts';
 import { readBackup } from '../../../../src/engine/backup/read-backup.ts';
 import { restoreBackup } from '../../../../src/engine/backup/restore.ts';
@@ -12,6 +10,8 @@ import { readMark } from '../../../../src/engine/backup/unconfirmed-mark.ts';
 import { writeBackup } from '../../../../src/engine/backup/write-backup.ts';
 import { fileChunks } from '../../../../src/engine/log/ndjson-source.ts';
 import { version } from '../../../../src/platform/version.ts';
+import type { Machine } from '../../../../src/simulation/world/machine.ts';
+import { createWorld } from '../../../../src/simulation/world/world.ts';
 import { asNode } from '../../../support/simulated-storage.ts';
 
 const [folder, file] = ['/var/lib/opengslb', '/root/backup.tar.gz'];

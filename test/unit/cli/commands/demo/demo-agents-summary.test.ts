@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { agentSummaryText } from '../../../../../src/cli/commands/demo/demo-agents-summary.ts';
-import type { AgentSummary, ScenarioSummary } from '../../../../../src/cli/demo/agents/summary.ts';
+import type { AgentSummary, ScenarioSummary } from '../../../../../src/demo/agents/summary.ts';
 
 const reactive: ScenarioSummary = {
   action: 'kill web2 (SIGKILL)',

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import { liveScreen, plainScreen, renderProgress } from '../../../../../src/cli/commands/demo/demo-screen.ts';
-import type { DemoEvent } from '../../../../../src/cli/demo/demo.ts';
-import { emptyProgress, updateProgress } from '../../../../../src/cli/demo/progress.ts';
-import { warmUp } from '../../../../../src/cli/demo/scenario.ts';
-import { answer, failed, one, served, two } from '../../demo/entries.ts';
+import type { DemoEvent } from '../../../../../src/demo/demo.ts';
+import { emptyProgress, updateProgress } from '../../../../../src/demo/progress.ts';
+import { warmUp } from '../../../../../src/demo/scenario.ts';
+import { answer, failed, one, served, two } from '../../../demo/entries.ts';
 
 const seen = (entry: Extract<DemoEvent, { kind: 'observed' }>['entry']): DemoEvent => ({ kind: 'observed', entry });
 const { name, action, answer: wanted } = warmUp;

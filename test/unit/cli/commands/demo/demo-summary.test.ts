@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { summaryText } from '../../../../../src/cli/commands/demo/demo-summary.ts';
-import type { DemoSummary } from '../../../../../src/cli/demo/summary.ts';
+import type { DemoSummary } from '../../../../../src/demo/summary.ts';
 
 const step = {
   name: 'kill',

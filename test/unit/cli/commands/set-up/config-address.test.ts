@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { runCommandLine } from '../../../../../src/cli/command-line.ts';
-import { createWorld } from '../../../../../src/cli/simulation/world/world.ts';
 import { alternativeNamesOf, makeCertificate } from '../../../../../src/cluster/identity/certificate.ts';
 import { pemOf } from '../../../../../src/cluster/identity/own-certificate.ts';
 import { machine } from '../../../../../src/platform/host/machine.ts';
+import { createWorld } from '../../../../../src/simulation/world/world.ts';
 
 const config = '/etc/opengslb/config.yaml';
 const contexts = '/root/.config/opengslb/cli.yaml';

@@ -1,7 +1,7 @@
 /** Domains and regions over HTTP: every route, with the bodies of this API and those of the original. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { mmdbFile } from '../../../../../src/cli/demo/mmdb-file.ts';
+import { mmdbFile } from '../../../../../src/demo/mmdb-file.ts';
 import { readCountryDatabase } from '../../../../../src/dns/geography/country-database.ts';
 import type { ExportedConfiguration } from '../../../../../src/inputs/configuration/exported-configuration.ts';
 import { machine } from '../../../../../src/platform/host/machine.ts';

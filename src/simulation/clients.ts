@@ -1,0 +1,111 @@
+/**
+ * Clients of a simulation. Each uses a resolver, which sends DNS queries, caches answers for their TTL, and asks the next overwatch if one
+ * does not answer or returns SERVFAIL. Once a second, each client connects to the first address that its resolver returns for each service.
+ */
+import { isIPv6 } from 'node:net';
+import { getOrCreate } from '../base/maps.ts';
+import type { Io } from '../cli/io.ts';
+import type { RandomSource } from '../platform/clock.ts';
+import { clientsParty, type Parties } from './parties.ts';
+import { type Lookup, lookUp } from './world/dns-client.ts';
+import type { ServiceEndpoint } from './world/servers.ts';
+import type { World } from './world/world.ts';
+
+const clientCount = 8;
+/** A client gives up after this time. */
+const clientTimeoutMs = 5_000;
+
+/** What the clients of one service saw. */
+export interface ClientExperience {
+  readonly service: string;
+  requests: number;
+  /** Requests to a server that did not answer, or answered with an error. */
+  failed: number;
+  /** Requests without any address, because no overwatch had an answer. */
+  unresolved: number;
+  /** Time of the first and the last request without a response; null: there was none. True time. */
+  firstFailure: number | null;
+  lastFailure: number | null;
+}
+
+export interface ClientsOptions {
+  readonly world: World;
+  readonly parties: Parties;
+  readonly services: readonly string[];
+  readonly endpoints: readonly ServiceEndpoint[];
+  readonly overwatches: readonly { readonly name: string }[];
+  readonly random: RandomSource;
+}
+
+/** The cache of one resolver for one service. */
+interface Cache {
+  address: string | undefined;
+  until: number;
+  /** The times of the requests that wait for the running lookup. */
+  readonly waiting: number[];
+}
+
+export interface Clients {
+  readonly experiences: readonly ClientExperience[];
+  /** Begins one request of each client to each service. */
+  request(): void;
+}
+
+export function createClients({ world, parties, services, endpoints, overwatches, random }: ClientsOptions): Clients {
+  const machine = world.addMachine({ name: clientsParty, addresses: [parties.addressOf(clientsParty)] });
+  const nameservers = overwatches.map(({ name }) => parties.addressOf(name));
+  const serversOf = new Map<string, ServiceEndpoint[]>();
+  for (const endpoint of endpoints) getOrCreate(serversOf, endpoint.service, () => []).push(endpoint);
+  const users = services.map((service) => ({
+    experience: { service, requests: 0, failed: 0, unresolved: 0, firstFailure: null, lastFailure: null } as ClientExperience,
+    caches: Array.from({ length: clientCount }, (): Cache => ({ address: undefined, until: 0, waiting: [] })),
+  }));
+  let resolvers: Io | undefined;
+  const child = machine.start((io) => new Promise(() => (resolvers = io)));
+
+  /** Resolvers select a nameserver at random, and then the next ones. Clients prefer IPv4. */
+  async function resolve(io: Io, service: string): Promise<Lookup | undefined> {
+    const hasIpv6 = serversOf.get(service)?.some(({ address }) => isIPv6(address));
+    const first = Math.floor(nameservers.length * random());
+    for (const nameserver of [...nameservers.slice(first), ...nameservers.slice(0, first)]) {
+      for (const type of hasIpv6 ? (['A', 'AAAA'] as const) : (['A'] as const)) {
+        const lookup = await lookUp(io, nameserver, service, type);
+        if (lookup.addresses.length > 0) return lookup;
+        if (lookup.rcode === undefined) break;
+      }
+    }
+    return undefined;
+  }
+
+  function connect(experience: ClientExperience, address: string | undefined, at: number): void {
+    const isAnswered = (each: ServiceEndpoint): boolean => each.address === address;
+    // The servers of a wildcard can answer a name of a cluster.
+    const server = serversOf.get(experience.service)?.find(isAnswered) ?? endpoints.find(isAnswered);
+    const response = server && machine.request({ ...server, host: experience.service.replace('*', 'any') });
+    if (response?.status === 200 && response.afterMs < clientTimeoutMs) return;
+    experience[address === undefined ? 'unresolved' : 'failed'] += 1;
+    experience.firstFailure = Math.min(experience.firstFailure ?? at, at);
+    experience.lastFailure = Math.max(experience.lastFailure ?? at, at);
+  }
+
+  async function refresh(cache: Cache, experience: ClientExperience): Promise<void> {
+    const lookup = await resolve(resolvers as Io, experience.service);
+    cache.address = lookup?.addresses[0];
+    cache.until = (cache.waiting.at(-1) as number) + 1_000 * (lookup?.ttlSeconds ?? 0);
+    for (const at of cache.waiting.splice(0)) connect(experience, cache.address, at);
+  }
+
+  return {
+    experiences: users.map(({ experience }) => experience),
+    request() {
+      const now = world.now();
+      for (const { experience, caches } of users) {
+        for (const cache of caches) {
+          experience.requests += 1;
+          if (cache.until > now) connect(experience, cache.address, now);
+          else if (cache.waiting.push(now) === 1) child.lifetime.after(0, () => void refresh(cache, experience));
+        }
+      }
+    },
+  };
+}

@@ -1,0 +1,151 @@
+/** Sets up the machines of a scenario in the simulated world, and starts their nodes: with configurations that it writes, or as `init` and `join` do. */
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { shellCommand } from '../base/shell-command.ts';
+import { fingerprintOfOverwatch } from '../cluster/identity/node-identity.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { readConfiguration } from '../inputs/configuration/read.ts';
+import { appliedFileOf, writeAppliedFile } from './applied-file.ts';
+import type { AnswerChange } from './followed-answers.ts';
+import { writeDatabases } from './location-databases.ts';
+import { type MovingZone, startMovingZone } from './moving/moving-zone.ts';
+import {
+  agentConfiguration,
+  dataFolder,
+  hasPeers,
+  initialisedConfiguration,
+  overwatchConfiguration,
+  type Setting,
+  withMeasuring,
+} from './node-configurations.ts';
+import { type PublishedZone, startPublishedZone } from './publishing/published-zone.ts';
+import { overwatchNames, type Scenario } from './scenario.ts';
+import { createScenarioAgent, type ScenarioAgent } from './scenario-agent.ts';
+import { createScenarioCluster, type ScenarioCluster } from './scenario-cluster.ts';
+import { createScenarioOverwatch, type ScenarioOverwatch } from './scenario-overwatch.ts';
+import type { Machine } from './world/machine.ts';
+import type { World } from './world/world.ts';
+
+export interface Installation {
+  readonly overwatches: readonly ScenarioOverwatch[];
+  readonly agents: readonly ScenarioAgent[];
+  readonly clusters: readonly ScenarioCluster[];
+  /** Undefined: nothing is published. */
+  readonly zone: PublishedZone | undefined;
+  /** Undefined: the zone has no parent. */
+  readonly moving: MovingZone | undefined;
+  /** What the overwatches have at the beginning. */
+  readonly configuration: Configuration;
+}
+
+type Changed = (change: AnswerChange) => void;
+
+/** The first overwatch starts earlier by several requests, so that it is the first writer of a published zone with every seed. */
+const headStartMs = 300;
+/** A joined overwatch answers once it has checked the servers like its peers. */
+const joinedWithinMs = 15_000;
+
+const addMachine = (world: World, { parties }: Setting, name: string): Machine =>
+  world.addMachine({ name, addresses: [parties.addressOf(name)] });
+
+function addOverwatchMachines(world: World, setting: Setting): Machine[] {
+  const machines = overwatchNames(setting.scenario).map((name) => addMachine(world, setting, name));
+  for (const machine of machines) writeDatabases(machine, setting.scenario.providers);
+  return machines;
+}
+
+export function startInstallation(world: World, setting: Setting, changed: Changed): Promise<Installation> {
+  return setting.scenario.installation === 'init' ? initialise(world, setting, changed) : world.finish(configure(world, setting, changed));
+}
+
+async function configure(world: World, setting: Setting, changed: Changed): Promise<Installation> {
+  const { scenario, parties } = setting;
+  const zone = scenario.publish && startPublishedZone(world, parties, scenario.publish.conditional_updates);
+  const machines = addOverwatchMachines(world, setting);
+  const fingerprints = new Map(hasPeers(scenario) ? await Promise.all(machines.map(createIdentity)) : []);
+  const overwatches = machines.map((machine) =>
+    createScenarioOverwatch({ world, machine, changed, configuration: overwatchConfiguration(machine.name, setting, fingerprints) }),
+  );
+  const agents = scenario.agents.map((agent) =>
+    createScenarioAgent(world, addMachine(world, setting, agent.name), agent, withMeasuring(agentConfiguration(agent, setting), scenario)),
+  );
+  await Promise.all(
+    overwatches.map(async (overwatch, index) => {
+      if (zone !== undefined && index > 0) await new Promise<void>((later) => world.scheduler.schedule(world.now() + headStartMs, later));
+      await overwatch.start();
+    }),
+  );
+  await Promise.all(agents.map((agent) => agent.start()));
+  return {
+    overwatches,
+    agents,
+    clusters: [],
+    zone,
+    moving: undefined,
+    configuration: overwatchConfiguration('ow-1', setting, fingerprints),
+  };
+}
+
+/** As `opengslb dnssec identity`. */
+function createIdentity(machine: Machine): Promise<readonly [name: string, fingerprint: string]> {
+  const { name } = machine;
+  return new Promise((resolve) => {
+    machine.start(async (io) => resolve([name, fingerprintOfOverwatch(io, join(dataFolder, 'secrets'), name, io.time.wall())]));
+  });
+}
+
+/** The steps of `docs/getting-started.md`. */
+async function initialise(world: World, setting: Setting, changed: Changed): Promise<Installation> {
+  const { scenario, configuration: wanted } = setting;
+  const [first, ...others] = addOverwatchMachines(world, setting) as [Machine, ...Machine[]];
+  const overwatches: ScenarioOverwatch[] = [];
+  const agents: ScenarioAgent[] = [];
+  const moving = scenario.delegation && startMovingZone(world, setting, scenario.delegation);
+
+  async function install(machine: Machine, args: readonly string[], file = 'config.yaml'): Promise<Configuration> {
+    await succeed(machine, [...args, '--address', machine.addresses[0], '--no-start']);
+    return machine.call(async (io) => readConfiguration(io, { path: `/etc/opengslb/${file}`, environment: {} }).configuration);
+  }
+  async function addOverwatch(machine: Machine, args: readonly string[]): Promise<Configuration> {
+    const configuration = initialisedConfiguration(await install(machine, args), setting);
+    overwatches.push(createScenarioOverwatch({ world, machine, changed, configuration }));
+    await world.finish((overwatches.at(-1) as ScenarioOverwatch).start());
+    return configuration;
+  }
+
+  const written = await addOverwatch(first, ['init', '--zone', wanted.dns.zones[0]?.name ?? '']);
+  await succeed(first, ['apply', writeAppliedFile(first, appliedFileOf(wanted))]);
+  for (const { cidr, region } of wanted.overwatch.geolocation.custom_mappings) await succeed(first, ['geo', 'set', cidr, region]);
+  for (const machine of others) await addOverwatch(machine, ['join', await succeed(first, ['invite', 'overwatch'])]);
+  for (const agent of scenario.agents) {
+    const { name, region, backends } = agent;
+    const token = await succeed(first, [
+      'invite',
+      'agent',
+      ...backends.flatMap(({ service, port }) => ['--service', `${service}:${port}`]),
+    ]);
+    const machine = addMachine(world, setting, name);
+    const joined = await install(machine, ['join', token, '--region', region], 'agent.yaml');
+    agents.push(createScenarioAgent(world, machine, agent, withMeasuring(joined, scenario)));
+    await world.finish((agents.at(-1) as ScenarioAgent).start());
+  }
+  const clusters: ScenarioCluster[] = [];
+  for (const cluster of scenario.clusters)
+    clusters.push(createScenarioCluster(world, setting.parties, cluster, await succeed(first, invitationOf(cluster, wanted))));
+  await world.pass(joinedWithinMs);
+  const overwatch = { ...written.overwatch, geolocation: wanted.overwatch.geolocation };
+  return { overwatches, agents, clusters, zone: undefined, moving, configuration: { ...written, ...appliedFileOf(wanted), overwatch } };
+}
+
+/** The command that invites the cluster for all domains of its region. */
+export function invitationOf({ name, region }: Scenario['clusters'][number], { domains }: Configuration): readonly string[] {
+  const names = domains.filter(({ regions }) => regions.includes(region)).flatMap((domain) => ['--names', domain.name]);
+  return ['invite', 'cluster', '--name', name, '--region', region, ...names];
+}
+
+async function succeed(machine: Machine, args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await machine.run(args);
+  assert(code === 0, `${shellCommand`opengslb ${args.slice(0, 1)}`} succeeds on ${machine.name}, but: ${stderr}`);
+  return stdout.trim();
+}

@@ -1,0 +1,285 @@
+/**
+ * What is true of each address of a name, from the position of one overwatch, and for how long. Where the ledger allows several values,
+ * `is` means in all of them and `may` in at least one. An address with several ports is as good as its worst.
+ */
+import { isIPv6 } from 'node:net';
+import { getOrCreate, groupBy } from '../../base/maps.ts';
+import { durationMs } from '../../base/values/duration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { type Condition, type Endpoint, mistypedPath } from '../world/servers.ts';
+import { balancerPortsOf, type ClusterWatch, type SeenBalancer } from './clusters.ts';
+import { mayBeWithheld, observeContainer, type SeenContainer } from './containers.ts';
+import type { Ledger, Reader } from './ledger.ts';
+import type { ListedServer } from './subjects.ts';
+import { agentReconnectsMs, type Links, type Truth } from './truth.ts';
+
+export interface CheckLimits {
+  readonly timeoutMs: number;
+  readonly intervalMs: number;
+  /** The time after which a failed server has left the answers, and after which a working one is in them again. */
+  readonly leavesMs: number;
+  readonly returnsMs: number;
+}
+
+/** Each is -1 while its condition is false. The time in which the overwatch does not run counts for none. */
+interface Durations {
+  /** It is listed, and passes the checks of this overwatch. */
+  readonly passingMs: number;
+  /** It has passed for long enough to be healthy, and nothing takes it out. */
+  readonly usableMs: number;
+  /** The same, but its cluster may lack pods for a part of the name. */
+  readonly servingMs: number;
+  /** It fails the checks of this overwatch, since its last start. */
+  readonly failingMs: number;
+  /** It is a load balancer, and certainly listed or certainly not. */
+  readonly settledMs: number;
+  /** It works or fails for all that reach it. */
+  readonly workingMs: number;
+  readonly brokenMs: number;
+}
+
+export interface Address extends CheckLimits, Durations {
+  readonly address: string;
+  readonly family: 'A' | 'AAAA';
+  readonly endpoints: readonly Endpoint[];
+  readonly regions: readonly string[];
+  readonly agent: string | undefined;
+  /** Undefined: none of its servers is a container. */
+  readonly container: SeenContainer | undefined;
+  /** Undefined: it is no load balancer of a cluster. */
+  readonly balancer: SeenBalancer | undefined;
+  /** Whether it is a server of the wildcard above the name. */
+  readonly isInherited: boolean;
+  /** The lowest that is possible. */
+  readonly weight: number;
+  readonly isListed: boolean;
+  readonly mayBeListed: boolean;
+  /** For the checks of this overwatch. */
+  readonly sight: Condition;
+  readonly isReached: boolean;
+  /** Whether a check of this overwatch can ever have passed. */
+  readonly mayHavePassed: boolean;
+  readonly mayBeOut: boolean;
+  /** By a person or an agent, and not only by a lack of pods. */
+  readonly mayBeOutByPlan: boolean;
+  readonly mayBeUp: boolean;
+  /** Undefined: nothing certainly takes it out. */
+  readonly outBy: 'down' | 'drain' | 'agent' | undefined;
+}
+
+export interface NameContext {
+  readonly truth: Truth;
+  readonly ledger: Ledger;
+  readonly links: Links;
+  readonly clusters: ClusterWatch;
+  readonly reader: Reader;
+  readonly overwatch: string;
+  readonly service: string;
+  /** The domain that gives its settings to a name of clusters. Undefined: the name has its own. */
+  readonly wildcard: string | undefined;
+  readonly domains: readonly (Domain | undefined)[];
+  /** Since the last observation; 0 after a start. */
+  readonly elapsedMs: number;
+  readonly hasStarted: boolean;
+}
+
+/** One port of an address. `server`: one of its possible values. */
+interface Port {
+  readonly server: ListedServer;
+  readonly values: readonly (ListedServer | undefined)[];
+  readonly agent: string | undefined;
+  readonly mayBeIgnored?: boolean;
+  readonly balancer?: SeenBalancer;
+  readonly isInherited?: boolean;
+}
+
+/** Time for the response of a server and the turn of the engine. */
+const marginMs = 1_000;
+const defaults = { timeoutMs: 5_000, failure: 3, success: 2 } as const;
+
+export function observeAddresses(context: NameContext, before: readonly Address[]): readonly Address[] {
+  const known = new Map(before.map((each) => [each.address, each]));
+  const balancers = balancerPortsOf(context, before).map((port): Port => ({ ...port, agent: undefined }));
+  // Commands reject the servers of a cluster.
+  const others = [...portsOf(context), ...inheritedPortsOf(context)].filter(
+    ({ server }) => !balancers.some((each) => each.server.address === server.address),
+  );
+  const ports = groupBy([...withClosedFamilies(others), ...balancers], ({ server }) => [server.address]);
+  return Array.from(ports, ([address, own]) => observeAddress(context, own, known.get(address)));
+}
+
+function portsOf({ truth, ledger, reader, service }: NameContext): readonly Port[] {
+  const ports = new Map<string, Port>();
+  for (const subject of ledger.subjects('server', service)) {
+    const server = ledger.entriesOf(subject).flatMap(({ values }) => values.filter(Boolean))[0] as ListedServer | undefined;
+    const values = reader.possible('server', service, subject.name);
+    if (server !== undefined) ports.set(`${server.address} ${server.port}`, { server, values, agent: undefined });
+  }
+  for (const { name: agent, region, backends } of truth.agents) {
+    for (const { address, port } of backends.filter((backend) => backend.service === service)) {
+      const server = { address, port, region, weight: 100 };
+      const listed = getOrCreate(ports, `${address} ${port}`, () => ({ server, values: [], agent }));
+      ports.set(`${address} ${port}`, { ...listed, agent });
+    }
+  }
+  return [...ports.values()];
+}
+
+/** A name of clusters may have the answer of its wildcard. */
+function inheritedPortsOf(context: NameContext): readonly Port[] {
+  const ports = context.wildcard === undefined ? [] : portsOf({ ...context, service: context.wildcard });
+  const valuesOf = ({ server, values }: Port) => [...(values.length === 0 ? [server] : values), undefined];
+  return ports.map((port) => ({ server: port.server, values: valuesOf(port), agent: undefined, isInherited: true }));
+}
+
+/** An agent may be unable to add an address family that the other servers of the name lack (`docs/reference/agents.md`). */
+function withClosedFamilies(ports: readonly Port[]): readonly Port[] {
+  const certain = new Set(
+    ports.flatMap(({ server, values }) => (values.length > 0 && values.every(Boolean) ? isIPv6(server.address) : [])),
+  );
+  const possible = new Set(ports.flatMap(({ server, values }) => (values.some(Boolean) ? isIPv6(server.address) : [])));
+  const isClosed = (isOfIpv6: boolean): boolean => possible.has(!isOfIpv6) && !certain.has(isOfIpv6);
+  return ports.map((port) => (port.values.length === 0 && isClosed(isIPv6(port.server.address)) ? { ...port, mayBeIgnored: true } : port));
+}
+
+function observeAddress(context: NameContext, ports: readonly Port[], before: Address | undefined): Address {
+  const { truth, overwatch, elapsedMs, hasStarted } = context;
+  const endpoints = ports.map(({ server }) => server);
+  const { address } = endpoints[0] as ListedServer;
+  const servers = ports.flatMap(({ server, values }) => (values.some(Boolean) ? values.flatMap((value) => value ?? []) : [server]));
+  const limits = slowest([...servers.flatMap((server) => limitsOf(context, server)), ...(before === undefined ? [] : [before])]);
+  const balancer = ports[0]?.balancer;
+  const conditions = servers.flatMap((server) => limitsOf(context, server).map((each) => truth.conditionOf(server, each.timeoutMs)));
+  const condition = behind(worst(conditions), balancer);
+  const isReached = endpoints.every((server) => truth.reaches(overwatch, server));
+  // Only a server that has passed before a mistyped check keeps its old one.
+  const mayLackOldCheck = (before?.passingMs ?? -1) < 0 && servers.some((server) => mayBeMistyped(context, server));
+  const seen = isReached ? condition : 'fails';
+  const sight = seen === 'works' && mayLackOldCheck ? 'unsteady' : seen;
+  const agent = ports.find((port) => port.agent !== undefined)?.agent;
+  const regions = [...new Set(servers.map(({ region }) => region))];
+  const listing = listingOf(context, ports, regions, before?.isListed === true && sight === 'works');
+  const exclusion = withCluster(exclusionOf(context, address, [...regions, ...[agent ?? balancer?.cluster ?? []].flat()], agent), balancer);
+  const statuses = ports.flatMap((port) => (port.agent === undefined ? [] : (truth.containerOf(port.agent, port.server) ?? [])));
+  const isOnlyContainers = statuses.length === ports.length && ports.every(({ values }) => values.length === 0);
+  const evidence = { ...limits, ...listing, statuses, isOnlyContainers, sight };
+  const container = agent === undefined || statuses.length === 0 ? undefined : observeContainer(context, { ...evidence, agent }, before);
+  const isListed = container === undefined ? listing.isListed : container.listedMs >= 0;
+  const grown = (key: keyof Durations, isTrue: boolean): number => {
+    const ms = before?.[key] ?? -1;
+    if (!isTrue) return -1;
+    return ms < 0 ? 0 : ms + elapsedMs;
+  };
+  // A server that is removed and added again begins without results.
+  const mayBeNew = hasStarted || context.domains.includes(undefined) || ports.some(({ values }) => values.includes(undefined));
+  const passingMs = grown('passingMs', isListed && sight === 'works');
+  return {
+    address,
+    family: isIPv6(address) ? 'AAAA' : 'A',
+    endpoints,
+    regions,
+    agent,
+    container,
+    balancer,
+    isInherited: ports.every(({ isInherited }) => isInherited),
+    weight: Math.min(...servers.map(({ weight }) => weight)),
+    sight,
+    isReached,
+    mayHavePassed: before?.mayHavePassed === true || sight !== 'fails',
+    ...limits,
+    ...listing,
+    isListed,
+    ...exclusion,
+    passingMs,
+    usableMs: grown('usableMs', passingMs > limits.returnsMs && !exclusion.mayBeOut && !mayBeWithheld({ container })),
+    servingMs: grown('servingMs', passingMs > limits.returnsMs && !exclusion.mayBeOutByPlan && !mayBeWithheld({ container })),
+    failingMs: Math.min(grown('failingMs', sight === 'fails' && listing.mayBeListed), mayBeNew ? 0 : Infinity),
+    settledMs: grown('settledMs', balancer !== undefined && listing.isListed === listing.mayBeListed && isListed === before?.isListed),
+    workingMs: grown('workingMs', condition === 'works'),
+    brokenMs: Math.min(grown('brokenMs', condition === 'fails'), hasStarted ? 0 : Infinity),
+  };
+}
+
+/** The server of an agent is listed once the agent has reported it. Without the agent, it stays while it passes: `isKept`. */
+function listingOf(
+  { domains, links, overwatch, reader }: NameContext,
+  ports: readonly Port[],
+  regions: readonly string[],
+  isKept: boolean,
+): Pick<Address, 'isListed' | 'mayBeListed'> {
+  const isReported = (agent: string): boolean => {
+    const mayHaveLeft = ['', 'rejected'].some((how) => reader.possible('agent-leave', how, agent).some(Boolean));
+    return !mayHaveLeft && (isKept || links(agent, overwatch) > agentReconnectsMs);
+  };
+  const isPortListed = ({ values, agent, mayBeIgnored }: Port): boolean =>
+    values.length > 0 ? values.every(Boolean) : agent !== undefined && !mayBeIgnored && isReported(agent);
+  const isUsed = (domain: Domain | undefined): boolean => regions.every((region) => domain?.regions.includes(region));
+  const mayBeUsed = (domain: Domain | undefined): boolean => regions.some((region) => domain?.regions.includes(region));
+  return {
+    isListed: domains.every(isUsed) && ports.every(isPortListed),
+    mayBeListed: domains.some(mayBeUsed) && ports.some(({ values, agent }) => agent !== undefined || values.some(Boolean)),
+  };
+}
+
+type Exclusion = Pick<Address, 'mayBeOut' | 'mayBeUp' | 'outBy'>;
+
+function withCluster(exclusion: Exclusion, balancer: SeenBalancer | undefined): Exclusion & Pick<Address, 'mayBeOutByPlan'> {
+  const { mayBeUp, outBy } = exclusion;
+  const mayBeOutByPlan = exclusion.mayBeOut || balancer?.mayBeDrained === true;
+  const mayBeOut = mayBeOutByPlan || balancer?.mayBeUnready === true;
+  return { mayBeUp, mayBeOutByPlan, mayBeOut, outBy: outBy ?? (balancer?.isOut && !mayBeUp ? 'agent' : undefined) };
+}
+
+/** `groups`: the names by which a drain can include the address. */
+function exclusionOf({ reader, service }: NameContext, address: string, groups: readonly string[], agent: string | undefined): Exclusion {
+  const overrides = reader.possible('override', service, address);
+  const drainsOf = (target: string) => ['', service].map((scope) => reader.possible('drain', scope, target));
+  const [own, ofGroups] = [drainsOf(address), groups.flatMap(drainsOf)];
+  const ofAgent = agent === undefined ? [undefined] : reader.possible('agent-drain', '', agent);
+  const isOut = (action: string | undefined): boolean => action === 'down' || action === 'drain';
+  const mayBeUp = overrides.includes('up');
+  const mayBeOut = overrides.some(isOut) || [...own, ...ofGroups, ofAgent].some((values) => values.some(Boolean));
+  // An `up` override wins over a cordon. An address in several possible regions is in none for certain.
+  const isDrained = [...own, ...(mayBeUp || groups.length > 2 ? [] : ofGroups)].some((values) => values.every(Boolean));
+  if (overrides.every((action) => action === 'down')) return { mayBeOut, mayBeUp, outBy: 'down' };
+  if (overrides.every(isOut) || isDrained) return { mayBeOut, mayBeUp, outBy: 'drain' };
+  return { mayBeOut, mayBeUp, outBy: !mayBeUp && ofAgent.every(Boolean) ? 'agent' : undefined };
+}
+
+function mayBeMistyped({ reader }: NameContext, { region }: ListedServer): boolean {
+  return reader.possible('region', '', region).some((value) => value?.health_check?.path === mistypedPath);
+}
+
+/** One for each possible value of its region. */
+function limitsOf({ truth, reader }: NameContext, server: ListedServer): readonly CheckLimits[] {
+  const all = truth.configuration.overwatch.validation;
+  return reader.possible('region', '', server.region).map((region) => {
+    const check = { ...region?.health_check, ...server.health_check };
+    const intervalMs = durationMs(check.interval ?? all.check_interval);
+    const timeout = check.timeout ?? all.check_timeout;
+    const timeoutMs = timeout === undefined ? Math.min(defaults.timeoutMs, intervalMs) : durationMs(timeout);
+    const within = (results: number): number => results * intervalMs + timeoutMs + marginMs;
+    const leavesMs = all.enabled ? within(check.failure_threshold ?? all.failure_threshold ?? defaults.failure) : Infinity;
+    // A check that began before a server worked again can still fail.
+    return {
+      timeoutMs,
+      intervalMs,
+      leavesMs,
+      returnsMs: within((check.success_threshold ?? all.success_threshold ?? defaults.success) + 1),
+    };
+  });
+}
+
+function slowest(all: readonly CheckLimits[]): CheckLimits {
+  const most = (key: keyof CheckLimits): number => Math.max(...all.map((limits) => limits[key]));
+  return { timeoutMs: most('timeoutMs'), intervalMs: most('intervalMs'), leavesMs: most('leavesMs'), returnsMs: most('returnsMs') };
+}
+
+function behind(condition: Condition, balancer: SeenBalancer | undefined): Condition {
+  return condition === 'fails' || balancer === undefined || balancer.condition === 'works' ? condition : balancer.condition;
+}
+
+/** Conditions that differ, by port or by a timeout that is being changed, prove nothing. */
+function worst(conditions: readonly Condition[]): Condition {
+  return new Set(conditions).size === 1 ? (conditions[0] as Condition) : 'unsteady';
+}

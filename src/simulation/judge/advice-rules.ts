@@ -1,0 +1,106 @@
+/** Law 8: "safe to stop" is true, and the command that a problem prints does no harm. */
+import { hostOf } from '../../base/values/host-port.ts';
+import type { CommandLine } from './commands.ts';
+import type { Findings } from './laws.ts';
+import { addressIn, type SeenName, settlesMs, type View } from './names.ts';
+import type { RunningCommand } from './requests.ts';
+import type { Truth } from './truth.ts';
+
+export interface Advice {
+  /** `isAdvised`: whether a problem has printed the command. */
+  follow(overwatch: string, line: CommandLine, isAdvised: boolean): RunningCommand;
+  /** `names`: of all overwatches that run. */
+  check(names: readonly SeenName[]): void;
+  /** A step begins or ends, so that later harm may have another cause. */
+  interrupt(): void;
+}
+
+interface Claim {
+  readonly overwatch: string;
+  readonly target: string;
+  readonly at: number;
+}
+
+interface Followed {
+  readonly command: string;
+  readonly until: number;
+  /** The clients that received only working addresses before. */
+  readonly served: ReadonlySet<string>;
+}
+
+const harmWithinMs = 20_000;
+
+const clientKey = ({ overwatch, service }: SeenName, { client }: View): string => `${overwatch} ${service} ${client}`;
+
+function isServed(name: SeenName, { answered }: View): boolean {
+  return answered.length > 0 && answered.every((text) => (addressIn(name, text)?.brokenMs ?? -1) < 0);
+}
+
+export function createAdvice(truth: Truth, findings: Findings): Advice {
+  let claims: Claim[] = [];
+  let followed: Followed | undefined;
+  let latest: readonly SeenName[] = [];
+  let interruptedAt = 0;
+  /** By address: until when resolvers may cache it. */
+  const cachedUntil = new Map<string, number>();
+
+  const addressesOf = (name: SeenName, target: string) =>
+    name.addresses.filter(({ address, agent, balancer, regions }) => [address, agent, balancer?.cluster, ...regions].includes(target));
+
+  function checkClaim({ overwatch, target, at }: Claim, names: readonly SeenName[]): void {
+    const results = findings.resultsOf(overwatch, null);
+    for (const name of names) {
+      for (const { address } of addressesOf(name, target)) {
+        const isPublished = truth.published?.addressesOf(name.service).includes(address);
+        const isCached = (cachedUntil.get(address) ?? 0) > at;
+        const reason = `${target} was called safe to stop, but ${isPublished ? 'the published zone has' : 'clients can have'} ${address}`;
+        results.check('safe-to-stop-is-true', (isPublished || isCached) && reason);
+      }
+    }
+  }
+
+  return {
+    follow(overwatch, line, isAdvised) {
+      // Any later command may end the drain.
+      claims = [];
+      const steady = latest.filter((name) => truth.now() - interruptedAt > 2 * settlesMs(name));
+      const served = steady.flatMap((name) => name.views.filter((view) => isServed(name, view)).map((view) => clientKey(name, view)));
+      const command = [line.name, ...line.words].join(' ');
+      followed = isAdvised ? { command, until: truth.now() + harmWithinMs, served: new Set(served) } : undefined;
+      let hasRemedy = false;
+      return {
+        print(text) {
+          hasRemedy ||= /what to do|opengslb /.test(text);
+          const isLasting = line.options.service === undefined && line.options['expires-in'] === undefined;
+          if (text.startsWith('safe to stop') && isLasting)
+            claims.push({ overwatch, target: hostOf(line.words[0] ?? ''), at: truth.now() });
+        },
+        end(exitCode) {
+          const isDeadEnd = exitCode === 2 || (exitCode === 1 && !hasRemedy && line.name !== 'status');
+          const reason = `status advises "${command}", which exits with ${exitCode} and names no next step`;
+          if (isAdvised) findings.resultsOf(overwatch, null).check('advice-does-no-harm', isDeadEnd && reason);
+        },
+      };
+    },
+    check(names) {
+      const now = truth.now();
+      latest = names;
+      for (const { responses } of names.flatMap(({ views }) => views))
+        for (const { data, ttlSeconds = 0 } of [responses.A, responses.AAAA])
+          for (const address of data) cachedUntil.set(address, Math.max(cachedUntil.get(address) ?? 0, now + 1_000 * ttlSeconds));
+      for (const claim of claims) checkClaim(claim, names);
+      // Without this setting the claim comes with the warning that the server may be answered again.
+      if (truth.configuration.dns.return_drained !== false) claims = [];
+      if (followed === undefined || now > followed.until) return;
+      for (const name of names) {
+        const harmed = name.views.find((view) => followed?.served.has(clientKey(name, view)) && !isServed(name, view));
+        const reason = `status advises "${followed.command}", after which clients receive ${harmed?.answered.join(', ') || 'no address'}`;
+        findings.resultsOf(name.overwatch, name.service).check('advice-does-no-harm', harmed && reason);
+      }
+    },
+    interrupt() {
+      followed = undefined;
+      interruptedAt = truth.now();
+    },
+  };
+}

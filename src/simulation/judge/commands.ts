@@ -1,0 +1,262 @@
+/**
+ * What a command line asks for, as the manual describes it. The judge reads the words as an operator would, and shares no code with the
+ * commands. A scenario can run only the commands of these tables.
+ */
+import { parseArgs } from 'node:util';
+import { durationMs } from '../../base/values/duration.ts';
+import { hostOf, joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
+import { domain } from '../../events/settings/domains.ts';
+import { region } from '../../events/settings/regions.ts';
+import type { Ledger, Reader } from './ledger.ts';
+import { type AppliedFile, type Edit, edit, editsOfFile, type Kind, placesOf, type Subject } from './subjects.ts';
+import type { Truth } from './truth.ts';
+
+const withValue = ['service', 'over', 'reason', 'expires-in', 'for', 'to', 'percent', 'steps', 'every', 'region', 'weight', 'ttl', 'key'];
+
+export interface CommandLine {
+  readonly name: string;
+  /** The words after the name, without options. */
+  readonly words: readonly string[];
+  readonly options: Readonly<Record<string, string | undefined>>;
+}
+
+export interface CommandContext {
+  readonly truth: Truth;
+  readonly ledger: Ledger;
+  /** Of the overwatch that receives the command. */
+  readonly reader: Reader;
+  /** For `apply`. */
+  readonly file: AppliedFile | undefined;
+}
+
+type Effect = (line: CommandLine, context: CommandContext) => readonly Edit[];
+
+const removal = (subject: Subject): Edit => ({ ...subject, values: [undefined] });
+
+/** A command removes only what its overwatch has. */
+function removals(subjects: readonly Subject[], { reader }: CommandContext): readonly Edit[] {
+  return subjects.filter(({ kind, service, name }) => reader.possible(kind, service, name).some(Boolean)).map(removal);
+}
+
+/** For an effect that the manual leaves open. */
+function perhaps(edits: readonly Edit[], { reader }: CommandContext): readonly Edit[] {
+  return edits.map((each) => ({ ...each, values: [...each.values, ...reader.possible(each.kind, each.service, each.name)] }));
+}
+
+function expiring(edited: Edit, duration: string | undefined, { truth }: CommandContext): Edit {
+  return duration === undefined ? edited : { ...edited, expiresAt: truth.now() + durationMs(duration) };
+}
+
+function settingValue(key: string, text: string): unknown {
+  if (text === '') return undefined;
+  if (['regions', 'allowed_regions', 'nearest', 'aliases', 'countries', 'continents'].includes(key)) return text.split(',');
+  if (key === 'asns') return text.split(',').map(Number);
+  return /^(true|false|[\d.]+)$/.test(text) ? JSON.parse(text) : text;
+}
+
+/** Applies words such as `ttl=5`, `regions=eu,us` and `health_check.path=/`. */
+function withSettings(subject: object, settings: readonly string[]): object {
+  const changed: Record<string, unknown> = structuredClone({ ...subject });
+  for (const setting of settings) {
+    const [path = '', text = ''] = setting.split(/=(.*)/);
+    const [key = '', inner] = path.split('.');
+    const value = settingValue(key, text);
+    changed[key] = inner === undefined ? value : { ...Object(changed[key]), [inner]: value };
+  }
+  return changed;
+}
+
+const setDomain: Effect = ({ words: [name = '', ...settings] }, { reader }) => {
+  const changed = reader.possible('domain', name, '').map((known) => domain.safeParse(withSettings(known ?? { name }, settings)).data);
+  return [edit('domain', name, '', ...changed)];
+};
+
+const setRegion: Effect = ({ words: [name = '', ...settings] }, context) => {
+  const known = context.reader.possible('region', '', name);
+  const changed = known.map((each) => region.safeParse(withSettings(each ?? { name }, settings)).data);
+  const listed = changed.flatMap((each) => (each === undefined ? [] : placesOf(each)));
+  const setsPlaces = settings.some((setting) => /^(countries|asns)=/.test(setting));
+  return [edit('region', '', name, ...changed), ...(setsPlaces ? doubtPlaces(name, context, listed) : [])];
+};
+
+/** Each place may join or leave the region. */
+function doubtPlaces(name: string, context: CommandContext, listed: readonly string[] = []): readonly Edit[] {
+  const places = new Set([...context.ledger.subjects('place').map((place) => place.name), ...listed]);
+  return perhaps(
+    Array.from(places, (place) => edit('place', '', place, name, undefined)),
+    context,
+  );
+}
+
+const setServer: Effect = ({ words: [service = '', endpoint = ''], options }, { reader, truth }) => {
+  const { host: address, port = 80 } = splitHostPort(endpoint);
+  const name = joinHostPort(address, port);
+  const before = reader.possible('server', service, name);
+  const agent = truth.agents.find(({ backends }) => backends.some((each) => each.service === service && each.address === address));
+  // The server belongs to its agent, whose reports may restore it.
+  if (agent !== undefined && !before.some(Boolean)) return [edit('agent-leave', 'rejected', agent.name, true, undefined)];
+  const changed = before.map((known) => ({
+    ...known,
+    address,
+    port,
+    region: options.region ?? known?.region ?? '',
+    weight: Number(options.weight ?? known?.weight ?? 100),
+  }));
+  return [edit('server', service, name, ...changed)];
+};
+
+/** The subject has the value of the configuration again, or none if it came from a command or a file. */
+function reset(subject: Subject, { ledger }: CommandContext): Edit {
+  const [first] = ledger.entriesOf(subject);
+  return { ...subject, values: [undefined, ...(first?.values ?? [])] };
+}
+
+/** `drain NAME SERVER` sets an override. */
+const drain: Effect = ({ words: [target = '', server], options }, context) => {
+  const value = options.end === undefined ? 'drain' : undefined;
+  const own =
+    server === undefined ? edit('drain', options.service ?? '', hostOf(target), true) : edit('override', target, hostOf(server), value);
+  return [expiring(own, options['expires-in'], context)];
+};
+
+/** It ends the drains of the target "in whatever form", which may include those of the agent at an address, and the reverse. */
+const undrain: Effect = ({ words: [target = ''], options }, context) => {
+  const { ledger, truth } = context;
+  const hosts = truth.agents.map(({ name, backends }) => [name, ...backends.map(({ address }) => address)]);
+  const related = [hostOf(target), ...hosts.filter((names) => names.includes(hostOf(target))).flat()];
+  const isExact = ({ kind, service, name }: Subject): boolean =>
+    kind === 'drain' && name === hostOf(target) && service === (options.service ?? '');
+  const subjects = [...ledger.subjects('drain'), ...ledger.subjects('override')].filter(({ name }) => related.includes(name));
+  const ended = removals(subjects, context);
+  const others = ended.filter((each) => !isExact(each));
+  return [...ended.filter(isExact), ...perhaps(others, context)];
+};
+
+const apply: Effect = ({ options }, context) => {
+  const { ledger, file } = context;
+  const listed = file?.regions.flatMap(placesOf) ?? [];
+  const unlisted = file?.regions.length ? ledger.subjects('place').filter(({ name }) => !listed.includes(name)) : [];
+  const edits = file === undefined ? [] : [...editsOfFile(file), ...unlisted.map(removal)];
+  if (options.prune === undefined) return edits;
+  const keyOf = ({ kind, service, name }: Subject): string => `${kind} ${service} ${name}`;
+  const kept = new Set(edits.map(keyOf));
+  const others = (['domain', 'region', 'server'] as const)
+    .flatMap((kind) => ledger.subjects(kind))
+    .filter((each) => !kept.has(keyOf(each)));
+  const pruned = removals(others, context);
+  return [...edits, ...pruned, ...pruned.flatMap(({ kind, service }) => (kind === 'domain' ? lostWithName(service, context) : []))];
+};
+
+/** What was set for a name may end with the name. */
+function lostWithName(service: string, context: CommandContext): readonly Edit[] {
+  const kinds: readonly Kind[] = ['override', 'drain', 'freeze', 'shift', 'primary'];
+  return perhaps(
+    kinds.flatMap((kind) => removals(context.ledger.subjects(kind, service), context)),
+    context,
+  );
+}
+
+function lostPlaces(name: string, context: CommandContext): readonly Edit[] {
+  const own = context.ledger.subjects('place').filter((place) => context.reader.possible('place', '', place.name).includes(name));
+  return perhaps(own.map(removal), context);
+}
+
+/** A mapping of the configuration file applies again. After `init`, the file has none, because commands have set the mappings. */
+const unmapNetwork: Effect = ({ words: [network = ''] }, { truth }) => {
+  const mappings = truth.installation === 'init' ? [] : truth.configuration.overwatch.geolocation.custom_mappings;
+  return [edit('network', '', network, mappings.find(({ cidr }) => cidr === network)?.region)];
+};
+
+/** The agent may never be accepted again. */
+const rejectAgent: Effect = ({ words: [agent = ''] }) => [edit('agent-leave', 'rejected', agent, true, undefined)];
+
+const effects: Readonly<Record<string, Effect>> = {
+  apply,
+  drain,
+  undrain,
+  'regions drain': drain,
+  'regions undrain': undrain,
+  'agents cordon': drain,
+  'agents uncordon': undrain,
+  'agents revoke': (line, context) => [...rejectAgent(line, context), edit('revocation', '', line.words[0] ?? '', true)],
+  'agents forget': rejectAgent,
+  failover: ({ words: [name = ''], options }) => [edit('primary', name, '', options.to)],
+  shift: ({ words: [name = ''], options }) => [edit('shift', name, '', options.end === undefined ? (options.to ?? '') : undefined)],
+  freeze: ({ options }, context) =>
+    options.end === undefined
+      ? [expiring(edit('freeze', options.service ?? '', '', true), options.for, context)]
+      : removals(context.ledger.subjects('freeze', options.service), context),
+  'overrides set': ({ words: [service = '', server = '', action], options }, context) => [
+    expiring(edit('override', service, hostOf(server), action), options['expires-in'], context),
+  ],
+  'overrides clear': ({ words: [service = '', server = ''] }, context) =>
+    removals([{ kind: 'override', service, name: hostOf(server) }], context),
+  'servers add': setServer,
+  'servers set': setServer,
+  'servers remove': (line, context) => setServer(line, context).map((each) => (each.kind === 'server' ? removal(each) : each)),
+  'domains add': setDomain,
+  'domains set': setDomain,
+  'domains remove': ({ words: [name = ''] }, context) => [
+    edit('domain', name, '', undefined),
+    ...removals(context.ledger.subjects('server', name), context),
+    ...lostWithName(name, context),
+  ],
+  'domains reset': ({ words: [service = ''] }, context) => [
+    reset({ kind: 'domain', service, name: '' }, context),
+    ...perhaps(
+      context.ledger.subjects('server', service).map((server) => reset(server, context)),
+      context,
+    ),
+  ],
+  'regions add': setRegion,
+  'regions set': setRegion,
+  'regions remove': ({ words: [name = ''] }, context) => [edit('region', '', name, undefined), ...lostPlaces(name, context)],
+  'regions reset': ({ words: [name = ''] }, context) => [
+    reset({ kind: 'region', service: '', name }, context),
+    ...doubtPlaces(name, context),
+  ],
+  'records set': ({ words: [name, type, ...data] }) => [edit('record', '', `${name} ${type}`, data.sort().join(' '))],
+  'records remove': ({ words: [name, type] }) => [edit('record', '', `${name} ${type}`, undefined)],
+  'geo set': ({ words: [network = '', to] }) => [edit('network', '', network, to)],
+  'geo remove': unmapNetwork,
+  'geo move': ({ words: [place = '', to] }) => [edit('place', '', place.toUpperCase(), to)],
+  // Only its output names the change that it reverts.
+  undo: () => [],
+};
+
+/** These must change no address, record or TTL. */
+const withoutEffect = [
+  ...['status', 'explain', 'readiness', 'changes', 'notify', 'sync', 'backup', 'peers list', 'agents list', 'freeze list'],
+  ...['tokens create', 'tokens revoke', 'acme add', 'acme remove', 'zones add', 'zones remove', 'invite overwatch', 'invite agent'],
+  ...['invite cancel', 'dnssec rotate', 'dnssec ds-seen', 'dnssec abort', 'dnssec sync', 'agents rekey', 'peers accept-differences'],
+];
+
+export const knownCommands: readonly string[] = [...Object.keys(effects), ...withoutEffect];
+
+/** These may move a primary without a word, because they are about traffic. */
+export const isAboutTraffic = ({ name }: CommandLine): boolean => /drain|cordon|failover|shift|overrides|freeze|agents|geo/.test(name);
+
+const quotedPart = /\$'([^']*)'|'([^']*)'|"([^"]*)"|\\(.)/g;
+
+function unquoted(_part: string, escaped?: string, single?: string, double?: string, character?: string): string {
+  const decoded = (bytes: string) =>
+    new TextDecoder().decode(Uint8Array.from(bytes.slice(1).split('\\'), (byte) => Number.parseInt(byte, 8)));
+  return escaped?.replace(/(?:\\[0-7]{3})+/g, decoded) ?? single ?? double ?? character ?? '';
+}
+
+/** Splits a command into words as a shell does, with the quotes that printed commands use. */
+export const commandWords = (line: string): readonly string[] =>
+  Array.from(line.matchAll(/(?:'[^']*'|"[^"]*"|\\.|\S)+/g), ([word]) => word.replace(quotedPart, unquoted));
+
+/** Undefined: the judge does not know the command. */
+export function readCommandLine(args: readonly string[]): CommandLine | undefined {
+  const name = [args.slice(0, 2).join(' '), args[0] ?? ''].find((each) => knownCommands.includes(each));
+  if (name === undefined || (name === 'drain' && /^o(n|ff)$/.test(args[1] ?? ''))) return undefined;
+  const options = Object.fromEntries(withValue.map((option) => [option, { type: 'string' } as const]));
+  const { values, positionals } = parseArgs({ args: args.slice(name.split(' ').length), options, strict: false, allowPositionals: true });
+  return { name, words: positionals, options: Object.fromEntries(Object.entries(values).map(([key, value]) => [key, String(value)])) };
+}
+
+export function editsOfCommand(line: CommandLine, context: CommandContext): readonly Edit[] {
+  return line.options['dry-run'] === undefined ? (effects[line.name]?.(line, context) ?? []) : [];
+}

@@ -1,0 +1,176 @@
+/**
+ * The laws for an overwatch on which no server of a name passes: 3, and what 2 requires then. They compare the answer with the one from
+ * before, so each answer has a memory. A change that people asked for clears it.
+ */
+import { durationMs } from '../../base/values/duration.ts';
+import type { Address } from './addresses.ts';
+import type { Answer } from './answer-rules.ts';
+import { mayBeWithheld } from './containers.ts';
+import { addressIn, clientText, type SeenName, secondsText, settingOf, settlesMs } from './names.ts';
+import { agentReconnectsMs, type Lasting, type Links, type Truth } from './truth.ts';
+
+export interface FallbackMemory {
+  /** The answered addresses of the last moment at which all was settled, without those that have had a fault of their own since. */
+  kept: readonly string[];
+  /** When an address that had passed was last answered. */
+  servedAt: number;
+  lastServed: readonly string[];
+}
+
+export const newFallbackMemory = (): FallbackMemory => ({ kept: [], servedAt: -1, lastServed: [] });
+
+export interface Witnesses {
+  readonly truth: Truth;
+  readonly links: Links;
+  readonly lasting: Lasting;
+  /** The same name on the other overwatches that run. */
+  readonly others: readonly SeenName[];
+}
+
+/** An agent needs three checks and a heartbeat with its defaults. */
+const agentReportsMs = 45_000;
+const peerReportsMs = 30_000;
+
+export function checkFallback(answer: Answer, memory: FallbackMemory, witnesses: Witnesses): void {
+  const { name, view, answered } = answer;
+  remember(answer, memory, witnesses);
+  const policy = settingOf(name, (domain) => policyOf(witnesses.truth, domain));
+  const isLastHealthy = policy === 'last_healthy';
+  const listed = view.possible.filter(({ mayBeListed }) => mayBeListed);
+  // A cluster that only responds with 404 is answered under every policy, because the application may have changed.
+  const hasFailed = ({ failingMs, leavesMs, mayBeUp, balancer }: Address): boolean =>
+    failingMs > leavesMs && !mayBeUp && !balancer?.isEmpty;
+  const hasNoneLeft = listed.length > 0 && listed.every(hasFailed);
+  const isKnown = memory.servedAt > name.changedAt;
+  if (isKnown && (isLastHealthy || name.isFrozen)) checkBlindness(answer, memory, hasNoneLeft, witnesses.truth);
+  if (hasNoneLeft && (policy === 'servfail' || policy === 'nodata') && !name.mayBeFrozen) checkNothingIsLeft(answer);
+  if (!isLastHealthy || name.mayBeFrozen) return;
+  checkNewServers(answer, memory, witnesses);
+  for (const address of view.possible) {
+    const witness = hasNoneLeft ? witnessAgainst(address, answer, witnesses) : undefined;
+    const better = answered.find((other) => other.family === address.family && isUndisputed(other, name, witnesses));
+    const key = `${name.overwatch} ${name.service} ${view.client} ${address.address} is reported`;
+    const forMs = witnesses.lasting(key, witness !== undefined && better !== undefined && answered.includes(address));
+    if (witness === undefined || better === undefined) continue;
+    const isAgent = witness === address.agent;
+    if (address.brokenMs < better.failingMs) answer.results.reach(`blind with a failure that ${isAgent ? 'an agent' : 'a peer'} reports`);
+    const reason = `${address.address} is answered${clientText(view)}, although ${witness} has found it dead for ${secondsText(forMs)}, and ${better.address} works`;
+    answer.results.check('reported-failure-leaves', forMs > (isAgent ? agentReportsMs : peerReportsMs) && reason);
+  }
+}
+
+function policyOf({ configuration }: Truth, domain: NonNullable<SeenName['domains'][number]>): string {
+  const isDefault = domain.fallback_cname === undefined && configuration.dns.return_last_healthy;
+  return domain.when_all_unhealthy ?? (isDefault ? 'last_healthy' : 'servfail');
+}
+
+function remember({ name, view, answered, usable }: Answer, memory: FallbackMemory, witnesses: Witnesses): void {
+  const isSettled = ({ passingMs, failingMs, mayBeListed }: Address): boolean =>
+    !mayBeListed || Math.max(passingMs, failingMs) > settlesMs(name);
+  const passing = answered.filter(({ usableMs, weight }) => usableMs >= 0 && weight > 0).map(({ address }) => address);
+  if (passing.length > 0) {
+    memory.servedAt = name.now;
+    memory.lastServed = passing;
+  }
+  // A server that is removed and added again begins without results.
+  const isStillKnown = (each: Address | undefined): boolean => (each?.agent === undefined ? each?.isListed : each.mayBeListed) === true;
+  memory.lastServed = memory.lastServed.filter((text) => isStillKnown(addressIn(name, text)));
+  if (view.possible.some(({ sight, mayBeListed }) => mayBeListed && sight !== 'fails'))
+    memory.kept = usable.length + passing.length > 0 && view.possible.every(isSettled) ? passing : [];
+  const kept = memory.kept.map((text) => addressIn(name, text) as Address);
+  const disputed = new Set(kept.filter((each) => !isUndisputed(each, name, witnesses)));
+  // IPv6 leaves a region together with IPv4.
+  const left = new Set([...disputed].flatMap(({ family, regions }) => (family === 'A' ? regions : [])));
+  const follows = ({ family, regions }: Address): boolean => family === 'AAAA' && regions.some((region) => left.has(region));
+  // With `sticky`, the first address of a client selects its further ones, unless all are answered.
+  const isSelected = settingOf(name, (domain) => domain.routing_algorithm === 'sticky' && domain.answers !== 'all') === true;
+  // With overflow, a reported failure takes capacity, which changes the shares of the other servers.
+  const isReassigned = (isSelected || overflows(name)) && disputed.size > 0;
+  memory.kept = kept.filter((each) => !isReassigned && !disputed.has(each) && !follows(each)).map(({ address }) => address);
+}
+
+function checkNothingIsLeft({ view, answered, results }: Answer): void {
+  const failed = answered.find(({ mayBeListed }) => mayBeListed);
+  const reason = failed && `${failed.address} is answered${clientText(view)}, although it has failed for ${secondsText(failed.failingMs)}`;
+  results.check('failed-server-leaves', reason);
+}
+
+/** `latency`, `min_healthy_share` and shifts select by health itself, so their answers only must not become empty. */
+function checkBlindness({ name, view, results }: Answer, { kept, servedAt }: FallbackMemory, hasNoneLeft: boolean, truth: Truth): void {
+  const isEmpty = view.answered.length === 0 && !view.possible.some((each) => mayBeWithheld(each, name.now - servedAt));
+  results.check('blindness-keeps-answers', isEmpty && `no address${clientText(view)} (${view.responses.A.rcode}) after the checks failed`);
+  const selectsByHealth = settingOf(name, (domain) => domain.routing_algorithm === 'latency' || (domain.min_healthy_share ?? 0) > 0);
+  if (!hasNoneLeft || kept.length === 0 || name.mayBeShifted || selectsByHealth !== false) return;
+  const blindMs = Math.min(...kept.map((text) => (addressIn(name, text) as Address).failingMs));
+  const hasAgent = kept.some((text) => addressIn(name, text)?.agent !== undefined);
+  const removeAfterMs = durationMs(truth.configuration.overwatch.stale.remove_after);
+  if (hasAgent && blindMs > removeAfterMs) results.reach('blind for longer than stale.remove_after');
+  if (name.isFrozen) results.reach('blind under a freeze');
+  // The judge observes once a second, so the failures count from just after a start.
+  if (name.now - (truth.runningSince(name.overwatch) ?? 0) <= blindMs + 1_000) results.reach('restart while blind');
+  const endsOverflow = overflows(name) && !name.isFrozen && settingOf(name, (domain) => domain.failback) === 'manual';
+  const required = endsOverflow ? withoutOverflow(kept, name, view) : kept;
+  const lost = required.find((text) => !view.answered.includes(text) && !mayBeWithheld(addressIn(name, text) as Address));
+  // With both families, `sticky` gives a client the addresses of one region, and the fallback can return a family.
+  const isInOneRegion =
+    settingOf(name, (domain) => domain.routing_algorithm) === 'sticky' && name.addresses.some(({ family }) => family === 'AAAA');
+  if (isInOneRegion && kept.some((text) => view.answered.includes(text))) return;
+  const reason = `${lost} works, and is no longer answered${clientText(view)} after ${secondsText(blindMs)} in which no server passed a check`;
+  results.check('blindness-keeps-answers', lost !== undefined && reason);
+}
+
+function overflows(name: SeenName): boolean {
+  return settingOf(name, (domain) => domain.overflow) === 'proportional';
+}
+
+/** With `failback: manual`, only the region of a primary that is not healthy is answered. That region must keep all its addresses. */
+function withoutOverflow(kept: readonly string[], name: SeenName, { answered }: Answer['view']): readonly string[] {
+  const regionsOf = (text: string): readonly string[] => addressIn(name, text)?.regions ?? [];
+  const remaining = new Set(answered.flatMap(regionsOf));
+  const inRemaining = kept.filter((text) => regionsOf(text).some((region) => remaining.has(region)));
+  return inRemaining.length > 0 ? inRemaining : kept;
+}
+
+/** A new server that has never passed must not take the place of one that was answered and still works. */
+function checkNewServers({ name, view, answered, results }: Answer, { lastServed, servedAt }: FallbackMemory, witnesses: Witnesses): void {
+  for (const address of view.possible.filter(({ mayHavePassed, mayBeUp }) => !mayHavePassed && !mayBeUp)) {
+    const isBetter = (other: Address): boolean =>
+      lastServed.includes(other.address) && other.family === address.family && !other.mayBeOut && other.isListed;
+    const better = view.allowed.find(
+      (other) => isBetter(other) && !mayBeWithheld(other, name.now - servedAt) && isUndisputed(other, name, witnesses),
+    );
+    if (better === undefined) continue;
+    const reason = `${address.address} is answered${clientText(view)}, although it has never passed a check, and ${better.address} has`;
+    results.check('new-server-waits', answered.includes(address) && reason);
+  }
+}
+
+/** Whether it works, and no agent or peer can have found otherwise. A peer that reaches no server of the name is no witness. */
+function isUndisputed(address: Address, name: SeenName, { truth, others }: Witnesses): boolean {
+  const { agent, endpoints, workingMs } = address;
+  if (address.container !== undefined && !address.isListed) return false;
+  if (workingMs < settlesMs(name) + (agent === undefined ? 0 : agentReportsMs)) return false;
+  if (agent !== undefined && !endpoints.every((server) => truth.reaches(agent, server))) return false;
+  return others.every((other) => {
+    const isBlind = other.addresses.every(({ failingMs, leavesMs, mayBeListed }) => !mayBeListed || failingMs > leavesMs);
+    const own = addressIn(other, address.address);
+    const losesSight = other.addresses.every(({ sight }) => sight === 'fails');
+    return isBlind || losesSight || own === undefined || own.passingMs > own.returnsMs;
+  });
+}
+
+/** An agent or peer that this overwatch hears, and that has found the address dead. */
+function witnessAgainst(
+  { address, agent, container, brokenMs, leavesMs }: Address,
+  { name }: Answer,
+  { links, others }: Witnesses,
+): string | undefined {
+  if (brokenMs <= leavesMs) return undefined;
+  const isHeard = agent !== undefined && links(agent, name.overwatch) > agentReconnectsMs && addressIn(name, address)?.isListed;
+  if (isHeard || container?.isReported) return agent;
+  return others.find((other) => {
+    const own = addressIn(other, address);
+    const seesOne = other.addresses.some(({ passingMs, returnsMs }) => passingMs > returnsMs);
+    return links(other.overwatch, name.overwatch) >= 0 && seesOne && own?.isListed && own.failingMs > own.leavesMs && !other.mayBeFrozen;
+  })?.overwatch;
+}

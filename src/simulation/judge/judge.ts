@@ -1,0 +1,247 @@
+/**
+ * The judge of the eight laws (`docs/guarantees.md`). It knows the truth of the world and what people asked for, and sees only what outsiders
+ * see: DNS responses, the output of commands, and webhooks. It imports nothing from `projections`, so it shares no mistake with them.
+ *
+ *     commands ──> ledger ─┐
+ *     world ─────> truth ──┼──> names ──> rules ──> findings
+ *     DNS ───> responses ──┘
+ */
+import { getOrCreate, groupBy } from '../../base/maps.ts';
+import { createAdvice } from './advice-rules.ts';
+import { answerFor, checkAnswer } from './answer-rules.ts';
+import { checkDerivedName } from './cluster-rules.ts';
+import { watchClusters } from './clusters.ts';
+import type { CommandLine } from './commands.ts';
+import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
+import type { Findings } from './laws.ts';
+import { createLedger, type Ledger } from './ledger.ts';
+import { createLights, type Lights } from './light-rules.ts';
+import { watchMove } from './move-rules.ts';
+import { askedName, observeName, type SeenName } from './names.ts';
+import { checkPrimary, checkRecoveredPrimary, checkUntriedPrimary, newPrimaryMemory } from './primary-rules.ts';
+import { checkPublished, isZoneWritten } from './published-rules.ts';
+import { checkRegion, newRegionMemory } from './region-rules.ts';
+import { followRequests, type RunningCommand } from './requests.ts';
+import { type Ask, createAsker } from './responses.ts';
+import { checkShift, newShiftMemory } from './shift-rules.ts';
+import { createSignatureCheck } from './signature-rules.ts';
+import { type AppliedFile, editsOfConfiguration } from './subjects.ts';
+import { hasDnsName, watchTargets } from './target-rules.ts';
+import { createLasting, type Truth, watchLinks } from './truth.ts';
+import { checkKeys, checkRecords } from './zone-rules.ts';
+
+export interface Judge {
+  /** For changes that are no command line. */
+  readonly ledger: Ledger;
+  /** Checks the laws. Call it once a second. */
+  check(): void;
+  /** Call it after each step that changes the world. */
+  update(): void;
+  followCommand(overwatch: string, line: CommandLine, details: CommandDetails): RunningCommand;
+  /** A person makes a change without a command line. The lights get the same time to settle as after a command. */
+  countCommand(): void;
+  readonly receiveWebhook: Lights['receive'];
+  /** The overwatch has lost its events since then. 0: its whole log. */
+  loseEvents(overwatch: string, since: number): void;
+}
+
+export interface CommandDetails {
+  readonly file?: AppliedFile | undefined;
+  /** The names to which its token is limited. Omitted: it may change all. */
+  readonly services?: readonly string[] | undefined;
+  /** Whether a problem has printed the command. */
+  readonly isAdvised?: boolean;
+}
+
+/** What the judge remembers of one overwatch. */
+interface Watched {
+  readonly asker: ReturnType<typeof createAsker>;
+  readonly names: Map<string, SeenName>;
+  readonly memories: Map<string, ReturnType<typeof newMemory>>;
+  runningSince: number | undefined;
+}
+
+/** `serving` and `names` leave out the overwatches that may still lack their data. */
+interface Observation {
+  readonly running: ReadonlyMap<string, Ask>;
+  readonly serving: ReadonlyMap<string, Ask>;
+  readonly names: readonly SeenName[];
+  readonly recoveringNames: readonly SeenName[];
+}
+
+const newMemory = () => ({
+  fallback: newFallbackMemory(),
+  primary: newPrimaryMemory(),
+  shift: newShiftMemory(),
+  region: newRegionMemory(),
+});
+
+function newWatched(overwatch: string, findings: Findings): Watched {
+  const asker = createAsker((name, { rcode, isExplained }) => {
+    if (rcode !== 'SERVFAIL' && rcode !== 'REFUSED') return;
+    findings.resultsOf(overwatch, name).check('failure-is-explained', !isExplained && `its ${rcode} has no extended error`);
+  });
+  return { asker, names: new Map(), memories: new Map(), runningSince: undefined };
+}
+
+/** An overwatch without a log fetches the data of a peer, waits for agents, and checks. */
+const recoveredWithinMs = 60_000;
+
+/** DNS answers a name behind proxies with those. A name whose server has a DNS name has rules of its own. */
+function servicesOf(truth: Truth, ledger: Ledger): readonly string[] {
+  const { configuration, clusters } = truth;
+  const all = new Set([...ledger.subjects('domain').map(({ service }) => service), ...clusters.flatMap(({ names }) => names)]);
+  for (const server of ledger.subjects('server')) if (hasDnsName(truth, server)) all.delete(server.service);
+  return [...all].filter((service) => configuration.domains.find(({ name }) => name === service)?.behind === undefined);
+}
+
+export function createJudge(truth: Truth, findings: Findings): Judge {
+  const { configuration, overwatches } = truth;
+  const links = watchLinks(truth);
+  const lasting = createLasting(truth.now);
+  const ledger = createLedger(truth, links, editsOfConfiguration(configuration));
+  const clusters = watchClusters(truth, ledger, links, lasting);
+  const requests = followRequests(truth, ledger);
+  const advice = createAdvice(truth, findings);
+  const checkSignatures = createSignatureCheck(truth, links, lasting);
+  const targets = watchTargets(truth, ledger, findings, checkSignatures);
+  const move = truth.move && watchMove(truth, truth.move, lasting, findings);
+  const lights = createLights(truth, links, ledger, findings, move === undefined ? [targets] : [targets, move]);
+  const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched(overwatch, findings)]));
+  const recovering = new Set<string>();
+  const zones = new Map(configuration.dns.zones.map(({ name }) => [name, new Set<string>()]));
+  const served = new Set<string>();
+  const services = (): readonly string[] => servicesOf(truth, ledger);
+  let commands = 0;
+  /** A start with a clock that is ahead looks like a long downtime, so it ends waits. */
+  let isTimeLost = false;
+
+  function observe(): Observation {
+    for (const overwatch of overwatches)
+      for (const node of [...overwatches, ...truth.agents.map(({ name }) => name)]) links(node, overwatch);
+    clusters.update();
+    ledger.deliver();
+    const [running, serving] = [new Map<string, Ask>(), new Map<string, Ask>()];
+    const [names, recoveringNames]: [SeenName[], SeenName[]] = [[], []];
+    for (const [overwatch, own] of watched) {
+      const [probe, runningSince] = [truth.dnsOf(overwatch), truth.runningSince(overwatch)];
+      if (probe === undefined || runningSince === undefined) continue;
+      const ask = own.asker(probe);
+      const mayLackData = isRecovering(overwatch, ask);
+      const hasStarted = runningSince !== own.runningSince;
+      own.runningSince = runningSince;
+      isTimeLost ||= hasStarted && !truth.hasRightClock(overwatch);
+      running.set(overwatch, ask);
+      if (!mayLackData) serving.set(overwatch, ask);
+      for (const service of services()) {
+        const before = own.names.get(service);
+        const elapsedMs = before === undefined || hasStarted ? 0 : truth.now() - before.now;
+        const context = { truth, ledger, links, clusters, reader: ledger.readerOf(overwatch), overwatch, service, elapsedMs, hasStarted };
+        const name = observeName(context, ask, before);
+        own.names.set(service, name);
+        (mayLackData ? recoveringNames : names).push(name);
+      }
+    }
+    return { running, serving, names, recoveringNames };
+  }
+
+  /** Until then it may say nothing, but must deny nothing. */
+  function isRecovering(overwatch: string, ask: Ask): boolean {
+    if (!recovering.has(overwatch)) return false;
+    for (const service of services()) {
+      if (!ledger.readerOf(overwatch).possible('domain', service, '').every(Boolean)) continue;
+      const { rcode } = ask(askedName(service), 'A', '198.19.0.1', 1);
+      findings
+        .resultsOf(overwatch, service)
+        .check('existing-name-is-not-denied', rcode === 'NXDOMAIN' && 'it has lost its log, and denies the name');
+    }
+    if (!overwatches.some((peer) => !recovering.has(peer) && links(peer, overwatch) > recoveredWithinMs)) return true;
+    findings.resultsOf(overwatch, null).reach('recovery from a lost log');
+    // The overwatch may have checked no server before it had its data, so the durations begin again.
+    watched.get(overwatch)?.names.clear();
+    return !recovering.delete(overwatch);
+  }
+
+  function memoryOf({ overwatch, service }: SeenName, client: string): ReturnType<typeof newMemory> {
+    return getOrCreate((watched.get(overwatch) as Watched).memories, `${service} ${client}`, newMemory);
+  }
+
+  function checkRecoveringName(name: SeenName, names: readonly SeenName[]): void {
+    const peers = names.filter(({ overwatch, service }) => service === name.service && links(overwatch, name.overwatch) >= 0);
+    for (const view of name.views) {
+      const ofPeers = peers.map((peer) => memoryOf(peer, view.client).primary);
+      const answer = answerFor(name, view, findings.resultsOf(name.overwatch, name.service));
+      checkRecoveredPrimary(answer, memoryOf(name, view.client).primary, ofPeers);
+    }
+  }
+
+  function checkName(name: SeenName, others: readonly SeenName[], isWritten: boolean): void {
+    const results = findings.resultsOf(name.overwatch, name.service);
+    if (name.changedAt === name.now && truth.hasFullDisk(name.overwatch)) results.reach('change received with a full disk');
+    const wildcard = watched.get(name.overwatch)?.names.get(name.wildcard ?? '');
+    for (const [index, view] of name.views.entries()) {
+      const answer = answerFor(name, view, results);
+      const memory = memoryOf(name, view.client);
+      checkAnswer(answer, configuration.dns.default_ttl);
+      checkFallback(answer, memory.fallback, { truth, links, lasting, others });
+      if (configuration.guards.prove_checks === true) checkUntriedPrimary(answer, memory.primary);
+      checkPrimary(answer, memory.primary);
+      checkShift(answer, memory.shift);
+      checkRegion(answer, memory.region, truth);
+      if (wildcard !== undefined) checkDerivedName(answer, { truth, clusters, wildcard, served });
+      if (isWritten && index === 0) checkPublished(answer, others, truth);
+    }
+  }
+
+  return {
+    ledger,
+    check() {
+      const { running, serving, names, recoveringNames } = observe();
+      const isWritten = isZoneWritten(truth, names, lasting);
+      for (const all of groupBy(names, ({ service }) => [service]).values()) {
+        for (const name of all) {
+          const others = all.filter((other) => other !== name);
+          checkName(name, others, isWritten);
+          checkSignatures(name, serving.get(name.overwatch) as Ask, findings.resultsOf(name.overwatch, name.service));
+        }
+      }
+      for (const name of recoveringNames) checkRecoveringName(name, names);
+      const context = { truth, ledger, links, lasting, findings, serving };
+      checkRecords(context);
+      checkKeys(context, zones);
+      targets.check(serving, names, isTimeLost);
+      move?.check(running, names, isTimeLost);
+      lights.check(names, commands);
+      advice.check(names);
+    },
+    update() {
+      observe();
+      advice.interrupt();
+      lights.interrupt();
+    },
+    followCommand(overwatch, line, { file, services: limit, isAdvised = false }) {
+      commands += 1;
+      if (line.name === 'zones add') zones.set(line.words[0] ?? '', new Set());
+      const followers = [requests.begin(overwatch, line, file, limit), advice.follow(overwatch, line, isAdvised)];
+      return {
+        print(text) {
+          for (const each of followers) each.print(text);
+        },
+        end(exitCode) {
+          for (const each of followers) each.end(exitCode);
+          if (limit !== undefined && line.name === 'apply' && exitCode === 0)
+            findings.resultsOf(overwatch, null).reach('a team has applied its file');
+        },
+      };
+    },
+    countCommand: () => void (commands += 1),
+    receiveWebhook: lights.receive,
+    loseEvents(overwatch, since) {
+      ledger.lose(overwatch, since);
+      watched.set(overwatch, newWatched(overwatch, findings));
+      targets.forget(overwatch);
+      if (since === 0) recovering.add(overwatch);
+      else findings.resultsOf(overwatch, null).reach('restart with a full disk');
+    },
+  };
+}

@@ -1,0 +1,283 @@
+/**
+ * Law 7, and the report that law 4 requires. A rule states what `opengslb status` must show once a situation has lasted. The judge then
+ * runs the command once, and counts its output only if the situation still lasts.
+ */
+import { z } from 'zod';
+import { durationMs } from '../../base/values/duration.ts';
+import { mistypedPath } from '../world/servers.ts';
+import type { Address } from './addresses.ts';
+import { mayBeWithheld } from './containers.ts';
+import type { Findings, GuaranteeId } from './laws.ts';
+import type { Ledger } from './ledger.ts';
+import { addressIn, clientText, type SeenName, settlesMs, takeoverMs, type View } from './names.ts';
+import { answeredPlace, hasManualFailback } from './primary-rules.ts';
+import type { Links, Truth } from './truth.ts';
+
+const problem = z.object({ code: z.string(), severity: z.string(), subject: z.string(), text: z.string(), command: z.string().nullish() });
+export type ShownProblem = z.output<typeof problem>;
+
+/** Undefined: the output is no status. */
+export function problemsIn(stdout: string): readonly ShownProblem[] | undefined {
+  return stdout.startsWith('{') ? z.object({ problems: z.array(problem) }).safeParse(JSON.parse(stdout)).data?.problems : undefined;
+}
+
+const message = z.object({
+  overwatch: z.string(),
+  causes: z.array(z.object({ key: z.string(), status: z.string(), severity: z.string(), text: z.string() })),
+});
+
+export interface Expectation {
+  /** Names the situation. */
+  readonly key: string;
+  readonly afterMs: number;
+  readonly guarantee: GuaranteeId;
+  readonly overwatch: string;
+  readonly service: string | null;
+  /** Returns what is wrong. */
+  breach(problems: readonly ShownProblem[]): string | undefined | false;
+}
+
+/** What the rules of another subject add to these. Each function describes the present second. */
+export interface LightSource {
+  expectations(): readonly Expectation[];
+  /** The codes of critical problems that can be true while no client fails. */
+  trueCodes(): readonly string[];
+  /** Whether an overwatch has reason to believe that clients fail. */
+  isHarmed(): boolean;
+}
+
+export interface Lights {
+  /** `names`: of all overwatches that run. `commands`: their number so far. */
+  check(names: readonly SeenName[], commands: number): void;
+  /** A step or a command begins, so a `status` that is running may show it. */
+  interrupt(): void;
+  /** The body of a webhook. An alarm during the setup may be true, and may last. */
+  receive(body: string, circumstances?: { readonly isDuringSetup: boolean }): void;
+}
+
+/** Warnings that claim a fault of a server, a node or the network. Others may be about the configuration, or about what people did. */
+const claimsFault = /^(servers-failed|peer-|node-|agent-stale|zone-|log-|lease-|publisher-|webhook-|issuer-|problems-)/;
+/** After a fault, this problem lasts until a person acts. */
+const primariesDiffer = 'primaries-differ';
+const newCheckFails = 'new-check-fails';
+const calmAfterMs = 150_000;
+const afterCommandMs = 20_000;
+const peerNoticedMs = 60_000;
+
+export function createLights(truth: Truth, links: Links, ledger: Ledger, findings: Findings, sources: readonly LightSource[]): Lights {
+  /** The situations that last, with their beginnings. Infinity: the judge has asked. */
+  let situations = new Map<string, { since: number }>();
+  let interruptions = 0;
+  const criticalAlerts = new Set<string>();
+  /** The last moments at which something was wrong, and at which an overwatch had reason to believe that clients fail. */
+  const last = { disturbed: -Infinity, harmed: truth.now() };
+  const isCalm = (): boolean => truth.now() - last.disturbed > calmAfterMs;
+
+  let isApartByArrival = false;
+  /** The codes of critical problems that can be true while no client fails. */
+  const trueCodes = (): readonly string[] => [
+    ...(last.disturbed > -Infinity || isApartByArrival ? [primariesDiffer] : []),
+    ...(hasMistypedCheck(ledger) ? [newCheckFails] : []),
+    ...sources.flatMap((source) => source.trueCodes()),
+  ];
+
+  function* expectations(names: readonly SeenName[], commands: number): Generator<Expectation> {
+    for (const source of sources) yield* source.expectations();
+    for (const name of names) {
+      for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, criticalAlerts);
+      yield* differingPrimaries(name, names, links);
+    }
+    for (const overwatch of new Set(names.map((name) => name.overwatch))) {
+      const own = names.filter((name) => name.overwatch === overwatch);
+      const settleMs = Math.max(...own.map(settlesMs));
+      if (!own.every(isSound) && truth.now() - last.harmed > settleMs) yield harmlessOf(overwatch, settleMs, trueCodes);
+      if (isCalm()) yield calmOf(overwatch, commands, trueCodes);
+      for (const peer of truth.overwatches) if (truth.hasFullDisk(peer) && links(peer, overwatch) >= 0) yield reachedPeer(overwatch, peer);
+    }
+  }
+
+  async function ask({ key, guarantee, overwatch, service, breach }: Expectation): Promise<void> {
+    const situation = situations.get(key);
+    const before = interruptions;
+    const { stdout, stderr } = await truth.status(overwatch);
+    if (situation !== undefined && interruptions !== before) return void (situation.since = truth.now());
+    if (situations.get(key) !== situation || truth.runningSince(overwatch) === undefined) return;
+    const problems = problemsIn(stdout);
+    findings.resultsOf(overwatch, service).check(guarantee, problems === undefined ? `status fails: ${stderr.trim()}` : breach(problems));
+  }
+
+  return {
+    check(names, commands) {
+      const now = truth.now();
+      const areAllRunning = new Set(names.map(({ overwatch }) => overwatch)).size === truth.overwatches.length;
+      const isHarmed = !areAllRunning || sources.some((source) => source.isHarmed());
+      if (truth.isDisturbed() || isHarmed || !names.every(isSound)) last.disturbed = now;
+      if (isHarmed || !names.every((name) => isHarmless(name, names, links))) last.harmed = now;
+      isApartByArrival ||= names.some((name) => mayDifferByArrival(name) && names.some((other) => areApart(name, other)));
+      const current = [...expectations(names, commands)];
+      situations = new Map(current.map(({ key }) => [key, situations.get(key) ?? { since: now }]));
+      for (const expectation of current) {
+        const situation = situations.get(expectation.key) as { since: number };
+        if (now - situation.since <= expectation.afterMs) continue;
+        situation.since = Infinity;
+        void ask(expectation);
+      }
+    },
+    interrupt() {
+      interruptions += 1;
+    },
+    receive(body, { isDuringSetup } = { isDuringSetup: false }) {
+      const { overwatch, causes } = message.parse(JSON.parse(body));
+      for (const { key, status, severity, text } of causes) {
+        const isCritical = status === 'firing' && severity === 'critical';
+        const isNew = isCritical && !criticalAlerts.has(key) && !trueCodes().some((code) => key.includes(code));
+        if (isCritical) criticalAlerts.add(key);
+        else criticalAlerts.delete(key);
+        const isPlanned = isCalm() || truth.now() - last.harmed > notifiedWithinMs(truth);
+        if (isPlanned && !isDuringSetup)
+          findings.resultsOf(overwatch, null).check('no-false-alarm', isNew && `no client fails, but a critical message says: ${text}`);
+      }
+    },
+  };
+}
+
+const answeredIn = (name: SeenName, view: View): readonly (Address | undefined)[] => view.answered.map((text) => addressIn(name, text));
+
+function hasMistypedCheck(ledger: Ledger): boolean {
+  const values = ledger.subjects('region').flatMap((region) => ledger.entriesOf(region).flatMap((entry) => entry.values));
+  return values.some((region) => Object(region).health_check?.path === mistypedPath);
+}
+
+/** With `failback: delay`, each overwatch prefers the agent of a region that has reached it first (`docs/reference/failover.md`). */
+function mayDifferByArrival({ domains, addresses }: SeenName): boolean {
+  const regions = addresses.flatMap((each) => (each.agent === undefined ? [] : each.regions));
+  return domains.some((domain) => domain?.failback === 'delay') && new Set(regions).size < regions.length;
+}
+
+function areApart(one: SeenName, other: SeenName): boolean {
+  const [own, theirs] = [one, other].map((name) => answeredPlace(name, name.views[0] as View));
+  return one.service === other.service && own !== undefined && theirs !== undefined && own !== theirs;
+}
+
+/** Every listed server works and is seen, and each client is answered, and has a server of each family that nothing takes out. */
+function isSound({ mayExist, addresses, views }: SeenName): boolean {
+  if (!mayExist) return true;
+  const isIn = (each: Address): boolean => !each.mayBeOut && each.weight > 0 && (each.isListed || each.agent !== undefined);
+  const hasServer = ({ allowed, answered }: View): boolean => {
+    const listed = allowed.filter(({ mayBeListed }) => mayBeListed);
+    const families = new Set(listed.map(({ family }) => family));
+    return answered.length > 0 && families.size > 0 && new Set(listed.filter(isIn).map(({ family }) => family)).size === families.size;
+  };
+  return addresses.every((each) => !each.mayBeListed || (each.sight === 'works' && !mayBeWithheld(each))) && views.every(hasServer);
+}
+
+/** Only checks fail, and the overwatch can know that: a freeze has announced it, or a peer reaches the servers. */
+function isHarmless(name: SeenName, names: readonly SeenName[], links: Links): boolean {
+  const works = (address: Address | undefined): boolean =>
+    address !== undefined && address.workingMs >= 0 && address.weight > 0 && !address.mayBeOut;
+  const isServed = (view: View): boolean => view.answered.length > 0 && answeredIn(name, view).every(works);
+  const isWitness = (other: SeenName): boolean =>
+    other.service === name.service &&
+    links(other.overwatch, name.overwatch) >= 0 &&
+    other.addresses.every(({ passingMs }) => passingMs >= 0);
+  const isAnnounced = name.isFrozen && name.wasServedUnfrozen;
+  return isSound(name) || (name.addresses.every(works) && name.views.every(isServed) && (isAnnounced || names.some(isWitness)));
+}
+
+/** No server can serve the client, and this overwatch can know it. Under a freeze, failing checks prove nothing. */
+function isOutage(name: SeenName, { possible }: View): boolean {
+  const isLost = ({ mayBeListed, outBy, brokenMs }: Address): boolean => !mayBeListed || outBy === 'down' || brokenMs >= 0;
+  return name.exists && !name.mayBeFrozen && possible.every(isLost);
+}
+
+function notifiedWithinMs({ configuration: { overwatch }, overwatches }: Truth): number {
+  const groupWaitMs = durationMs(overwatch.notifications?.group_wait ?? overwatch.validation.check_interval);
+  return 3 * groupWaitMs + overwatches.length * durationMs(overwatch.notifications?.peer_wait ?? '10s') + 15_000;
+}
+
+function outageOf(truth: Truth, name: SeenName, view: View, criticalAlerts: ReadonlySet<string>): Expectation {
+  const { overwatch, service } = name;
+  const outage = `no server works${clientText(view)}`;
+  return {
+    key: `outage ${overwatch} ${service} ${view.client} ${truth.runningSince(overwatch)}`,
+    afterMs: settlesMs(name) + notifiedWithinMs(truth),
+    guarantee: 'outage-is-reported',
+    overwatch,
+    service,
+    breach(problems) {
+      if (!problems.some(({ severity }) => severity === 'critical')) return `${outage}, but status shows no critical problem`;
+      // Only a webhook with problems learns of a failed server that a person has set up.
+      if (view.possible.some(({ mayBeUp }) => mayBeUp) && !truth.configuration.webhooks.some((each) => each.problems)) return false;
+      return criticalAlerts.size === 0 && `${outage}, but no webhook has received a critical message`;
+    },
+  };
+}
+
+/** Places count only where they work: an overwatch that sees no server has no primary to defend. */
+function* differingPrimaries(name: SeenName, names: readonly SeenName[], links: Links): Generator<Expectation> {
+  const { overwatch, service } = name;
+  const workingPlace = (each: SeenName): string | undefined => {
+    const view = each.views[0] as View;
+    const isWorking = answeredIn(each, view).every((address) => address !== undefined && address.usableMs >= 0);
+    return hasManualFailback(each) && !each.mayBeShifted && isWorking ? answeredPlace(each, view) : undefined;
+  };
+  const own = workingPlace(name);
+  for (const other of own === undefined ? [] : names) {
+    const theirs = other.service === service && links(other.overwatch, overwatch) >= 0 ? workingPlace(other) : undefined;
+    if (theirs === undefined || theirs === own) continue;
+    const reason = `it answers ${own} and ${other.overwatch} answers ${theirs}, but status shows no critical problem`;
+    yield {
+      key: `primaries ${overwatch} ${other.overwatch} ${service} ${own} ${theirs}`,
+      afterMs: takeoverMs(name) + settlesMs(name),
+      guarantee: 'primaries-agree',
+      overwatch,
+      service,
+      breach: (problems) => !problems.some(({ severity }) => severity === 'critical') && reason,
+    };
+  }
+}
+
+function calmOf(overwatch: string, commands: number, trueCodes: () => readonly string[]): Expectation {
+  const isAlarm = ({ code, severity }: ShownProblem): boolean => {
+    if (severity === 'notice' || trueCodes().includes(code)) return false;
+    return severity === 'critical' || claimsFault.test(code);
+  };
+  return {
+    key: `calm ${overwatch} ${commands}`,
+    afterMs: afterCommandMs,
+    guarantee: 'no-false-alarm',
+    overwatch,
+    service: null,
+    breach(problems) {
+      const alarm = problems.find(isAlarm);
+      return alarm && `nothing fails, but status shows the ${alarm.severity} ${alarm.code}: ${alarm.subject}: ${alarm.text}`;
+    },
+  };
+}
+
+function harmlessOf(overwatch: string, afterMs: number, trueCodes: () => readonly string[]): Expectation {
+  return {
+    key: `harmless ${overwatch}`,
+    afterMs,
+    guarantee: 'no-false-alarm',
+    overwatch,
+    service: null,
+    breach(problems) {
+      const alarm = problems.find(({ code, severity }) => severity === 'critical' && !trueCodes().includes(code));
+      return alarm && `only its checks fail, but status shows the critical ${alarm.code}: ${alarm.subject}: ${alarm.text}`;
+    },
+  };
+}
+
+function reachedPeer(overwatch: string, peer: string): Expectation {
+  return {
+    key: `reached ${overwatch} ${peer}`,
+    afterMs: peerNoticedMs,
+    guarantee: 'no-false-alarm',
+    overwatch,
+    service: null,
+    breach: (problems) =>
+      problems.some(({ code, subject }) => code === 'peer-unreachable' && subject.includes(peer)) &&
+      `status calls ${peer} unreachable, although only its disk is full`,
+  };
+}

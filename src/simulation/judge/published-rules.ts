@@ -1,0 +1,46 @@
+/** Law 2 for the records in the zone of another provider. Each overwatch that sees all servers is a witness of what they should be. */
+import { joinHostPort } from '../../base/values/host-port.ts';
+import type { Answer } from './answer-rules.ts';
+import { type SeenName, secondsText } from './names.ts';
+import type { Lasting, Truth } from './truth.ts';
+
+/** The lease of a writer that was cut off expires, another overwatch gets it, and compares the zone. */
+const newWriterMs = 90_000;
+/** Time for the requests to the provider. */
+const publishedWithinMs = 10_000;
+
+/** Whether some overwatch has been able to write for long enough. One that reaches no server leaves the lease to another one. */
+export function isZoneWritten({ published }: Truth, names: readonly SeenName[], lasting: Lasting): boolean {
+  if (published === undefined) return false;
+  const roles = Array.from(new Set(names.map(({ overwatch }) => overwatch)), (overwatch) => {
+    const addresses = names.filter((name) => name.overwatch === overwatch).flatMap((name) => name.addresses);
+    const blindMs = lasting(
+      `${overwatch} reaches no server`,
+      addresses.every(({ isReached }) => !isReached),
+    );
+    if (blindMs > newWriterMs) return 'standby';
+    return addresses.every(({ isReached }) => isReached) ? published.roleOf(overwatch) : 'blocked';
+  });
+  return lasting('zone is written', roles.includes('writer') && !roles.includes('blocked')) > newWriterMs;
+}
+
+/** `others`: the name on the other overwatches, any of which may be the writer. */
+export function checkPublished({ name, usable, results }: Answer, others: readonly SeenName[], { published }: Truth): void {
+  const isSettled = [name, ...others].every(({ changedAt, now, mayBeFrozen }) => now - changedAt > publishedWithinMs && !mayBeFrozen);
+  const isUsableEverywhere = (address: string): boolean =>
+    others.every(({ addresses }) => addresses.some((each) => each.address === address && (each.usableMs >= 0 || !each.isReached)));
+  const hasServer = usable.some(
+    ({ address, family, usableMs }) => family === 'A' && usableMs > publishedWithinMs && isUsableEverywhere(address),
+  );
+  if (published === undefined || !isSettled || !hasServer) return;
+  const records = published.addressesOf(name.service);
+  const mayBeKept = (address: string): boolean =>
+    [name, ...others].some(({ addresses }) =>
+      addresses.some((each) => each.address === address && (each.mayBeUp || each.brokenMs <= each.leavesMs + publishedWithinMs)),
+    );
+  const failed = name.addresses.find(({ address }) => records.includes(address) && !mayBeKept(address));
+  const reason =
+    failed &&
+    `${joinHostPort(failed.address, failed.endpoints[0]?.port ?? 0)} is in the published records, although it has failed for ${secondsText(failed.brokenMs)}`;
+  results.check('published-records-follow', records.length === 0 ? 'the published name has no address' : reason);
+}

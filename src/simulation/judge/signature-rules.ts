@@ -1,0 +1,60 @@
+/** Law 5 for a resolver that validates: the responses for load-balanced names are proven by the keys that their overwatch publishes. */
+import { getOrCreate } from '../../base/maps.ts';
+import { type Anchors, validated } from './dnssec-validator.ts';
+import type { Results } from './laws.ts';
+import type { SeenName, View } from './names.ts';
+import { type Ask, keysIn } from './responses.ts';
+import type { Lasting, Links, Truth } from './truth.ts';
+
+type SignedName = Pick<SeenName, 'overwatch' | 'service'> & { readonly views: readonly Pick<View, 'responses'>[] };
+
+export type SignatureCheck = (name: SignedName, ask: Ask, results: Results) => void;
+
+/** Peers compare their clocks every 3 s, and new signatures take a moment. */
+const comparedWithinMs = 10_000;
+
+export function createSignatureCheck(truth: Truth, links: Links, lasting: Lasting): SignatureCheck {
+  const { configuration, now, overwatches, hasRightClock } = truth;
+  const zones = configuration.dns.zones.map(({ name }) => name).sort((one, other) => other.length - one.length);
+  /** The valid packets, by zone and key tags. The judge reads the same packets every second, and verifies each only once. */
+  const verified = new Map<string, Set<string>>();
+  /** By overwatch: what has misled it. */
+  const misled = new Map<string, 'start' | 'peer'>();
+  const firstWrongStarts = new Map<string, number>();
+
+  /** After a second start with a wrong clock, the log has no right time either, until a correction or a peer shows it. Wrong clocks confirm each other for good. */
+  function mayLackTime(overwatch: string): boolean {
+    const startedAt = truth.runningSince(overwatch) ?? 0;
+    const isWrongStart = now() - startedAt <= 2_000 && !hasRightClock(overwatch);
+    const isSecond = isWrongStart && getOrCreate(firstWrongStarts, overwatch, () => startedAt) !== startedAt;
+    const hasPeer = overwatches.some((peer) => peer !== overwatch && hasRightClock(peer) && links(peer, overwatch) > comparedWithinMs);
+    if (overwatches.filter((each) => !hasRightClock(each)).length > 1) misled.set(overwatch, 'peer');
+    else if (hasRightClock(overwatch) || (hasPeer && misled.get(overwatch) === 'start')) misled.delete(overwatch);
+    else if (isSecond && !hasPeer) misled.set(overwatch, 'start');
+    return lasting(`${overwatch} knows the time`, !misled.has(overwatch)) < comparedWithinMs;
+  }
+
+  return ({ overwatch, service, views }, ask, results) => {
+    if (mayLackTime(overwatch)) return;
+    const zone = zones.find((name) => `.${service}`.endsWith(`.${name}`));
+    const keys = zone === undefined ? undefined : ask(zone, 'DNSKEY', '198.19.0.1', 1);
+    if (zone === undefined || keys === undefined || keys.data.length === 0) return;
+    const known = getOrCreate(verified, `${zone} ${keys.data.join()}`, () => new Set());
+    const all = [keys, ...views.flatMap(({ responses }) => [responses.A, responses.AAAA])];
+    for (const packet of all.flatMap(({ rcode, packets }) => (rcode === 'NOERROR' || rcode === 'NXDOMAIN' ? packets : []))) {
+      if (known.has(packet)) continue;
+      const fault = faultOf(packet, new Map([[zone, keysIn(keys)]]), now());
+      if (fault === undefined) known.add(packet);
+      results.check('answer-validates', fault && `a validating resolver rejects its response: ${fault}`);
+    }
+  };
+}
+
+function faultOf(packet: string, anchors: Anchors, at: number): string | undefined {
+  try {
+    validated(Buffer.from(packet, 'latin1'), anchors, at);
+    return undefined;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}

@@ -1,0 +1,136 @@
+/** All that the judge knows besides commands and their output: the truth of the world, and what outsiders receive. It has no state of a node. */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Scenario } from '../scenario.ts';
+import type { ContainerStatus } from '../world/container-engine.ts';
+import type { CommandResult } from '../world/machine.ts';
+import type { Condition, Endpoint } from '../world/servers.ts';
+import type { DnsProbe } from '../world/simulated-dns-workers.ts';
+import type { ClusterReport } from './subjects.ts';
+
+export interface Truth {
+  readonly now: () => number;
+  /** At the beginning, with the settings that all overwatches have. */
+  readonly configuration: Configuration;
+  readonly installation: Scenario['installation'];
+  readonly overwatches: readonly string[];
+  readonly agents: Scenario['agents'];
+  /** With the names that each has at some time. */
+  readonly clusters: Scenario['clusters'];
+  readonly providers: Scenario['providers'];
+  readonly arePeers: boolean;
+  clusterOf(name: string): TrueCluster;
+  /** Whether anything listens there, unless a step disturbs it. */
+  hasServer(server: Endpoint): boolean;
+  /** When the node has finished its start, or its pause has ended. Undefined: it does not run. */
+  runningSince(node: string): number | undefined;
+  /** Whether that time is the end of a pause. */
+  wasPaused(node: string): boolean;
+  /** Whether both have a process, and the network passes their messages. A paused process receives them later. */
+  areConnected(node: string, overwatch: string): boolean;
+  /** Whether no message of the agent can arrive at the overwatch. */
+  isSilent(agent: string, overwatch: string): boolean;
+  /** Undefined: this backend of the agent is no container. */
+  containerOf(agent: string, server: Endpoint): ContainerStatus | undefined;
+  hasFullDisk(overwatch: string): boolean;
+  mayLackDatabases(overwatch: string): boolean;
+  hasRightClock(node: string): boolean;
+  /** For each observer that reaches the server. */
+  conditionOf(server: Endpoint, timeoutMs: number): Condition;
+  /** Whether the checks of the node get through to the server. */
+  reaches(node: string, server: Endpoint): boolean;
+  /** Whether a fault of the world lasts. What people do is none. */
+  isDisturbed(): boolean;
+  /** Undefined: it does not serve DNS. */
+  dnsOf(overwatch: string): DnsProbe | undefined;
+  /** Runs `opengslb status --json` on the host of the overwatch. Never settles if the host loses power. */
+  status(overwatch: string): Promise<CommandResult>;
+  /** The zone of another provider. Undefined: nothing is published. */
+  readonly published: Published | undefined;
+  /** What resolvers have returned for a name outside the zones, in chronological order. Nothing: the scenario does not have the name. */
+  historyOf(name: string): readonly Resolution[];
+  /** Undefined: no zone has begun at another provider. */
+  readonly move: TrueMove | undefined;
+}
+
+/** Without addresses, the name is missing, unless the lookup fails. */
+export interface Resolution {
+  readonly since: number;
+  readonly addresses: readonly string[];
+  readonly isFailure: boolean;
+}
+
+/** Where an NS record of the parent leads. */
+export type MoveSide = 'provider' | 'overwatches' | 'nowhere';
+
+/** The zone at one nameserver. Keys are given by their tags, and TTLs in seconds. */
+export interface ServedCopy {
+  readonly nsTtl: number;
+  readonly keyTtl: number;
+  readonly keys: readonly string[];
+  readonly keySigners: readonly string[];
+  readonly answerSigners: readonly string[];
+}
+
+/** The delegation at one nameserver of the parent. */
+export interface TrueReferral {
+  readonly sides: readonly MoveSide[];
+  readonly nsTtl: number;
+  readonly ds: readonly string[];
+  readonly dsTtl: number;
+}
+
+export interface TrueMove {
+  readonly zone: string;
+  referrals(): readonly TrueReferral[];
+  /** Undefined for a nameserver that does not have the zone. */
+  providerCopies(): readonly (ServedCopy | undefined)[];
+  /** Whether a check has told the operator to remove the zone from the overwatches. */
+  readonly isRemovedHere: boolean;
+  /** The number of steps that the operator has done. */
+  readonly stepCount: number;
+}
+
+export interface TrueCluster {
+  /** Undefined: no Ingress has the name. */
+  reportOf(name: string): ClusterReport | undefined;
+  /** The response of its ingress controller to a request for the name. */
+  statusOf(name: string): number;
+  /** Whether another cluster runs with its Secret. */
+  isCopied(): boolean;
+  /** Whether it is destroyed, and will return with another UID. */
+  isRebuilt(): boolean;
+}
+
+export interface Published {
+  roleOf(overwatch: string): 'writer' | 'blocked' | 'standby';
+  addressesOf(name: string): readonly string[];
+}
+
+/** For how long a condition has been true without a break; -1: it is false. It must be asked after each change. */
+export type Lasting = (key: string, isTrue: boolean) => number;
+
+export function createLasting(now: () => number): Lasting {
+  const beginnings = new Map<string, number>();
+  return (key, isTrue) => {
+    if (!isTrue) beginnings.delete(key);
+    else if (!beginnings.has(key)) beginnings.set(key, now());
+    return isTrue ? now() - (beginnings.get(key) as number) : -1;
+  };
+}
+
+/** For how long two nodes have both run and reached each other; -1: they do not. Overwatches do so only as peers. */
+export type Links = (node: string, overwatch: string) => number;
+
+export function watchLinks(truth: Truth): Links {
+  const lasting = createLasting(truth.now);
+  return (node, overwatch) => {
+    const started = Math.max(truth.runningSince(node) ?? Infinity, truth.runningSince(overwatch) ?? Infinity);
+    const ms = lasting(`${node} ${overwatch}`, started !== Infinity && truth.areConnected(node, overwatch));
+    return ms < 0 ? ms : Math.min(ms, truth.now() - started);
+  };
+}
+
+/** Agents try again after at most 30 s, and a lost member is noticed after some seconds. */
+export const agentReconnectsMs = 45_000;
+/** Peers compare their intent every 3 s. */
+export const sharedWithinMs = 10_000;

@@ -1,0 +1,216 @@
+/** What people do in a scenario. They use the command line on the host of an overwatch, and the judge reads their commands and its output. */
+import { type Command, isRejection } from '../commands/command.ts';
+import { appliedFileOf, partOfTeam, withSlip, writeAppliedFile } from './applied-file.ts';
+import type { IdentityProvider } from './identity-provider.ts';
+import { type Installation, invitationOf } from './installation.ts';
+import { commandWords, readCommandLine } from './judge/commands.ts';
+import type { CommandDetails, Judge } from './judge/judge.ts';
+import { problemsIn } from './judge/light-rules.ts';
+import { type AppliedFile, type Edit, edit } from './judge/subjects.ts';
+import { enterLatencies } from './latency-requests.ts';
+import type { End } from './node-process.ts';
+import { allServers, type Scenario, type Step } from './scenario.ts';
+import type { ScenarioOverwatch } from './scenario-overwatch.ts';
+import type { CommandResult, Machine } from './world/machine.ts';
+import { mistypedPath, type ServiceEndpoint } from './world/servers.ts';
+
+export interface PeopleOptions extends Installation {
+  readonly now: () => number;
+  readonly scenario: Scenario;
+  readonly judge: Judge;
+  /** Undefined: no step has a JWT. */
+  readonly issuer: IdentityProvider | undefined;
+  /** Adds a line to the timeline. */
+  readonly note: (text: string) => void;
+}
+
+export interface People {
+  run(step: NonNullable<Step['run']>): End;
+  slip(step: NonNullable<Step['slip']>): End;
+  team(step: NonNullable<Step['team']>): End;
+  apply(step: NonNullable<Step['apply']>): undefined;
+  followAdvice(overwatch: string): undefined;
+  override(step: NonNullable<Step['override']>, servers: readonly ServiceEndpoint[]): Promise<End>;
+  mistypeCheck(region: string): Promise<End>;
+  enterLatencies(step: NonNullable<Step['latency']>): End;
+  drainOnHost(agent: string): Promise<End>;
+  useWrongToken(step: NonNullable<Step['wrong_token']>): End;
+}
+
+interface Sending extends CommandDetails {
+  /** Default: the rights of root on the host. */
+  readonly token?: string;
+}
+
+/** Never settles if the machine is off, or loses power. */
+export function commandResult(machine: Machine, args: readonly string[]): Promise<CommandResult> {
+  return new Promise((resolve) => {
+    const child = machine.isOn() ? machine.spawn(args) : undefined;
+    child?.lifetime.onEnd((ending) => {
+      if (ending === 'exit') resolve({ code: child.exitCode as number, stdout: child.stdout, stderr: child.stderr });
+    });
+  });
+}
+
+/** Resolves to the token, or else to why there is none. `rights`: flags. With an `issuer`, the token is a JWT of the subject `name`. */
+export async function grantAccess(
+  machine: Machine,
+  name: string,
+  rights: readonly string[],
+  issuer: IdentityProvider | undefined,
+): Promise<{ readonly token: string } | { readonly failure: string }> {
+  const args = issuer?.trustOn(machine, name) ?? ['tokens', 'create', name];
+  const { code, stdout } = await commandResult(machine, [...args, ...rights]);
+  if (stdout.trim() === '') return { failure: `"tokens ${args[1]}" exits with ${code}` };
+  return { token: issuer?.tokenOf(name) ?? stdout.trim() };
+}
+
+export function createPeople(options: PeopleOptions): People {
+  const { now, overwatches, agents, configuration, judge, note } = options;
+  const { ledger } = judge;
+  const overwatchOf = (name: string): ScenarioOverwatch => overwatches.find((overwatch) => overwatch.name === name) as ScenarioOverwatch;
+  const file = appliedFileOf(configuration);
+  let teams = 0;
+
+  /** The command runs beside later steps. `failure`: for the timeline. */
+  function start(on: string, args: readonly string[], { token, ...details }: Sending = {}, failure?: string): void {
+    const { machine, runningSince } = overwatchOf(on);
+    const line = readCommandLine(args);
+    if (runningSince() === undefined || line === undefined) return void note(failure ?? `${on} does not run, so the command is not sent`);
+    const followed = judge.followCommand(on, line, details);
+    const child = machine.spawn(args, token === undefined ? undefined : { env: { OPENGSLB_TOKEN: token } });
+    child.onLine(followed.print);
+    child.lifetime.onEnd(() => {
+      const code = child.exitCode as number;
+      followed.end(code);
+      const reason = /^opengslb: (.*)/m.exec(child.stderr)?.[1];
+      if (code !== 0) note(failure ?? `${on}: "${line.name}" exits with ${code}${reason === undefined ? '' : `: ${reason}`}`);
+    });
+  }
+
+  function applyFile(on: string, applied: AppliedFile, flags: readonly string[], failure?: string): void {
+    const { machine, runningSince } = overwatchOf(on);
+    const path = runningSince() === undefined ? '' : writeAppliedFile(machine, applied);
+    start(on, ['apply', path, ...flags, '--reason', 'applied by the scenario'], { file: applied }, failure);
+  }
+
+  /** The token is created beside later steps. It is of a person, because the judge knows only the precedence of people. */
+  function team({ on, name, ttl, without, also, force, command, jwt }: NonNullable<Step['team']>): End {
+    const { machine, runningSince } = overwatchOf(on);
+    teams += 1;
+    const tokenName = `team-${teams}`;
+    let [token, hasEnded]: [string | undefined, boolean] = [undefined, false];
+    function applyPart(part: AppliedFile, isForced: boolean, fileName: string): void {
+      if (token === undefined || runningSince() === undefined) return;
+      const flags = ['--prune', ...(isForced ? ['--force'] : []), '--reason', 'applied by the team'];
+      start(on, ['apply', writeAppliedFile(machine, part, fileName), ...flags], { file: part, services: [name], token });
+    }
+    const limits = ['--role', 'operator', '--kind', 'human', '--services', name, '--actions', 'apply', 'overrides', 'domains'];
+    judge.countCommand();
+    void grantAccess(machine, tokenName, limits, jwt ? options.issuer : undefined).then((access) => {
+      if ('failure' in access) return note(`${on}: ${access.failure}`);
+      if (hasEnded) return;
+      token = access.token;
+      if (command !== undefined) start(on, commandWords(command), { services: [name], token });
+      else applyPart(withSlip(partOfTeam(file, [name, also ?? name], ttl), { without }), force === true, tokenName);
+    });
+    return () => {
+      hasEnded = true;
+      applyPart(partOfTeam(file, [name]), true, `${tokenName}-end`);
+    };
+  }
+
+  async function followAdvice(on: string): Promise<void> {
+    const { stdout } = await commandResult(overwatchOf(on).machine, ['status', '--json']);
+    const advised = (problemsIn(stdout) ?? []).map(({ command }) => commandWords(command ?? '').slice(1));
+    const args = advised.find((words) => !['explain', 'status', undefined].includes(readCommandLine(words)?.name));
+    if (args === undefined) return;
+    note(`${on}: an operator runs the advice of status: ${args.join(' ')}`);
+    start(on, args, { isAdvised: true });
+  }
+
+  /** Overwatches need not be peers, so the command goes to each of them. Resolves to the rejections. */
+  async function executeEverywhere(command: Command, by: string, edits: readonly Edit[]): Promise<readonly string[]> {
+    const rejections: string[] = [];
+    for (const overwatch of overwatches) {
+      const change = ledger.begin(overwatch.name, edits);
+      const outcome = await overwatch.execute(command, { kind: 'human', name: by });
+      if (outcome === undefined || isRejection(outcome)) ledger.withdraw(change);
+      else ledger.acknowledge(change);
+      if (outcome !== undefined && isRejection(outcome)) rejections.push(`${overwatch.name} rejects the change: ${outcome.rejected}`);
+    }
+    return rejections;
+  }
+
+  async function changeRegions(region: string, change: Extract<Command, { kind: 'changeAtRunTime' }>['change']): Promise<void> {
+    for (const name of region === allServers ? configuration.regions.map((each) => each.name) : [region]) {
+      const rejections = await executeEverywhere(
+        { kind: 'changeAtRunTime', subject: 'region', name, change, force: false },
+        'operator',
+        [],
+      );
+      if (change.action === 'update') rejections.forEach(note);
+    }
+  }
+
+  async function setDrained(name: string, isDrained: boolean): Promise<void> {
+    const agent = agents.find((each) => each.name === name);
+    if (agent?.runningSince() === undefined) return;
+    const change = ledger.begin(name, [edit('agent-drain', '', name, isDrained || undefined)]);
+    await agent.setDrained(isDrained);
+    ledger.acknowledge(change);
+  }
+
+  return {
+    run({ on, command, at_end: atEnd }) {
+      start(on, commandWords(command));
+      return () => (atEnd === undefined ? undefined : start(on, commandWords(atEnd)));
+    },
+    slip(slip) {
+      applyFile(slip.on, withSlip(file, slip), ['--prune', ...(slip.force ? ['--force'] : [])]);
+      return () => applyFile(slip.revert_on ?? slip.on, file, ['--prune', '--force']);
+    },
+    team,
+    apply({ node, ttl }) {
+      const domains = file.domains.map((domain) => ({ ...domain, ttl }));
+      applyFile(node, { domains, regions: [] }, ['--force'], `${node} does not accept the file`);
+    },
+    followAdvice: (on) => void followAdvice(on),
+    async override({ action, by, reason, expires_in: expires }, servers) {
+      const rest = { authority: 'human', force: true } as const;
+      for (const { service, address, port } of servers) {
+        const command = { kind: 'setOverride', service, address, port, action, reason, expiresInMs: expires ?? null, ...rest } as const;
+        await executeEverywhere(command, by, [{ ...edit('override', service, address, action), expiresAt: expires && now() + expires }]);
+      }
+      return async () => {
+        for (const { service, address, port } of servers) {
+          const command = { kind: 'clearOverride', service, address, port, reason: null, ...rest } as const;
+          await executeEverywhere(command, by, [edit('override', service, address, undefined)]);
+        }
+      };
+    },
+    async mistypeCheck(region) {
+      await changeRegions(region, { action: 'update', settings: { health_check: { path: mistypedPath } } });
+      return () => changeRegions(region, { action: 'reset' });
+    },
+    async drainOnHost(agent) {
+      await setDrained(agent, true);
+      return () => setDrained(agent, false);
+    },
+    enterLatencies: (step) => enterLatencies(step, options),
+    useWrongToken: (step) => useWrongToken(step, options),
+  };
+}
+
+/** The invitation runs beside later steps. */
+function useWrongToken({ cluster, of }: NonNullable<Step['wrong_token']>, options: PeopleOptions): End {
+  const { scenario, configuration, overwatches, clusters, judge, note } = options;
+  const args = invitationOf(scenario.clusters.find(({ name }) => name === of) as Scenario['clusters'][number], configuration);
+  let end: End | undefined;
+  void commandResult((overwatches[0] as ScenarioOverwatch).machine, [...args, '--replace']).then(({ code, stdout }) => {
+    if (code !== 0) return note(`"invite cluster" exits with ${code}`);
+    end ??= clusters.find(({ name }) => name === cluster)?.useToken(stdout.trim());
+    judge.update();
+  });
+  return () => (end ??= () => {})();
+}

@@ -1,0 +1,225 @@
+/** Reads a scenario from a YAML file, or one of those that the package contains, and validates its names against a configuration. */
+import { existsSync, readdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { closestMatch } from '../base/closest-match.ts';
+import { configurationProblems } from '../commands/settings/validate.ts';
+import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
+import { formatProblem, type Path, type Problem, pathText, problemList, quoted } from '../inputs/configuration/problem.ts';
+import { readDocument } from '../inputs/configuration/read-document.ts';
+import { folderOf, readArgumentFile } from '../inputs/configuration/source-file.ts';
+import { locationAt, type MapTree } from '../inputs/configuration/tree.ts';
+import { machine } from '../platform/host/machine.ts';
+import { matchesAny } from '../projections/configuration/wildcards.ts';
+import { commandWords, knownCommands, readCommandLine } from './judge/commands.ts';
+import { clientsParty, issuerParty, leaseStoreParty, parentServers, partyGroups, providerServers, zoneParty } from './parties.ts';
+import { actionOf, anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
+import { clustersWithAllNames, containersOfStep, learnedDomainOf, serversOfStep, simulatedEndpointsOf } from './scenario-servers.ts';
+
+const shippedFolder = fileURLToPath(new URL('../../config/scenarios/', import.meta.url));
+
+export interface ReadScenario {
+  readonly scenario: Scenario;
+  /** The file of the configuration that it brings, or that configuration itself; undefined: none. */
+  readonly configuration: string | Configuration | undefined;
+  /** Values that are valid but probably unintended, one line each, with their location. */
+  readonly warnings: readonly string[];
+  /** Throws a `ConfigurationError` if a step names a server or node that does not exist. */
+  validate(configuration: Configuration): void;
+}
+
+/** Names of the scenarios in the package. */
+export function shippedScenarios(): readonly string[] {
+  return readdirSync(shippedFolder)
+    .filter((file) => file.endsWith('.yaml') && !file.startsWith('configuration'))
+    .map((file) => file.slice(0, -'.yaml'.length))
+    .sort();
+}
+
+/** `source`: a path, or the name of a scenario in the package. Throws a `ConfigurationError`. */
+export function readScenario(source: string): ReadScenario {
+  const isName = /^\w[\w-]*$/.test(source) && !existsSync(source);
+  const file = isName ? resolve(shippedFolder, `${source}.yaml`) : source;
+  const problems = problemList('scenario');
+  const remedyOfName = `the scenarios are ${shippedScenarios().join(', ')}`;
+  const text = readArgumentFile(machine, file, (message, remedy, line = 1) =>
+    problems.report({ file: isName ? source : file, line, column: 1, path: '', message, remedy: isName ? remedyOfName : remedy }),
+  )?.text;
+  if (text === undefined) return problems.fail();
+  const { value, tree, warnings } =
+    readDocument(machine, schema, { text, file, environment: process.env, report: problems.report }) ?? problems.fail();
+  const own = typeof value.configuration === 'object' ? ownConfiguration(value.configuration, tree, problems.report) : undefined;
+  problems.failIfAny();
+  const empty = tree.entries.size === 0 ? [formatProblem({ ...tree.location, path: '', message: 'is empty, so nothing fails' })] : [];
+  const late = value.steps.flatMap(({ at }, index) => (at > value.duration ? [['steps', index, 'at']] : []));
+  const neverRuns = { message: 'is after the end of the scenario, so the step never runs', remedy: 'increase duration' };
+  return {
+    scenario: value,
+    configuration: typeof value.configuration === 'string' ? resolve(folderOf(machine.system, file), value.configuration) : own,
+    warnings: [
+      ...warnings,
+      ...empty,
+      ...late.map((path) => formatProblem({ ...locationAt(tree, path), path: pathText(path), ...neverRuns })),
+    ],
+    validate(configuration) {
+      const ownNames = `copy ${file} and name your own in it, or omit --config`;
+      for (const problem of unknownNames(value, configuration, tree)) problems.report(isName ? { ...problem, remedy: ownNames } : problem);
+      problems.failIfAny();
+    },
+  };
+}
+
+function ownConfiguration(settings: object, tree: MapTree, report: (problem: Problem) => void): Configuration | undefined {
+  const { data, error } = configurationSchema.safeParse(settings);
+  const problems = error?.issues ?? configurationProblems(data as Configuration).filter(({ severity }) => severity !== 'warning');
+  for (const { path, message } of problems) {
+    const place = ['configuration', ...path] as Path;
+    report({ ...locationAt(tree, place), path: pathText(place), message });
+  }
+  return data;
+}
+
+/** What containers, clusters, `init` and `join` need. */
+function* installationProblems(
+  { installation, agents, clusters, publish, delegation }: Scenario,
+  { dns }: Configuration,
+): Generator<readonly [Path, string]> {
+  for (const [index, { backends, containers }] of agents.entries())
+    if ((containers || installation === 'init') && new Set(backends.map(({ address }) => address)).size > 1)
+      yield [['agents', index], `an agent ${containers ? 'with containers' : 'of join'} has one address`];
+  if (installation !== 'init' && clusters.length > 0) yield [['clusters'], 'needs "installation: init"'];
+  if (installation !== 'init' && delegation !== undefined) yield [['delegation'], 'needs "installation: init"'];
+  if (installation !== 'init') return;
+  if (dns.zones.length !== 1) yield [['installation'], 'init needs a configuration with one zone in dns.zones'];
+  if (publish !== undefined) yield [['publish'], 'needs "installation: file"'];
+}
+
+const noServers = {
+  message: 'the configuration has no servers',
+  remedy: 'add the regions and domains of "opengslb config export" to it, and servers or the agents of a scenario',
+} as const;
+
+function* unknownNames(scenario: Scenario, configuration: Configuration, tree: MapTree): Generator<Problem> {
+  const endpoints = simulatedEndpointsOf(configuration, scenario);
+  const addresses = [...new Set(endpoints.map(({ address }) => address))];
+  const overwatches = overwatchNames(scenario);
+  const agents = scenario.agents.map(({ name }) => name);
+  const clusters = scenario.clusters.map(({ name }) => name);
+  const nodes = [...overwatches, ...agents, ...clusters];
+  const nameservers: readonly string[] = scenario.delegation === undefined ? [] : [...parentServers, ...providerServers];
+  const outsideNames = scenario.outside_names.map(({ name }) => name);
+  const parties = [
+    ...nodes,
+    ...nameservers,
+    ...partyGroups(scenario, endpoints).keys(),
+    clientsParty,
+    zoneParty,
+    leaseStoreParty,
+    issuerParty,
+  ];
+  const unknown = (path: Path, name: string, kind: string, known: readonly string[]): Problem => {
+    const intended = closestMatch(name, known);
+    const remedy = intended === undefined ? `known are ${known.slice(0, 10).join(', ')}` : `did you mean ${intended}?`;
+    return { ...locationAt(tree, path), path: pathText(path), value: quoted(name), message: `unknown ${kind}`, remedy };
+  };
+  for (const [path, message] of installationProblems(scenario, configuration))
+    yield { ...locationAt(tree, path), path: pathText(path), message };
+  const services = configuration.domains.map(({ name }) => name);
+  const domains = configuration.domains.map(({ name }) => name);
+  const regions = configuration.regions.map(({ name }) => name);
+  for (const [agent, { region, backends }] of scenario.agents.entries()) {
+    if (!regions.includes(region)) yield unknown(['agents', agent, 'region'], region, 'region', regions);
+    for (const [index, { service }] of backends.entries())
+      if (!services.includes(service)) yield unknown(['agents', agent, 'backends', index, 'service'], service, 'service', services);
+  }
+  const withAllNames = clustersWithAllNames(scenario);
+  const learned = learnedDomainOf(configuration);
+  for (const [index, { name, region, names }] of withAllNames.entries()) {
+    const path = ['clusters', index];
+    const domains = configuration.domains.filter((domain) => domain.regions.includes(region)).map((domain) => domain.name);
+    if (nodes.indexOf(name) !== nodes.lastIndexOf(name))
+      yield { ...locationAt(tree, path), path: pathText(path), value: quoted(name), message: 'another node has this name' };
+    if (!regions.includes(region)) yield unknown([...path, 'region'], region, 'region', regions);
+    else for (const host of names) if (!matchesAny(host, domains)) yield unknown([...path, 'names'], host, `name in ${region}`, domains);
+  }
+  for (const [index, step] of scenario.steps.entries()) {
+    const action = actionOf(step);
+    const path = ['steps', index, action];
+    const server = serverOf(step);
+    if (server !== undefined && server !== otherServers && serversOfStep(server, endpoints, endpoints[0]).length === 0) {
+      const problem = unknown(path, server, 'server', [...addresses, 'all', anyServer, otherServers]);
+      yield endpoints.length === 0 ? { ...problem, ...noServers } : problem;
+    }
+    const ended = step.crash ?? step.stop ?? step.power_cut ?? step.pause;
+    if (ended !== undefined && !nodes.includes(ended)) yield unknown(path, ended, 'node', nodes);
+    for (const command of [step.run?.command, step.run?.at_end, step.team?.command])
+      if (command !== undefined && readCommandLine(commandWords(command)) === undefined)
+        yield unknown(path, commandWords(command).slice(0, 2).join(' '), 'command for a scenario', knownCommands);
+    for (const name of [step.team?.name, step.team?.also])
+      if (name !== undefined && !domains.includes(name)) yield unknown(path, name, 'domain', domains);
+    if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
+    for (const problem of containerProblems(step, scenario)) yield { ...locationAt(tree, path), path: pathText(path), ...problem };
+    for (const cluster of clustersOf(step)) if (!clusters.includes(cluster)) yield unknown(path, cluster, 'cluster', clusters);
+    const ingress = step.pods_down ?? step.ingress_changed ?? step.ingress_deleted;
+    const hosts = (step.ingress_changed ? scenario.clusters : withAllNames).find(({ name }) => name === ingress?.cluster)?.names;
+    if (ingress && hosts?.includes(ingress.name) === false) yield unknown(path, ingress.name, `name in ${ingress.cluster}`, hosts);
+    const { resolves, lagging } = step;
+    if (resolves && !outsideNames.includes(resolves.name)) yield unknown(path, resolves.name, 'name in outside_names', outsideNames);
+    if ((lagging ?? step.move ?? step.step_back ?? step.lower_ttls) !== undefined && scenario.delegation === undefined)
+      yield { ...locationAt(tree, path), path: pathText(path), message: 'needs "delegation"' };
+    else if (lagging !== undefined && !nameservers.includes(lagging)) yield unknown(path, lagging, 'nameserver', nameservers);
+    if (step.latency !== undefined && learned === undefined)
+      yield { ...locationAt(tree, path), path: pathText(path), message: 'needs a domain with "routing_algorithm: learned_latency"' };
+    for (const near of step.latency?.nearest ?? [])
+      if (learned?.regions.includes(near) === false) yield unknown(path, near, `region of ${learned.name}`, learned.regions);
+    if ((step.connections ?? step.databases_lost) !== undefined && scenario.providers.length === 0)
+      yield { ...locationAt(tree, path), path: pathText(path), message: 'needs "providers"' };
+    for (const near of step.connections?.nearest ?? []) if (!regions.includes(near)) yield unknown(path, near, 'region', regions);
+    const { mistyped_check: region = 'all' } = step;
+    if (region !== 'all' && !regions.includes(region)) yield unknown(path, region, 'region', [...regions, 'all']);
+    for (const node of overwatchesOf(step)) if (!overwatches.includes(node)) yield unknown(path, node, 'overwatch', overwatches);
+    for (const party of step.partition ?? (step.block === undefined ? [] : [step.block.from, ...step.block.to]))
+      if (!parties.includes(party) && serversOfStep(party, endpoints, undefined).length === 0)
+        yield unknown(path, party, 'party', [...parties, ...addresses]);
+  }
+}
+
+function* containerProblems(step: Step, { agents }: Scenario): Generator<Pick<Problem, 'value' | 'message' | 'remedy'>> {
+  const { engine_down: host, container_stopped: stopped, container_replaced: server = stopped } = step;
+  if (server !== undefined && agents.every((agent) => containersOfStep(server, agent).length === 0))
+    yield {
+      value: quoted(server),
+      message: 'unknown container',
+      remedy: 'use the address of a backend of an agent with "containers: true"',
+    };
+  if (host !== undefined && !agents.some(({ name, containers }) => name === host && containers))
+    yield { value: quoted(host), message: 'unknown host of containers', remedy: 'use the name of an agent with "containers: true"' };
+}
+
+function clustersOf(step: Step): readonly string[] {
+  const inCluster = step.pods_down ?? step.ingress_added ?? step.ingress_changed ?? step.ingress_deleted ?? step.wrong_token;
+  return [inCluster?.cluster, step.wrong_token?.of, step.api_server_down ?? step.cluster_rebuilt ?? step.secret_copied].flatMap(
+    (name) => name ?? [],
+  );
+}
+
+function overwatchesOf(step: Step): readonly string[] {
+  const node =
+    step.disk_full ??
+    step.log_lost ??
+    step.databases_lost ??
+    step.late_updates ??
+    step.follow_advice ??
+    (step.clock_step ?? step.apply)?.node;
+  return [
+    node,
+    (step.run ?? step.slip ?? step.team ?? step.move ?? step.latency ?? step.leave)?.on,
+    step.slip?.revert_on,
+    step.leave?.ended_on,
+  ].flatMap((name) => name ?? []);
+}
+
+/** The server that a step names, if it names one. */
+function serverOf({ down, slow, failing, flapping, override }: Step): string | undefined {
+  return down ?? (slow ?? failing ?? flapping ?? override)?.server;
+}

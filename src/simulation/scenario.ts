@@ -1,0 +1,342 @@
+/**
+ * The scenario of a simulation: the nodes, and what happens to them. `read-scenario.ts` reads it from a YAML file. Each step has one action,
+ * which lasts for `for`, or to the end.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import { address, network } from '../base/values/addresses.ts';
+import { canonicalDuration, durationMs, durationText } from '../base/values/duration.ts';
+import { domainName, duration, port, serviceName } from '../base/values/scalars.ts';
+import { yamlText } from '../inputs/configuration/yaml/yaml-text.ts';
+
+const simulationLimits = {
+  durationMsMax: 7 * 86_400_000,
+  overwatchesMax: 9,
+  agentsMax: 200,
+  clustersMax: 9,
+  providersMax: 9,
+  stepsMax: 10_000,
+} as const;
+
+export const descriptionLengthMax = 200;
+
+/** Instead of a name, for steps that work with any configuration. */
+export const allServers = 'all';
+export const anyServer = 'any';
+export const otherServers = 'others';
+/** Instead of an address, for an empty status of a load balancer. */
+export const noAddress = 'none';
+
+/** An address, `address:port`, `all`, `any`: the seed selects one, the same in all steps, or `others`: all but that one. */
+const server = z.string().min(1);
+const node = z.string().min(1);
+
+const share = z
+  .string({ error: 'expected a share such as 30%' })
+  .overwrite((text) => text.replace(/\s%$/, '%'))
+  .regex(/^(?:100|\d{1,2})%$/, 'expected a share such as 30%')
+  .transform((text) => Number(text.slice(0, -1)) / 100);
+
+const time = duration().transform(durationMs);
+const positiveTime = duration(1).transform(durationMs);
+
+const signedTime = z
+  .string({ error: 'expected a duration such as 2h or -5m' })
+  .overwrite((text) => text.replace(/^\+?(-?)(.*)/, (_, sign, amount) => `${sign}${canonicalDuration(amount)}`))
+  .refine((text) => duration(1).safeParse(text.replace(/^-/, '')).success, 'expected a duration such as 2h or -5m')
+  .transform((text) => (text.startsWith('-') ? -durationMs(text.slice(1)) : durationMs(text)));
+
+const ingress = z.strictObject({ cluster: node, name: serviceName });
+const ingressWithValues = ingress.extend({
+  /** The status of its load balancer. Default: the first one of the cluster. */
+  address: z.union([z.literal(noAddress), address], 'expected an IP address, or none').optional(),
+  /** The annotation `opengslb/weight`. */
+  weight: z.int().min(0).max(1_000_000).optional(),
+});
+
+const clientNetwork = network.refine(
+  (text) => text.endsWith(text.includes(':') ? '/48' : '/24'),
+  'expected a /24 of IPv4 or a /48 of IPv6',
+);
+
+const faults = {
+  /** The server refuses connections. */
+  down: server.optional(),
+  /** Each response takes this much longer. */
+  slow: z.strictObject({ server, by: positiveTime }).optional(),
+  /** This share of the requests fails. */
+  failing: z.strictObject({ server, share }).optional(),
+  /** The server is down and works in turn, each for this time. */
+  flapping: z.strictObject({ server, every: positiveTime }).optional(),
+  /** Nothing passes between the two: nodes, addresses, or `overwatches`, `agents`, `servers` and `clients`. */
+  partition: z.tuple([node, node], 'expected two parties, such as [ow-1, servers]').optional(),
+  /** A firewall rule. The parties are those of a partition. */
+  block: z
+    .strictObject({
+      from: node,
+      to: z.array(node).min(1),
+      /** Default: all traffic. */
+      only: z.enum(['checks', 'gossip', 'peers']).optional(),
+      one_way: z.boolean().optional(),
+    })
+    .optional(),
+  /** The process of the overwatch or agent is killed. It starts again at the end of the step. */
+  crash: node.optional(),
+  /** The same in order: an agent drains its servers, and leaves. */
+  stop: node.optional(),
+  /** The same for its machine, which loses what was not synced. */
+  power_cut: node.optional(),
+  /** The process does not run, and continues at the end of the step. */
+  pause: node.optional(),
+  /** The overwatch crashes, and starts without its log at the end of the step. */
+  log_lost: node.optional(),
+  /** The location databases of the overwatch are deleted, with their copies. The files return at the end of the step. */
+  databases_lost: node.optional(),
+  /** The disk of the overwatch is full. */
+  disk_full: node.optional(),
+  /** The system clock of the overwatch is set. */
+  clock_step: z.strictObject({ node, by: signedTime }).optional(),
+  /** Updates of the published zone by this overwatch arrive at the end of the step. */
+  late_updates: node.optional(),
+  /** The container at this address, or `address:port`, stops. It starts again at the end of the step. */
+  container_stopped: server.optional(),
+  /** A new container takes its place and its port, and has started at the end of the step. */
+  container_replaced: server.optional(),
+  /** The container engine on the host of the agent does not run. Its containers continue. */
+  engine_down: node.optional(),
+  /** The Service of the path `/` has no ready pod. With `minor`, that of another path has none. */
+  pods_down: ingress.extend({ minor: z.boolean().optional() }).optional(),
+  /** A labelled Ingress is created, for a new name or beside the one that has the name. */
+  ingress_added: ingressWithValues.optional(),
+  /** The Ingress that the cluster has from the beginning gets these values. */
+  ingress_changed: ingressWithValues.optional(),
+  /** The Ingresses of the name are deleted, and created again at the end of the step. */
+  ingress_deleted: ingress.optional(),
+  api_server_down: node.optional(),
+  /** The cluster is replaced by an empty one with the same load balancers. Its applications and its Secret return at the end of the step. */
+  cluster_rebuilt: node.optional(),
+  /** The agent of the cluster is upgraded with a new token of another one. */
+  wrong_token: z.strictObject({ cluster: node, of: node }).optional(),
+  /** An empty cluster runs an agent with the Secret of this one. */
+  secret_copied: node.optional(),
+  /** What resolvers return for one of `outside_names`. */
+  resolves: z
+    .strictObject({
+      name: domainName,
+      to: z.union([z.enum(['nxdomain', 'failure']), z.array(address).min(1)], 'expected nxdomain, failure, or a list of addresses'),
+    })
+    .optional(),
+  /** This nameserver of the parent or of the provider keeps its copy of the zone. */
+  lagging: node.optional(),
+} as const;
+
+const requests = {
+  /** The agent drains the backends on its host, as `opengslb drain on`. */
+  drain: node.optional(),
+  /** A person gives the HTTP checks of a region, or of `all`, a path that no server has, and resets the region at the end of the step. */
+  mistyped_check: z.string().min(1).optional(),
+  /** Sets an override on all overwatches that can be reached, and clears it at the end of the step. */
+  override: z
+    .strictObject({
+      server,
+      action: z.enum(['up', 'down', 'drain']),
+      /** Default: all services of the server. */
+      service: serviceName.optional(),
+      /** Who sets it. Default `operator`. */
+      by: z.string().min(1).max(100).default('operator'),
+      reason: z.string().min(1).max(500).default('set by the scenario'),
+      /** Default: until it is cleared. */
+      expires_in: positiveTime.optional(),
+    })
+    .optional(),
+  /** Applies the domains of the configuration with this TTL on the overwatch, as `opengslb apply`. */
+  apply: z.strictObject({ node, ttl: z.int().min(1).max(86_400) }).optional(),
+  /** A command line on the host of an overwatch, without `opengslb`, and another one at the end of the step. */
+  run: z.strictObject({ on: node, command: z.string().min(1), at_end: z.string().min(1).optional() }).optional(),
+  /** Applies the regions and domains of the configuration with `--prune` and a slip, and without the slip at the end of the step. */
+  slip: z
+    .strictObject({
+      on: node,
+      /** A value of the file, and the one that it gets instead. */
+      replace: z.tuple([z.string(), z.string()], 'expected two values, such as [192.0.2.1, 192.0.2.11]').optional(),
+      /** An address or a domain that the file lacks. */
+      without: z.string().min(1).optional(),
+      force: z.boolean().optional(),
+      /** Default: the same overwatch. */
+      revert_on: node.optional(),
+    })
+    .optional(),
+  /** A team with a token for one domain applies its part of the file with `--prune`, and the unchanged part at the end of the step. */
+  team: z
+    .strictObject({
+      on: node,
+      name: serviceName,
+      /** Default: that of the configuration. */
+      ttl: z.int().min(1).max(86_400).optional(),
+      /** An address that the file lacks. */
+      without: z.string().min(1).optional(),
+      /** Another domain that the file contains. */
+      also: serviceName.optional(),
+      force: z.boolean().optional(),
+      /** A command line that the team runs instead of the first file, without `opengslb`. */
+      command: z.string().min(1).optional(),
+      /** Whether the token is one of the identity provider, with a rule of its own. */
+      jwt: z.boolean().optional(),
+    })
+    .optional(),
+  /** An operator enters latencies from the networks to the regions, the nearest region first, and clears the networks at the end of the step. */
+  latency: z.strictObject({ on: node, networks: z.array(clientNetwork).min(1), nearest: z.array(z.string().min(1)).min(1) }).optional(),
+  /** Clients in the networks connect to the agents of the regions, the nearest region first. With `once`, each network does so once for each region. */
+  connections: z
+    .strictObject({ networks: z.array(clientNetwork).min(1), nearest: z.array(z.string().min(1)).min(1), once: z.boolean().optional() })
+    .optional(),
+  /** A person gets a token of this name, and invites an overwatch. At the end of the step, the token is revoked, or all invitations are cancelled. */
+  leave: z
+    .strictObject({
+      name: z.string().regex(/^[a-z]{1,40}$/, 'expected 1 to 40 small letters'),
+      on: node,
+      ended_on: node.optional(),
+      cancel: z.boolean().optional(),
+      /** The token is one of the identity provider. Instead of a revocation, its subject is blocked, or its rule is removed. */
+      jwt: z.enum(['block', 'distrust']).optional(),
+    })
+    .optional(),
+  /** An operator runs `opengslb status` on the overwatch, and then the first command in it that changes something. */
+  follow_advice: node.optional(),
+  /** An operator repeats `opengslb zones check` on this overwatch, or on another one that runs, and does each step when it is due. */
+  move: z.strictObject({ on: node, to: z.enum(['overwatches', 'provider']), unsigned: z.boolean().optional() }).optional(),
+  /** That operator takes back the last step, and then continues. */
+  step_back: z.literal(true).optional(),
+  /** The NS, DS and DNSKEY records there get a TTL of 2 s. */
+  lower_ttls: z.enum(['parent', 'provider']).optional(),
+} as const;
+
+const actions = { ...faults, ...requests } as const;
+
+export type ActionName = keyof typeof actions;
+export const actionNames = Object.keys(actions) as readonly ActionName[];
+
+const step = z
+  .strictObject({
+    /** Time since the beginning. */
+    at: time,
+    /** Default: to the end. */
+    for: positiveTime.optional(),
+    ...actions,
+  })
+  .refine((written) => actionNames.filter((name) => written[name] !== undefined).length === 1, {
+    error: `expected one action: ${actionNames.join(', ')}`,
+  });
+
+const backend = z.strictObject({ service: serviceName, address, port });
+
+const agent = z.strictObject({
+  name: domainName,
+  region: z.string().min(1),
+  /** The servers on its host. */
+  backends: z.array(backend).min(1),
+  /** Whether they are containers, which the agent finds by their labels. Default: its configuration lists them. */
+  containers: z.boolean().optional(),
+});
+
+const cluster = z.strictObject({
+  /** `opengslb invite cluster` accepts only one label. */
+  name: domainName.refine((name) => !name.includes('.'), 'expected a name without dots, such as eu-1'),
+  region: z.string().min(1),
+  /** Addresses of its ingress controller, at port 80. Ingresses have the first one. */
+  load_balancers: z.array(address).min(1),
+  /** The hosts of its Ingresses. Each is a domain, or is below a wildcard. */
+  names: z.array(serviceName).min(1),
+});
+
+const provider = z.strictObject({
+  asn: z.int().min(1).max(4_294_967_295),
+  country: z.string().regex(/^[A-Z]{2}$/, 'expected a country code such as DE'),
+  /** Its resolver has the first address of the first network. */
+  networks: z.array(network).min(1),
+});
+
+const ttlSeconds = z.int().min(1).max(172_800).default(30);
+
+const delegation = z.strictObject({
+  /** 0: the zone is unsigned there. 1: one key signs everything. 2: one key signs the keys, and another one the other records. */
+  provider_keys: z.int().min(0).max(2).default(2),
+  /** Whether the parent replaces its DS records by the CDS records of the overwatches. */
+  follows_cds: z.boolean().default(false),
+  parent_ns_ttl: ttlSeconds,
+  ds_ttl: ttlSeconds,
+  provider_ns_ttl: ttlSeconds,
+  provider_dnskey_ttl: ttlSeconds,
+});
+
+export const scenario = z.strictObject({
+  /** One sentence for the list of scenarios. */
+  description: z.string().max(descriptionLengthMax).default(''),
+  /** Configuration of the overwatches, if the command names none: a path from the folder of the scenario, or the settings themselves. */
+  configuration: z.union([z.string().min(1), z.record(z.string(), z.unknown())], 'expected a path, or settings').optional(),
+  /**
+   * `file`: each overwatch has the configuration. `init`: the nodes are set up with `init` and `join`, and its names with `apply`.
+   * `random`: the seed selects the configuration, the nodes and one of both, unless the command names a configuration.
+   */
+  installation: z.enum(['file', 'init', 'random']).default('file'),
+  /** Whether the overwatches share changes. Default: if a step or the installation needs that. */
+  peers: z.boolean().optional(),
+  duration: positiveTime.refine((ms) => ms <= simulationLimits.durationMsMax, 'expected at most 7d').default(600_000),
+  /** Their number. They are named `ow-1`, `ow-2`, and so on. */
+  overwatches: z.int().min(1).max(simulationLimits.overwatchesMax).default(2),
+  agents: z.array(agent).max(simulationLimits.agentsMax).default([]),
+  /** Kubernetes clusters. They need `installation: init`. */
+  clusters: z.array(cluster).max(simulationLimits.clustersMax).default([]),
+  /** Servers that work, and that a step can add. */
+  spare_servers: z.array(backend).max(simulationLimits.agentsMax).default([]),
+  /** Names that the resolvers of the overwatches know, for aliases and for servers with a DNS name. */
+  outside_names: z
+    .array(z.strictObject({ name: domainName, addresses: z.array(address).min(1) }))
+    .max(simulationLimits.agentsMax)
+    .default([]),
+  /** The location databases of the overwatches list these providers, and the agents measure the latency of clients. */
+  providers: z.array(provider).max(simulationLimits.providersMax).default([]),
+  /** The zone has a parent, and begins at another provider. It needs `installation: init`. */
+  delegation: delegation.optional(),
+  /** Zone of another provider, where the overwatches publish their answers. */
+  publish: z
+    .strictObject({
+      zone: domainName,
+      /** Whether the provider can reject an outdated update, as nameservers with dynamic updates do, and Cloudflare does not. */
+      conditional_updates: z.boolean().default(true),
+    })
+    .optional(),
+  steps: z.array(step).max(simulationLimits.stepsMax).default([]),
+  /** The seed selects up to so many further faults and requests. */
+  random_steps: z.int().nonnegative().max(simulationLimits.stepsMax).default(0),
+});
+
+export type Scenario = z.output<typeof scenario>;
+export type Step = Scenario['steps'][number];
+
+export function actionOf(step: Step): ActionName {
+  return actionNames.find((name) => step[name] !== undefined) as ActionName;
+}
+
+/** Whether it happens to the world. People do the other steps. */
+export const isFault = (step: Step): boolean => Object.hasOwn(faults, actionOf(step));
+
+/** The scenario as its file has it. Defaults are left out. */
+export function scenarioText(parsed: Scenario): string {
+  const defaults = scenario.parse({});
+  const own = Object.entries(parsed).filter(([key, value]) => !isDeepStrictEqual(value, Reflect.get(defaults, key)));
+  const { configuration, ...rest } = Object.fromEntries(own);
+  const written = (key: string, value: unknown): unknown => {
+    if (typeof value !== 'number') return value;
+    if (key === 'share') return `${Math.round(100 * value)}%`;
+    const isTime = ['at', 'for', 'by', 'every', 'expires_in', 'duration'].includes(key);
+    return isTime ? `${value < 0 ? '-' : ''}${durationText(Math.abs(value))}` : value;
+  };
+  // A copy has no object twice, for which YAML would use an alias.
+  const copy = JSON.parse(JSON.stringify({ configuration }));
+  return yamlText({ description: rest.description, ...copy, ...JSON.parse(JSON.stringify(rest, written)) });
+}
+
+export function overwatchNames({ overwatches }: Pick<Scenario, 'overwatches'>): readonly string[] {
+  return Array.from({ length: overwatches }, (_, index) => `ow-${index + 1}`);
+}

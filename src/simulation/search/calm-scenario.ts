@@ -1,0 +1,64 @@
+/**
+ * Every third seed is calm: a few steps happen one after another to an ordinary installation that has settled. In the other seeds, steps
+ * pile up. That finds rare combinations, but often leaves the judge too uncertain to notice the fault of an ordinary incident.
+ */
+import { configuration as configurationSchema } from '../../events/settings/configuration.ts';
+import type { Scenario, Step } from '../scenario.ts';
+import { seededRandom } from '../world/seeded-random.ts';
+import { choicesFrom, mostlyUsual } from './choices.ts';
+import { faultKinds } from './random-faults.ts';
+import { randomInstallation } from './random-installation.ts';
+import { requestKinds } from './random-requests.ts';
+import { allKinds, placed, scenesOf } from './random-steps.ts';
+import { second, type Trial } from './scene.ts';
+import type { Theme } from './themes.ts';
+
+/** Its kinds happen in their order, and each step lasts `forMs`. */
+type Incident = Pick<Theme, 'kinds'> & { readonly forMs: number };
+
+const ofDatabases = { overwatches: [2, 1, 3], agentShares: [0, 0.5, 1], hasDatabase: true, forMs: 50 * second } as const;
+
+const serverIncidents: readonly (Incident & Theme)[] = [
+  { kinds: ['a firewall blocks checks and agents'], overwatches: [1, 2], agentShares: [1], forMs: 100 * second },
+  { kinds: ['a firewall blocks checks', 'a server fails'], overwatches: [2, 3], agentShares: [0, 1], forMs: 120 * second },
+  { ...ofDatabases, kinds: ['all servers fail, and return one by one', 'a server fails'] },
+  { ...ofDatabases, kinds: ['slip'] },
+];
+
+/** These incidents need no results of health checks, so they happen while the installation settles. */
+const overwatchIncidents: readonly Incident[] = [
+  { kinds: ['a clock is wrong', 'two people change one subject'], forMs: 10 * second },
+  { kinds: ['keys'], forMs: 90 * second },
+];
+
+const period = 3;
+const beginningsMs = { overwatches: 5 * second, servers: 100 * second, any: 200 * second } as const;
+
+export const isCalm = (seed: number): boolean => seed % period === period - 1;
+
+/** The scenario has half the written duration. Consecutive calm seeds take the incidents in turn, so a short search has all of them. */
+export function calmScenario(written: Scenario, seed: number): Trial {
+  const choices = choicesFrom(seededRandom(seed, 'calm'));
+  const theme = serverIncidents[Math.floor(seed / period) % serverIncidents.length] as Incident & Theme;
+  const installation = randomInstallation(mostlyUsual(choices), { ...theme, ...choices.perhaps(0.5, { needsInit: true as const }) }, false);
+  const configuration = configurationSchema.parse(installation.configuration);
+  const scenario = {
+    ...written,
+    ...installation,
+    peers: written.peers ?? true,
+    duration: Math.ceil(written.duration / 2),
+    random_steps: 0,
+  };
+  const sceneOf = scenesOf(scenario, configuration, mostlyUsual(choices), theme);
+  if (sceneOf === undefined) return { scenario, configuration, seed };
+  const gapMs = (15 + choices.upTo(15)) * second;
+  const stepsOf = ({ kinds, forMs }: Incident, from: number): readonly Step[] =>
+    kinds.flatMap((kind, index) => placed(allKinds[kind](sceneOf(forMs)), { from: from + index * gapMs, forMs }));
+  const anyKind = choices.oneOf(Object.keys({ ...faultKinds, ...requestKinds }) as Theme['kinds']);
+  const steps = [
+    ...stepsOf(choices.oneOf(overwatchIncidents), beginningsMs.overwatches),
+    ...stepsOf(theme, beginningsMs.servers),
+    ...stepsOf({ kinds: [anyKind], forMs: gapMs }, beginningsMs.any),
+  ].filter(({ at }) => at < scenario.duration);
+  return { scenario: { ...scenario, steps: steps.sort((one, other) => one.at - other.at) }, configuration, seed };
+}

@@ -1,0 +1,77 @@
+/**
+ * Replaces the random parts of a scenario by what a seed selects. A seed uses only a few kinds of steps, so that each of them occurs
+ * several times and meets the others (Groce and others, "Swarm Testing", 2012).
+ */
+import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
+import type { Scenario } from '../scenario.ts';
+import { learnedDomainOf } from '../scenario-servers.ts';
+import { seededRandom } from '../world/seeded-random.ts';
+import { calmScenario, isCalm } from './calm-scenario.ts';
+import { type Choices, choicesFrom } from './choices.ts';
+import { narrowIncident } from './narrow-incidents.ts';
+import { selectsClusters } from './random-clusters.ts';
+import { containerKinds, withRandomContainers } from './random-containers.ts';
+import { randomInstallation } from './random-installation.ts';
+import { selectsIssuer, withProviderTokens } from './random-issuers.ts';
+import { randomLatencies, withLatencyLearning } from './random-latencies.ts';
+import { randomLeavers, selectsLeavers } from './random-leavers.ts';
+import { randomMoves, selectsMove, withoutFalseCommands, withRandomDelegation } from './random-moves.ts';
+import { firstConnections, selectsProviders, withRandomProviders } from './random-providers.ts';
+import { quietMs, randomSteps } from './random-steps.ts';
+import { selectsTargets, targetKinds, withOutsideNames } from './random-targets.ts';
+import { selectsTeams, teamKinds } from './random-teams.ts';
+import type { Trial } from './scene.ts';
+import { clusterThemes, moveThemes, providerThemes, type Theme, themes } from './themes.ts';
+
+/** `given`: undefined only with `installation: random`. */
+export function randomScenario(written: Scenario, given: Configuration | undefined, seed: number): Trial {
+  const isAllRandom = given === undefined && written.random_steps > 0 && written.steps.length === 0;
+  if (isAllRandom && isCalm(seed)) return calmScenario(written, seed);
+  const choices = choicesFrom(seededRandom(seed, 'search'));
+  const hasClusters = given === undefined ? selectsClusters(seed) : written.clusters.length > 0;
+  const [hasMove, hasTargets] = [given === undefined && selectsMove(seed), given === undefined && selectsTargets(seed)];
+  const hasProviders = given === undefined && selectsProviders(seed);
+  const withoutMove = hasProviders ? providerThemes : themes;
+  const withoutClusters = hasMove ? moveThemes : withoutMove;
+  const theme = choices.oneOf(Object.values(hasClusters ? clusterThemes : withoutClusters));
+  const choicesFor = (use: string): Choices => choicesFrom(seededRandom(seed, use));
+  const [ofContainers, ofMoves, ofTargets] = [choicesFor('containers'), choicesFor('moves'), choicesFor('targets')];
+  let selected = given === undefined ? randomInstallation(choices, theme, hasClusters) : undefined;
+  if (selected && hasMove) selected = withRandomDelegation(ofMoves, selected);
+  const ofProviders = choicesFor('providers');
+  if (selected && hasProviders) selected = withRandomProviders(ofProviders, selected);
+  if (selected && hasTargets) selected = withOutsideNames(ofTargets, selected);
+  let configuration = given ?? configurationSchema.parse(selected?.configuration);
+  const ofLatencies = choicesFor('latencies');
+  const hasLatencies = given === undefined && !hasProviders && learnedDomainOf(configuration) !== undefined && ofLatencies.chance(0.9);
+  if (selected && hasLatencies) {
+    selected = withLatencyLearning(ofLatencies, selected);
+    configuration = configurationSchema.parse(selected.configuration);
+  }
+  const installation = written.installation === 'random' ? 'file' : written.installation;
+  // An agent measures only the ports of the backends in its configuration, and so no container.
+  const agents = selected && !hasProviders ? withRandomContainers(ofContainers, selected.agents) : (selected ?? written).agents;
+  const scenario: Scenario = { ...written, installation, ...selected, agents, random_steps: 0 };
+  if (written.random_steps === 0) return { scenario, configuration, seed };
+  const third = Math.ceil(written.random_steps / 3);
+  const [hasContainers, stepsOf] = [agents.some(({ containers }) => containers), randomSteps.bind(null, scenario, configuration)];
+  const only = (kinds: object): Theme => ({ ...theme, kinds: Object.keys(kinds) as Theme['kinds'] });
+  const withStaticTokens = [
+    ...stepsOf(written.random_steps - (hasContainers ? third : 0), {
+      ...choices,
+      theme: { ...theme, hasLatencies: hasLatencies || hasProviders },
+    }),
+    ...(hasContainers ? stepsOf(third, { ...ofContainers, theme: only(containerKinds) }) : []),
+    ...(hasTargets ? stepsOf(third, { ...ofTargets, theme: only(targetKinds) }) : []),
+    ...(given === undefined && selectsTeams(seed) ? stepsOf(third, { ...choicesFor('teams'), theme: only(teamKinds) }) : []),
+    ...(given === undefined ? narrowIncident(choicesFor('narrow incident'), scenario, configuration, theme) : []),
+    ...(hasMove ? randomMoves(ofMoves, scenario) : []),
+    ...(hasProviders ? firstConnections(ofProviders, configuration) : []),
+    ...(hasLatencies ? randomLatencies(ofLatencies, scenario, configuration, scenario.duration - quietMs) : []),
+    ...(given === undefined && selectsLeavers(seed) ? randomLeavers(choicesFor('leavers'), scenario, scenario.duration - quietMs) : []),
+  ];
+  const withTokens = selectsIssuer(seed) ? withProviderTokens(choicesFor('issuer'), scenario, withStaticTokens) : withStaticTokens;
+  const drawn = withTokens.toSorted((one, other) => one.at - other.at);
+  const steps = [...scenario.steps, ...(scenario.delegation === undefined ? drawn : withoutFalseCommands(drawn))];
+  return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
+}

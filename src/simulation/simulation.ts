@@ -1,0 +1,191 @@
+/**
+ * Runs a scenario in the simulated world (`world/`), where overwatches and agents are processes as on a machine. One seed always leads to
+ * the same events, byte for byte.
+ *
+ *     steps ──> world ──> nodes ──> DNS ──> clients
+ *                 └─ truth ─> judge <── responses, commands, webhooks
+ */
+
+import assert from 'node:assert/strict';
+import type { EventLog } from '../engine/log/log.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { stateAt } from '../history/past-state.ts';
+import { digest } from '../projections/digest.ts';
+import { shown } from '../projections/explain/timeline.ts';
+import { watchConnections } from './client-connections.ts';
+import { type ClientExperience, createClients } from './clients.ts';
+import type { AnswerChange } from './followed-answers.ts';
+import { startIdentityProvider } from './identity-provider.ts';
+import { startInstallation } from './installation.ts';
+import { createJudge } from './judge/judge.ts';
+import { createFindings, type Findings, type Reached, type Violation } from './judge/laws.ts';
+import { createLeavers } from './leavers.ts';
+import { createLocationDatabases } from './location-databases.ts';
+import { createMover } from './moving/mover.ts';
+import { hasPeers } from './node-configurations.ts';
+import { createNodeFaults } from './node-faults.ts';
+import { createOutsideNames } from './outside-names.ts';
+import { createParties } from './parties.ts';
+import { createPeople } from './people.ts';
+import type { Scenario, Step } from './scenario.ts';
+import type { ScenarioOverwatch } from './scenario-overwatch.ts';
+import { simulatedEndpointsOf, simulatedServicesOf } from './scenario-servers.ts';
+import { startWebhookReceiver, truthOf } from './scenario-truth.ts';
+import { slowdownOf } from './slowdown.ts';
+import { createSteps } from './steps.ts';
+import { seededRandom } from './world/seeded-random.ts';
+import { createWorld, type World, type WorldOptions, workMsMax } from './world/world.ts';
+
+/** The first health checks fill the answers. The timeline begins with the result. */
+const startMs = 1_000;
+/** With more servers, checking the invariants after each step would take most of the time. No random installation has more. */
+const checkedServersMax = 200;
+
+export interface SimulationOptions extends WorldOptions {
+  /** Without random parts: see `search/random-scenario.ts`. */
+  readonly scenario: Scenario;
+  /** With secrets: they are replaced, so that the logs can be shared. */
+  readonly configuration: Configuration;
+  /** Called once in each simulated second, before the laws are checked. `afterMs`: since the beginning. */
+  readonly onSecond?: (afterMs: number, overwatches: readonly ScenarioOverwatch[]) => void;
+}
+
+export interface StepEntry {
+  readonly at: number;
+  readonly step: string;
+}
+
+export interface SimulationReport {
+  readonly from: number;
+  readonly to: number;
+  /** In chronological order. */
+  readonly timeline: readonly (AnswerChange | StepEntry)[];
+  readonly clients: readonly ClientExperience[];
+  /** The first of each guarantee, overwatch and service. */
+  readonly violations: readonly Violation[];
+  readonly reached: ReadonlySet<Reached>;
+  /** One for each overwatch. */
+  readonly logs: readonly EventLog[];
+}
+
+export async function simulate({ scenario, configuration, onSecond = () => {}, ...options }: SimulationOptions): Promise<SimulationReport> {
+  const { seed } = options;
+  const endpoints = simulatedEndpointsOf(configuration, scenario);
+  const services = simulatedServicesOf(configuration, scenario);
+  const world = createWorld({ slowdown: slowdownOf(seed, services.length), ...options });
+  const beginning = world.now();
+  for (const endpoint of endpoints) world.servers.add(endpoint);
+  const parties = createParties(scenario, endpoints);
+  const timeline: (AnswerChange | StepEntry)[] = [];
+  let phase: 'start' | 'scenario' | 'end' = 'start';
+  const findings = createFindings(() => (phase === 'end' ? to : world.now()));
+
+  const note = (step: string): void => void (phase === 'end' || timeline.push({ at: world.now(), step }));
+  const changed = (change: AnswerChange): void => {
+    if (phase === 'scenario') timeline.push(change);
+    const results = findings.resultsOf(change.overwatch, change.service);
+    results.check('restart-keeps-answers', change.isRestart && 'the answer after the restart differs');
+  };
+  const earlyWebhooks: string[] = [];
+  startWebhookReceiver(world, parties, (body) => {
+    if (phase === 'start') earlyWebhooks.push(body);
+    if (phase === 'scenario') judge.receiveWebhook(body);
+  });
+  const outsideNames = createOutsideNames(world, scenario);
+  const installation = await startInstallation(world, { scenario, configuration, parties }, changed);
+  const from = scenario.installation === 'init' ? world.now() : beginning;
+  const to = from + scenario.duration;
+  const { overwatches } = installation;
+  const arePeers = hasPeers(scenario);
+  const databases = createLocationDatabases(scenario, world.now);
+  const scene = { ...installation, world, parties, endpoints, scenario, outsideNames, databases, findings, note, now: world.now, arePeers };
+  const judge = createJudge(
+    truthOf(scene, () => steps.isDisturbed()),
+    findings,
+  );
+  const faults = createNodeFaults({ ...scene, judge });
+  const hasIssuer = scenario.steps.some(({ team, leave }) => (team ?? leave)?.jwt);
+  const issuer = hasIssuer ? startIdentityProvider(world, parties) : undefined;
+  const people = createPeople({ ...scene, judge, issuer });
+  const leavers = createLeavers({ ...scene, judge, issuer });
+  const mover = installation.moving && createMover({ ...scene, people }, installation.moving);
+  const connect = watchConnections(scenario, installation.agents, judge.ledger);
+  const steps = createSteps({ ...scene, faults, people, leavers, mover, connect, random: seededRandom(seed, 'steps') });
+  const clients = createClients({ ...scene, services, random: seededRandom(seed, 'clients') });
+
+  let nextSecond = from + startMs * Math.max(1, Math.ceil((world.now() - from) / startMs));
+  /** `isDone`: of a step that is under way. The judge does not know the truth until then, so nothing is checked. */
+  async function moveTo(time: number, isDone?: () => boolean): Promise<void> {
+    for (; nextSecond <= Math.min(time, to); nextSecond += 1_000) {
+      if (await world.scheduler.runUntil(nextSecond, isDone)) return;
+      if (phase === 'start') timeline.push(...firstAnswers(overwatches, services, nextSecond));
+      for (const body of earlyWebhooks.splice(0)) judge.receiveWebhook(body, { isDuringSetup: true });
+      phase = 'scenario';
+      onSecond(nextSecond - from, overwatches);
+      clients.request();
+      if (isDone === undefined) judge.check();
+    }
+    await world.scheduler.runUntil(time, isDone);
+  }
+
+  for (const { at, step, isBegin } of momentsOf(scenario.steps, scenario.duration)) {
+    await moveTo(from + at);
+    note(steps.describe(step, isBegin));
+    await settled(world, isBegin ? steps.begin(step) : steps.end(step), moveTo);
+    judge.update();
+    if (endpoints.length <= checkedServersMax) for (const listener of world.stepListeners) listener();
+  }
+  await moveTo(to);
+  phase = 'end';
+  faults.finish();
+  leavers.finish();
+  mover?.finish();
+  const logs = await finishOverwatches(world, overwatches, findings);
+  return { from, to, timeline, clients: clients.experiences, violations: findings.violations(), reached: findings.reached, logs };
+}
+
+async function settled(world: World, work: Promise<void>, moveTo: (time: number, isDone: () => boolean) => Promise<void>): Promise<void> {
+  let isDone = false;
+  void Promise.allSettled([work]).then(() => (isDone = true));
+  await moveTo(world.now() + workMsMax, () => isDone);
+  assert(isDone, 'the nodes of a simulation respond');
+  return work;
+}
+
+async function finishOverwatches(
+  world: World,
+  overwatches: readonly ScenarioOverwatch[],
+  findings: Findings,
+): Promise<readonly EventLog[]> {
+  const ends = await world.finish(Promise.all(overwatches.map((overwatch) => overwatch.finish())));
+  for (const { log, state } of ends) {
+    const replayed = await stateAt(log, { at: state.at }, { isRunning: true });
+    findings.resultsOf(log.node, null).check('replay-agrees', digest(replayed) !== digest(state) && 'the state after a replay differs');
+  }
+  return ends.map(({ log }) => log);
+}
+
+function* firstAnswers(overwatches: readonly ScenarioOverwatch[], services: readonly string[], at: number): Generator<AnswerChange> {
+  for (const { name: overwatch, answerOf } of overwatches) {
+    for (const service of services) {
+      const answer = answerOf(service);
+      if (answer !== undefined)
+        yield { at, overwatch, service, from: null, to: shown(answer), isRestart: false, cause: 'first health checks' };
+    }
+  }
+}
+
+interface StepMoment {
+  readonly at: number;
+  readonly step: Step;
+  readonly isBegin: boolean;
+}
+
+/** When steps begin and end, in chronological order; at the same time, ends are first. */
+function momentsOf(steps: readonly Step[], durationMs: number): readonly StepMoment[] {
+  const moments = steps.flatMap((step) => [
+    { at: step.at, step, isBegin: true },
+    ...(step.for === undefined ? [] : [{ at: step.at + step.for, step, isBegin: false }]),
+  ]);
+  return moments.filter(({ at }) => at <= durationMs).sort((a, b) => a.at - b.at || Number(a.isBegin) - Number(b.isBegin));
+}

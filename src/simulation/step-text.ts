@@ -1,0 +1,154 @@
+/** The steps of a scenario in words. */
+import { assertNever } from '../base/assert-never.ts';
+import { durationText } from '../base/values/duration.ts';
+import { actionOf, type Step } from './scenario.ts';
+import { mistypedPath } from './world/servers.ts';
+
+const ingressText = (ingress: Step['ingress_deleted']): string => `${ingress?.name} in ${ingress?.cluster}`;
+
+function valuesText(ingress: Step['ingress_changed']): string {
+  const { address, weight } = ingress ?? {};
+  return [address && `, with the address ${address}`, weight === undefined ? '' : `, with the weight ${weight}`].join('');
+}
+
+/** The beginning or the end of a step, as one line of the timeline. `server`: the text for the servers that it names. */
+export function describeStep(step: Step, isBegin: boolean, serverText: (name: string) => string): string {
+  const text = (begin: string, end: string) => (isBegin ? begin : end);
+  const name = actionOf(step);
+  switch (name) {
+    case 'down': {
+      const server = serverText(step.down as string);
+      return text(`${server}: down`, `${server}: up again`);
+    }
+    case 'slow': {
+      const { server, by } = step.slow as NonNullable<Step['slow']>;
+      return `${serverText(server)}: ${text(`slower by ${durationText(by)}`, 'as fast as before')}`;
+    }
+    case 'failing': {
+      const { server, share } = step.failing as NonNullable<Step['failing']>;
+      return `${serverText(server)}: ${text(`${Math.round(100 * share)} % of the requests fail`, 'no request fails')}`;
+    }
+    case 'flapping': {
+      const { server, every } = step.flapping as NonNullable<Step['flapping']>;
+      return `${serverText(server)}: ${text(`down and up in turn, every ${durationText(every)}`, 'up again')}`;
+    }
+    case 'partition': {
+      const [one, other] = step.partition as NonNullable<Step['partition']>;
+      return text(`partition between ${one} and ${other}`, `${one} and ${other} are connected again`);
+    }
+    case 'block': {
+      const { from, to, only = 'all traffic', one_way: isOneWay } = step.block as NonNullable<Step['block']>;
+      const link = `${only} ${isOneWay ? 'from' : 'between'} ${from} ${isOneWay ? 'to' : 'and'} ${to.join(', ')}`;
+      return text(`a firewall blocks ${link}`, `the firewall passes ${link} again`);
+    }
+    case 'crash':
+      return `${step.crash}: ${text('crashes', 'starts again')}`;
+    case 'stop':
+      return `${step.stop}: ${text('is stopped', 'starts again')}`;
+    case 'power_cut':
+      return `${step.power_cut}: ${text('loses power', 'boots')}`;
+    case 'pause':
+      return `${step.pause}: ${text('is paused', 'continues')}`;
+    case 'log_lost':
+      return `${step.log_lost}: ${text('crashes, and loses its log', 'starts again')}`;
+    case 'databases_lost':
+      return `${step.databases_lost}: ${text('its location databases are deleted', 'its location databases return')}`;
+    case 'disk_full':
+      return `${step.disk_full}: ${text('disk full', 'disk has space again')}`;
+    case 'clock_step': {
+      const { node, by } = step.clock_step as NonNullable<Step['clock_step']>;
+      return `${node}: system clock set ${durationText(Math.abs(by))} ${by > 0 === isBegin ? 'ahead' : 'back'}`;
+    }
+    case 'drain':
+      return `${step.drain}: ${text('drains its backends', 'ends the drain')}`;
+    case 'late_updates':
+      return `${step.late_updates}: ${text('updates of published records are delayed', 'delayed updates arrive')}`;
+    case 'container_stopped':
+      return `container at ${step.container_stopped}: ${text('stops', 'starts again')}`;
+    case 'container_replaced':
+      return `container at ${step.container_replaced}: ${text('is replaced', 'its successor has started')}`;
+    case 'engine_down':
+      return `${step.engine_down}: ${text('the container engine stops', 'the container engine starts again')}`;
+    case 'pods_down': {
+      const pods = step.pods_down?.minor ? 'pods of a minor Service' : 'pods';
+      return `${ingressText(step.pods_down)}: ${text(`all ${pods} fail`, `the ${pods} are ready`)}`;
+    }
+    case 'ingress_added':
+      return `${ingressText(step.ingress_added)}: ${text(`an Ingress is added${valuesText(step.ingress_added)}`, 'that Ingress is deleted')}`;
+    case 'ingress_changed':
+      return `${ingressText(step.ingress_changed)}: ${text(`the Ingress is updated${valuesText(step.ingress_changed)}`, 'the update is reverted')}`;
+    case 'ingress_deleted':
+      return `${ingressText(step.ingress_deleted)}: ${text('its Ingresses are deleted', 'its Ingresses are created again')}`;
+    case 'api_server_down':
+      return `${step.api_server_down}: ${text('the API server stops', 'the API server starts again')}`;
+    case 'cluster_rebuilt':
+      return `${step.cluster_rebuilt}: ${text('is replaced by an empty cluster', 'its applications and its Secret are restored')}`;
+    case 'wrong_token':
+      return `${step.wrong_token?.cluster}: ${text(`its agent gets a token of ${step.wrong_token?.of}`, 'its agent gets its own token')}`;
+    case 'secret_copied':
+      return `${step.secret_copied}: ${text('an empty cluster runs an agent with its Secret', 'that agent stops')}`;
+    case 'resolves': {
+      const { name: target, to } = step.resolves as NonNullable<Step['resolves']>;
+      return `${target}: ${text(`lookups return ${[to].flat().join(', ')}`, 'that change ends')}`;
+    }
+    case 'lagging':
+      return `${step.lagging}: ${text('gets no more changes of its zone', 'has all changes again')}`;
+    case 'mistyped_check':
+      return `checks of ${step.mistyped_check}: ${text(`path mistyped as ${mistypedPath}`, 'path corrected')}`;
+    case 'override': {
+      const { server, action, by, reason } = step.override as NonNullable<Step['override']>;
+      return `${serverText(server)}: ${text(`${by} overrides to ${action}: ${reason}`, `${by} clears the override`)}`;
+    }
+    case 'apply':
+      return `${step.apply?.node}: ${text(`a file with the TTL ${step.apply?.ttl} is applied`, 'the file stays applied')}`;
+    case 'run': {
+      const { on, command, at_end: atEnd } = step.run as NonNullable<Step['run']>;
+      return `${on}: ${text(typed(command), atEnd === undefined ? 'the change stays' : typed(atEnd))}`;
+    }
+    case 'slip': {
+      const { on, revert_on: reverter = on, replace, without } = step.slip as NonNullable<Step['slip']>;
+      const slips = [replace && ` with ${replace[1]} instead of ${replace[0]}`, without && ` without ${without}`];
+      return text(`${on}: the file is applied${slips.join('')}`, `${reverter}: the right file is applied`);
+    }
+    case 'team': {
+      const { on, name: service, ttl, without, also, command, jwt } = step.team as NonNullable<Step['team']>;
+      const changes = [ttl && ` with the TTL ${ttl}`, without && ` without ${without}`, also && `, and with ${also}`];
+      const begin = command === undefined ? `applies its file${changes.join('')}` : `runs ${typed(command)}`;
+      return `${on}: the team of ${service}${jwt ? ', with a JWT,' : ''} ${text(begin, 'applies its unchanged file')}`;
+    }
+    case 'latency': {
+      const { on, networks, nearest } = step.latency as NonNullable<Step['latency']>;
+      return `${on}: the latencies of ${networks.join(', ')} are ${text(`entered, nearest first: ${nearest.join(', ')}`, 'cleared')}`;
+    }
+    case 'connections': {
+      const { networks, nearest, once } = step.connections as NonNullable<Step['connections']>;
+      const begin = `connect${once ? ' once' : ''}, nearest first: ${nearest.join(', ')}`;
+      return `clients in ${networks.join(', ')} ${text(begin, 'no longer connect on these paths')}`;
+    }
+    case 'leave': {
+      const { name: person, on, ended_on: endedOn = on, cancel, jwt } = step.leave as NonNullable<Step['leave']>;
+      const ends = {
+        revoke: `the token of ${person} is revoked`,
+        block: `${person} is blocked`,
+        distrust: `the rule for ${person} is removed`,
+      };
+      const end = cancel ? 'all invitations are cancelled' : ends[jwt ?? 'revoke'];
+      return text(`${on}: ${person} gets a ${jwt ? 'JWT' : 'token'}, and invites an overwatch`, `${endedOn}: ${end}`);
+    }
+    case 'follow_advice':
+      return `${step.follow_advice}: ${text('an operator runs status', 'the operator leaves')}`;
+    case 'move': {
+      const { on, to, unsigned } = step.move as NonNullable<Step['move']>;
+      return `${on}: ${text(`an operator moves the zone to the ${to}${unsigned ? ', without a DS record' : ''}`, 'the operator leaves')}`;
+    }
+    case 'step_back':
+      return text('the operator wants to take a step back', 'the operator continues');
+    case 'lower_ttls':
+      return `${step.lower_ttls}: ${text('the TTLs are lowered', 'the TTLs stay low')}`;
+    default:
+      return assertNever(name);
+  }
+}
+
+/** The scenario contains a command line with its own quotes, which is shown as it was written. */
+const typed = (line: string): string => ['opengslb', line].join(' ');

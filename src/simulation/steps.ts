@@ -1,0 +1,182 @@
+/** Executes the steps of a scenario: each begins something in the simulated world, and can end it. */
+
+import { assertNever } from '../base/assert-never.ts';
+import type { RandomSource } from '../platform/clock.ts';
+import { endpointText } from '../projections/servers/endpoint.ts';
+import type { Installation } from './installation.ts';
+import type { Leavers } from './leavers.ts';
+import type { LocationDatabases } from './location-databases.ts';
+import type { Mover } from './moving/mover.ts';
+import type { NodeFaults } from './node-faults.ts';
+import type { End } from './node-process.ts';
+import type { OutsideNames } from './outside-names.ts';
+import type { Parties } from './parties.ts';
+import type { People } from './people.ts';
+import { actionOf, allServers, anyServer, isFault, otherServers, type Scenario, type Step } from './scenario.ts';
+import type { ScenarioCluster } from './scenario-cluster.ts';
+import { containersOfStep, serversOfStep } from './scenario-servers.ts';
+import { describeStep } from './step-text.ts';
+import type { Disturbance, ServiceEndpoint } from './world/servers.ts';
+import type { World } from './world/world.ts';
+
+export interface StepsOptions extends Installation {
+  readonly world: World;
+  readonly scenario: Scenario;
+  readonly parties: Parties;
+  readonly endpoints: readonly ServiceEndpoint[];
+  readonly faults: NodeFaults;
+  readonly people: People;
+  readonly leavers: Leavers;
+  /** Undefined: no zone moves. */
+  readonly mover: Mover | undefined;
+  readonly outsideNames: OutsideNames;
+  readonly databases: LocationDatabases;
+  readonly connect: (step: NonNullable<Step['connections']>) => End;
+  readonly random: RandomSource;
+}
+
+export interface Steps {
+  /** Whether a fault lasts at present. */
+  isDisturbed(): boolean;
+  describe(step: Step, isBegin: boolean): string;
+  /** Both settle while the world runs. */
+  begin(step: Step): Promise<void>;
+  end(step: Step): Promise<void>;
+}
+
+export function createSteps(options: StepsOptions): Steps {
+  const { world, scenario, parties, overwatches, agents, clusters, endpoints, zone, moving, mover, faults, people, random } = options;
+  const { servers, network } = world;
+  const running = new Map<Step, End>();
+  const any = servers.all[Math.floor(servers.all.length * random())];
+  const disturb = (text: string, disturbance: Disturbance) => servers.disturb(serversOfStep(text, servers.all, any), disturbance);
+  const engineOf = (agent: string) => agents.find(({ name }) => name === agent)?.engine;
+  const clusterOf = (cluster: string) => clusters.find(({ name }) => name === cluster) as ScenarioCluster;
+
+  function onContainers(text: string, fault: 'stopContainer' | 'replaceContainer'): End {
+    const ends = scenario.agents.flatMap((agent) => containersOfStep(text, agent).map((server) => engineOf(agent.name)?.[fault](server)));
+    return () => {
+      for (const end of ends) end?.();
+    };
+  }
+
+  /** Undefined: the step does not last. */
+  function beginAction(step: Step): End | Promise<End> | undefined {
+    const name = actionOf(step);
+    const given = step as { readonly [Key in keyof Step]-?: NonNullable<Step[Key]> };
+    switch (name) {
+      case 'down':
+        return disturb(given.down, { kind: 'down' });
+      case 'slow':
+        return disturb(given.slow.server, { kind: 'slow', byMs: given.slow.by });
+      case 'failing':
+        return disturb(given.failing.server, { kind: 'failing', share: given.failing.share });
+      case 'flapping':
+        return disturb(given.flapping.server, { kind: 'flapping', everyMs: given.flapping.every, since: world.now() });
+      case 'partition':
+        return network.cut({ from: parties.membersOf(given.partition[0]), to: parties.membersOf(given.partition[1]) });
+      case 'block': {
+        const { from, to, only, one_way: oneWay } = given.block;
+        return network.cut({ from: parties.membersOf(from), to: to.flatMap(parties.membersOf), only, oneWay });
+      }
+      case 'crash':
+        return faults.end(given.crash, 'crash');
+      case 'stop':
+        return faults.end(given.stop, 'stop');
+      case 'power_cut':
+        return faults.end(given.power_cut, 'power-cut');
+      case 'pause':
+        return faults.nodeOf(given.pause).pause();
+      case 'log_lost':
+        return faults.loseLog(given.log_lost);
+      case 'databases_lost':
+        return options.databases.lose(faults.nodeOf(given.databases_lost));
+      case 'disk_full':
+        return overwatches.find((overwatch) => overwatch.name === given.disk_full)?.fillDisk();
+      case 'clock_step':
+        return faults.stepClock(given.clock_step.node, given.clock_step.by);
+      case 'late_updates':
+        return zone?.delayUpdates(given.late_updates);
+      case 'container_stopped':
+        return onContainers(given.container_stopped, 'stopContainer');
+      case 'container_replaced':
+        return onContainers(given.container_replaced, 'replaceContainer');
+      case 'engine_down':
+        return engineOf(given.engine_down)?.interrupt();
+      case 'pods_down': {
+        const { cluster, name, minor } = given.pods_down;
+        return clusterOf(cluster).change({ name, kind: minor ? 'minor pods down' : 'pods down' });
+      }
+      case 'ingress_added':
+        return clusterOf(given.ingress_added.cluster).change({ ...given.ingress_added, kind: 'added' });
+      case 'ingress_changed':
+        return clusterOf(given.ingress_changed.cluster).change({ ...given.ingress_changed, kind: 'changed' });
+      case 'ingress_deleted':
+        return clusterOf(given.ingress_deleted.cluster).change({ ...given.ingress_deleted, kind: 'deleted' });
+      case 'api_server_down':
+        return clusterOf(given.api_server_down).interrupt();
+      case 'cluster_rebuilt':
+        return clusterOf(given.cluster_rebuilt).rebuild();
+      case 'wrong_token':
+        return people.useWrongToken(given.wrong_token);
+      case 'secret_copied':
+        return clusterOf(given.secret_copied).copySecret();
+      case 'resolves':
+        return options.outsideNames.change(given.resolves);
+      case 'lagging':
+        return moving?.parent.lag(given.lagging) ?? moving?.provider.lag(given.lagging);
+      case 'drain':
+        return people.drainOnHost(given.drain);
+      case 'mistyped_check':
+        return people.mistypeCheck(given.mistyped_check);
+      case 'override': {
+        const { server, service } = given.override;
+        const targets = serversOfStep(server, endpoints, any).filter((target) => service === undefined || target.service === service);
+        return people.override(given.override, targets);
+      }
+      case 'apply':
+        return people.apply(given.apply);
+      case 'run':
+        return people.run(given.run);
+      case 'slip':
+        return people.slip(given.slip);
+      case 'team':
+        return people.team(given.team);
+      case 'latency':
+        return people.enterLatencies(given.latency);
+      case 'connections':
+        return options.connect(given.connections);
+      case 'leave':
+        return options.leavers.leave(given.leave);
+      case 'follow_advice':
+        return people.followAdvice(given.follow_advice);
+      case 'move':
+        return mover?.move(given.move);
+      case 'step_back':
+        return mover?.stepBack();
+      case 'lower_ttls':
+        return void moving?.lowerTtls(given.lower_ttls);
+      default:
+        return assertNever(name);
+    }
+  }
+
+  const serverText = (name: string) => {
+    if (name === allServers) return 'all servers';
+    if (any === undefined) return name;
+    if (name === otherServers) return `all servers except ${endpointText(any.address, any.port)}`;
+    return name === anyServer ? endpointText(any.address, any.port) : name;
+  };
+  return {
+    isDisturbed: () => [...running.keys()].some(isFault),
+    describe: (step, isBegin) => describeStep(step, isBegin, serverText),
+    async begin(step) {
+      const end = await beginAction(step);
+      if (end !== undefined) running.set(step, end);
+    },
+    async end(step) {
+      await running.get(step)?.();
+      running.delete(step);
+    },
+  };
+}

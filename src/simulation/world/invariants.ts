@@ -1,0 +1,31 @@
+/** Runs the costly checks of a simulated node. A broken one rejects a promise that nothing awaits, which ends the simulation as a bug would. */
+import assert from 'node:assert/strict';
+import type { NodeHost } from '../../nodes/node-host.ts';
+import type { Lifetime } from './lifetime.ts';
+
+const pauseMsMin = 20_000;
+/** A check may replay the whole log. Pauses that grow with the uptime keep the cost of all checks in proportion to it. */
+const pauseShareOfUptime = 0.5;
+/** A command needs this time to reach the peers. */
+const afterStepMs = 1_500;
+
+export function checkingInvariants(lifetime: Lifetime, machine: string, stepListeners: Set<() => void>): NodeHost['addInvariant'] {
+  return (statement, invariant, { readsLog = false } = {}) => {
+    async function check(): Promise<void> {
+      const differences = (await invariant()) ?? [];
+      assert(lifetime.isEnded() || differences.length === 0, `on ${machine}, ${statement}, but: ${differences.slice(0, 10).join('; ')}`);
+    }
+    function checkAfter(uptimeMs: number): void {
+      const pauseMs = Math.max(pauseMsMin, pauseShareOfUptime * uptimeMs);
+      lifetime.after(pauseMs, async () => {
+        await check();
+        checkAfter(uptimeMs + pauseMs);
+      });
+    }
+    checkAfter(0);
+    if (readsLog) return;
+    const onStep = (): void => void lifetime.after(afterStepMs, check);
+    stepListeners.add(onStep);
+    lifetime.onEnd(() => void stepListeners.delete(onStep));
+  };
+}

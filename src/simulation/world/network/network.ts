@@ -1,0 +1,123 @@
+/**
+ * The network of the simulated world: machines with addresses, a fixed latency for each pair of them, and cuts. It gives each process a
+ * `Network` whose sockets exist only in memory.
+ */
+import type { Socket as DatagramSocket } from 'node:dgram';
+import type { NetworkInterfaceInfo } from 'node:os';
+import type { Network } from '../../../platform/host/network.ts';
+import type { Time } from '../../../platform/host/time.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
+import type { Lifetime } from '../lifetime.ts';
+import type { Scheduler } from '../scheduler.ts';
+import { seededRandom } from '../seeded-random.ts';
+import type { Endpoint } from '../servers.ts';
+import { simulatedClient } from './client.ts';
+import { createConnections } from './connections.ts';
+import { SimulatedDatagramSocket } from './datagrams.ts';
+import { type Cut, createLinks } from './links.ts';
+import { createNames } from './names.ts';
+import { createPorts, familyName, socketError } from './ports.ts';
+import type { ProcessOnNetwork } from './process.ts';
+import { adoptServer } from './server.ts';
+import type { SimulatedSocket } from './socket.ts';
+import { isLoopbackAddress, type Place, type Station, type Traffic } from './station.ts';
+import { createCertificates } from './tls.ts';
+
+export interface SimulatedNetwork {
+  /** The machine is on. Addresses are in their shortest form. */
+  attach(machine: { readonly name: string; readonly addresses: readonly string[] }): NetworkInterface;
+  /** Datagrams are lost, and stream data wait. Returns a function that heals this cut; cuts may overlap. */
+  cut(cut: Cut): () => void;
+  /** Whether a request and its response get through. Each end is an address, which need not be a machine's, or the name of a machine. */
+  isOpen(from: string, to: string, traffic?: Traffic): boolean;
+  /** The same for a server. One with a loopback address belongs to no machine. */
+  reachesServer(from: string, server: Endpoint, traffic?: Traffic): boolean;
+  /** Whether a packet gets through in this direction. */
+  passes(from: string, to: string, traffic?: Traffic): boolean;
+  /** In one direction. */
+  latencyMs(from: string, to: string): number;
+  /** Without addresses, the name does not exist. Undefined: its lookups fail. */
+  setName(name: string, addresses: readonly string[] | undefined): void;
+  /** The share of the datagrams between machines that are lost, from 0 (the default) to 1. */
+  setLossRate(rate: number): void;
+}
+
+export interface NetworkInterface {
+  networkFor(lifetime: Lifetime, time: Time): Network;
+  /** A machine that is off is silent. Its processes are ended by the caller. */
+  setPower(isOn: boolean): void;
+}
+
+export function createNetwork({ scheduler, seed }: { readonly scheduler: Scheduler; readonly seed: number }): SimulatedNetwork {
+  const links = createLinks(seed);
+  const connections = createConnections(scheduler, links);
+  const names = createNames();
+  const random = seededRandom(seed, 'lost datagrams');
+  let lossRate = 0;
+  const shared = { links, connections, names, certificates: createCertificates(), isLost: () => lossRate > 0 && random() < lossRate };
+  const passesBothWays = (client: Place, server: Place, traffic: Traffic | undefined): boolean =>
+    links.passes(client, server, traffic) && links.passes(server, client, traffic);
+
+  return {
+    attach({ name, addresses }) {
+      const station: Station = { name, addresses, ports: createPorts(addresses), isOn: true };
+      links.add(station);
+      connections.retry();
+      return {
+        networkFor: (lifetime, time) => networkOf({ ...shared, station, lifetime, time, sockets: socketsOf(scheduler, lifetime) }),
+        setPower(isOn) {
+          station.isOn = isOn;
+          if (isOn) connections.retry();
+        },
+      };
+    },
+    cut(cut) {
+      const heal = links.cut(cut);
+      return () => {
+        heal();
+        connections.retry();
+      };
+    },
+    isOpen: (from, to, traffic) => passesBothWays(links.placeOf(from), links.placeOf(to, links.placeOf(from).station), traffic),
+    reachesServer: (from, { address, port }, traffic) =>
+      passesBothWays(links.placeOf(from), { ...links.placeOf(address), endpoint: endpointText(address, port) }, traffic),
+    passes: (from, to, traffic) => links.passes(links.placeOf(from), links.placeOf(to), traffic),
+    latencyMs: (from, to) => links.latencyMs(links.placeOf(from), links.placeOf(to, links.placeOf(from).station)),
+    setName: names.set,
+    setLossRate(rate) {
+      lossRate = rate;
+    },
+  };
+}
+
+/** Node keeps each HTTP parser until it is closed, and with it all memory of its process. Its last event has ended by the next one. */
+function socketsOf(scheduler: Scheduler, lifetime: Lifetime): Set<SimulatedSocket> {
+  const sockets = new Set<SimulatedSocket>();
+  lifetime.onEnd(() =>
+    scheduler.schedule(scheduler.now(), () => {
+      for (const { parser } of sockets) parser?.close();
+    }),
+  );
+  return sockets;
+}
+
+function networkOf(own: ProcessOnNetwork): Network {
+  return {
+    ...simulatedClient(own),
+    ...own.names.lookupsFor(own.lifetime),
+    interfaces: () => ({ lo: ['127.0.0.1', '::1'].map(interfaceWith), eth0: own.station.addresses.map(interfaceWith) }),
+    adopt: (server, listener) => adoptServer(own, server, listener),
+    listenPrivately: (server, path, onListening) => void server.listen({ path }, onListening),
+    socketForDriver() {
+      throw socketError('connect', 'ENETUNREACH');
+    },
+    createSocket: ({ type }) => new SimulatedDatagramSocket(own, type) as unknown as DatagramSocket,
+  };
+}
+
+function interfaceWith(address: string): NetworkInterfaceInfo {
+  const common = { address, mac: '00:00:00:00:00:00', internal: isLoopbackAddress(address) };
+  return familyName(address) === 'IPv4'
+    ? { ...common, family: 'IPv4', netmask: '255.255.255.0', cidr: `${address}/24` }
+    : { ...common, family: 'IPv6', netmask: 'ffff:ffff:ffff:ffff::', cidr: `${address}/64`, scopeid: 0 };
+}

@@ -1,0 +1,142 @@
+/**
+ * The applications of the simulated world. Health checks and clients get the same responses. Several disturbances can affect one server:
+ *
+ *     disturbance    a request                                      the server
+ *     down           is refused                                     fails
+ *     slow           is answered later                              fails if that exceeds the timeout of a health check
+ *     failing        gets status 503, at random                     is unsteady
+ *     flapping       is refused and answered in turn                is unsteady
+ *     none           is answered within some milliseconds           works
+ */
+
+import { assertNever } from '../../base/assert-never.ts';
+import { connectionRejected } from '../../events/health/health.ts';
+import type { RandomSource } from '../../platform/clock.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+
+export interface Endpoint {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** A server of a service. */
+export interface ServiceEndpoint extends Endpoint {
+  readonly service: string;
+}
+
+export interface Request extends Endpoint {
+  /** Of a health check over HTTP. */
+  readonly path?: string;
+  /** These two matter only to a server with routes. Default: no Host header, and the statuses 200 to 299. */
+  readonly host?: string | undefined;
+  readonly expectedStatus?: readonly (readonly [from: number, to: number])[];
+}
+
+export type Disturbance =
+  | { readonly kind: 'down' }
+  | { readonly kind: 'slow'; readonly byMs: number }
+  | { readonly kind: 'failing'; readonly share: number }
+  | { readonly kind: 'flapping'; readonly everyMs: number; readonly since: number };
+
+/** How a request ends, if the client waits long enough. */
+export interface Response {
+  readonly afterMs: number;
+  /** null: the connection failed. */
+  readonly status: number | null;
+  readonly error: string | null;
+}
+
+export type Condition = 'works' | 'fails' | 'unsteady';
+
+export interface Servers {
+  readonly all: readonly Endpoint[];
+  /** Starts an application. */
+  add(server: Endpoint): void;
+  has(server: Endpoint): boolean;
+  /** The function is called for each request with a path, and `false` leads to status 404. Default: all paths but `mistypedPath`. */
+  setPaths(server: Endpoint, hasPath: (path: string) => boolean): void;
+  /** Makes it a reverse proxy: the function returns the status of each request with a host or a path. */
+  setRoutes(server: Endpoint, statusOf: (request: Request) => number): void;
+  /** Refuses the connection if no application was added at the endpoint. */
+  respond(request: Request, now: number): Response;
+  /** `timeoutMs`: of the observer. */
+  conditionOf(server: Endpoint, timeoutMs: number): Condition;
+  /** Returns a function that ends the disturbance. */
+  disturb(servers: readonly Endpoint[], disturbance: Disturbance): () => void;
+}
+
+export const mistypedPath = '/helth';
+
+const usualMsMax = 20;
+
+export function createServers(random: RandomSource): Servers {
+  const all: Endpoint[] = [];
+  const disturbances = new Map<string, Set<Disturbance>>();
+  const missing: ReadonlySet<Disturbance> = new Set([{ kind: 'down' }]);
+  const disturbancesOf = ({ address, port }: Endpoint) => disturbances.get(endpointText(address, port)) ?? missing;
+  const paths = new Map<string, (path: string) => boolean>();
+  const routes = new Map<string, (request: Request) => number>();
+  const isFound = ({ address, port, path }: Request): boolean =>
+    path === undefined || (paths.get(endpointText(address, port))?.(path) ?? path !== mistypedPath);
+
+  return {
+    all,
+    add({ address, port }) {
+      if (disturbances.has(endpointText(address, port))) return;
+      disturbances.set(endpointText(address, port), new Set());
+      all.push({ address, port });
+    },
+    has: (server) => disturbancesOf(server) !== missing,
+    setPaths: ({ address, port }, hasPath) => void paths.set(endpointText(address, port), hasPath),
+    setRoutes: ({ address, port }, statusOf) => void routes.set(endpointText(address, port), statusOf),
+    respond(request, now) {
+      let afterMs = 1 + Math.floor(usualMsMax * random());
+      let status = 200;
+      for (const disturbance of disturbancesOf(request)) {
+        if (isRefusing(disturbance, now)) return { afterMs: 1, status: null, error: connectionRejected.ECONNREFUSED };
+        if (disturbance.kind === 'slow') afterMs += disturbance.byMs;
+        if (disturbance.kind === 'failing' && random() < disturbance.share) status = 503;
+      }
+      const route = (request.host ?? request.path) === undefined ? undefined : routes.get(endpointText(request.address, request.port));
+      if (route !== undefined) return routedResponse(request, afterMs, status === 200 ? route(request) : status);
+      if (!isFound(request)) status = 404;
+      return { afterMs, status, error: status === 200 ? null : `status ${status}, expected 200-299` };
+    },
+    conditionOf(server, timeoutMs) {
+      let condition: Condition = 'works';
+      let delayMs = 0;
+      for (const disturbance of disturbancesOf(server)) {
+        if (disturbance.kind === 'down') return 'fails';
+        if (disturbance.kind === 'slow') delayMs += disturbance.byMs;
+        else condition = 'unsteady';
+      }
+      if (delayMs >= timeoutMs) return 'fails';
+      return delayMs + usualMsMax >= timeoutMs ? 'unsteady' : condition;
+    },
+    disturb(servers, disturbance) {
+      for (const { address, port } of servers) disturbances.get(endpointText(address, port))?.add(disturbance);
+      return () => {
+        for (const { address, port } of servers) disturbances.get(endpointText(address, port))?.delete(disturbance);
+      };
+    },
+  };
+}
+
+function routedResponse({ expectedStatus = [[200, 299]] }: Request, afterMs: number, status: number): Response {
+  if (expectedStatus.some(([from, to]) => from <= status && status <= to)) return { afterMs, status, error: null };
+  return { afterMs, status, error: `status ${status}, expected ${expectedStatus.map((range) => range.join('-')).join(', ')}` };
+}
+
+function isRefusing(disturbance: Disturbance, now: number): boolean {
+  switch (disturbance.kind) {
+    case 'down':
+      return true;
+    case 'flapping':
+      return Math.floor((now - disturbance.since) / disturbance.everyMs) % 2 === 0;
+    case 'slow':
+    case 'failing':
+      return false;
+    default:
+      return assertNever(disturbance);
+  }
+}

@@ -1,0 +1,63 @@
+/** The probes of a simulated process. Health checks ask the simulated servers, and end at the times at which real ones would. */
+
+import { checkTypes } from '../../base/values/check-types.ts';
+import { durationText } from '../../base/values/duration.ts';
+import { noAnswer, stageWords } from '../../events/health/health.ts';
+import type { Check, CheckTarget, FullResult } from '../../inputs/health/check.ts';
+import { forAllTypes } from '../../inputs/health/checks/check-kinds.ts';
+import type { Probes } from '../../inputs/probes.ts';
+import { noTcpInfo } from '../../native/select-tcp-info.ts';
+import type { Lifetime } from './lifetime.ts';
+import type { Request, Response } from './servers.ts';
+
+const noKernel = 'the simulated world has no kernel';
+
+/** `respond` returns undefined if no packet reaches the server. */
+export function simulatedProbes(lifetime: Lifetime, respond: (request: Request) => Response | undefined): Probes {
+  const check: Check = (target, signal) =>
+    new Promise((resolve) => {
+      const { address, port, path, host, expectedStatus } = target;
+      const response = inTime(respond({ address, port, ...(isHttp(target) && { path, host, expectedStatus }) }), target.timeoutMs);
+      const end = (): void => {
+        cancel();
+        signal.removeEventListener('abort', end);
+        resolve(resultOf(target, response));
+      };
+      const cancel = lifetime.after(response.afterMs, end);
+      signal.addEventListener('abort', end);
+    });
+  return {
+    checks: () => forAllTypes(check),
+    threadedChecks: () => ({ check, movePlainChecks() {}, async close() {} }),
+    onCheckConnection: () => () => {},
+    tcpInfo: async () => noTcpInfo(noKernel),
+    socketWatch: async () => () => ({ state: 'unsupported', reason: noKernel, remedy: 'use the metrics of the application' }),
+  };
+}
+
+function inTime(response: Response | undefined, timeoutMs: number): Response {
+  if (response !== undefined && response.afterMs < timeoutMs) return response;
+  const stage = response === undefined ? stageWords.connect : stageWords.firstByte;
+  return { afterMs: timeoutMs, status: null, error: `${noAnswer} within ${durationText(timeoutMs)} (${stage})` };
+}
+
+const isHttp = ({ type }: CheckTarget): boolean => checkTypes[type].protocol === 'http';
+
+function resultOf(target: CheckTarget, response: Response): FullResult {
+  const { status, error } = response;
+  const totalUs = 1_000 * response.afterMs;
+  return {
+    ok: error === null,
+    status: isHttp(target) ? status : null,
+    error,
+    address: target.address,
+    dnsUs: null,
+    connectUs: status === null ? totalUs : 500,
+    tlsUs: null,
+    firstByteUs: status === null ? null : totalUs - 500,
+    transferUs: null,
+    totalUs,
+    certificateExpiresAt: null,
+    response: null,
+  };
+}

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { machineAgentText, machineOverwatchText } from '../../../../src/demo/agents/configurations.ts';
+import { chooseAgentPorts } from '../../../../src/demo/agents/environment.ts';
+import { generateSecrets, loopbackMachines } from '../../../../src/demo/agents/machines.ts';
+import { readConfiguration } from '../../../../src/inputs/configuration/read.ts';
+import { machine as realMachine } from '../../../../src/platform/host/machine.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'opengslb-configurations-'));
+after(() => rmSync(folder, { recursive: true, force: true }));
+
+const { overwatches, webs } = loopbackMachines;
+const ports = { web: 20_001, dns: 20_002, api: 20_003, gossip: 20_004 };
+const secrets = generateSecrets();
+
+function read(text: string, mode: 'agent' | 'overwatch') {
+  const path = join(folder, 'config.yaml');
+  writeFileSync(path, text, { mode: 0o600 });
+  return readConfiguration(realMachine, { path, mode, environment: {} });
+}
+
+test('configures an overwatch without static servers', () => {
+  const { configuration, warnings } = read(machineOverwatchText(overwatches[0], { ports, secrets, validates: true }), 'overwatch');
+  assert.deepEqual(configuration.overwatch.agent_tokens, { 'app.demo.local': secrets.token });
+  assert.deepEqual(
+    configuration.regions.flatMap(({ servers }) => servers),
+    [],
+  );
+  assert.deepEqual(warnings, []);
+});
+
+test('configures an agent for each web server', () => {
+  for (const machine of webs) {
+    const { configuration, warnings } = read(machineAgentText(machine, { ports, secrets, overwatches }), 'agent');
+    const { agent } = configuration;
+    assert.deepEqual(
+      agent?.backends.map(({ address, port }) => [address, port]),
+      [[machine.address, ports.web]],
+    );
+    assert.equal(agent?.gossip.bind_address, `${machine.address}:${ports.gossip}`);
+    assert.deepEqual(agent?.gossip.overwatch_nodes, [`${overwatches[0].address}:${ports.gossip}`]);
+    assert.deepEqual(warnings, []);
+  }
+});
+
+test('chooses different ports', async () => {
+  const chosen = Object.values(await chooseAgentPorts(loopbackMachines));
+  assert.equal(new Set(chosen).size, 4);
+});

@@ -1,0 +1,146 @@
+/** A house rule: the search for broken laws uses every command, setting and action, unless it is listed here with a reason. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Command } from 'commander';
+import { settingsOf } from '../../../scripts/configuration-reference.ts';
+import { machineIo } from '../../../src/cli/machine-io.ts';
+import { program } from '../../../src/cli/program.ts';
+import { configurationProblems } from '../../../src/commands/settings/validate.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
+import { commandWords, readCommandLine } from '../../../src/simulation/judge/commands.ts';
+import { readScenario } from '../../../src/simulation/read-scenario.ts';
+import { actionNames, actionOf } from '../../../src/simulation/scenario.ts';
+import { learnedDomainOf } from '../../../src/simulation/scenario-servers.ts';
+import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
+import { selectsProviders } from '../../../src/simulation/search/random-providers.ts';
+import { randomScenario } from '../../../src/simulation/search/random-scenario.ts';
+
+/** Each entry is a whole command, or a group with all its commands if it ends with a star. */
+const commandsLeftOut = {
+  'changes nothing on a node': `status, explain, traffic, readiness, changes, state, diff, events *, publishers *, notify, shift list,
+    freeze list, peers list, tokens list, tokens review, invite list, agent status, config validate, config migrate, config export, zones list, agents list,
+    agents show, overrides list, servers list, domains list, domains show, domains decay, regions list, regions show, records list, acme list,
+    geo list, geo test, geo advice, geo latencies, dnssec ds, dnssec dnskey, dnssec keys, dnssec status, dnssec identity, gossip-key generate, gossip-key list, backup,
+    zones import, zones export, zones compare, bundle, replay, log *, simulate, context *, completion, manual, version`,
+  'sets up the installation, or is a step of its own': `init, join, invite agent, invite cluster, overwatch, agent, agent kubernetes,
+    agent move-state, apply, drain on, drain off, zones check, tokens trust, tokens distrust, tokens block`,
+  'is another name of drain or undrain': 'regions drain, regions undrain, agents cordon, agents uncordon',
+  'needs an outside that the world lacks': 'monitor *, monitors *, deploy, service *, demo *',
+  'needs a file, which the nodes of a scenario do not have': 'config reload',
+  'has a procedure of several hosts, which a test of test/simulation follows': `restore, peers remove, peers begin-alone,
+    peers accept-differences, agents forget, agents replace-token, gossip-key install, gossip-key use, gossip-key remove,
+    dnssec remove, tokens unblock, config set-address, config certificate`,
+  'restores what the judge cannot tell from a file that was applied': 'domains reset, regions reset',
+};
+
+/** Each entry is a setting with all that is below it. */
+const settingsLeftOut = {
+  'is of another program': 'mode, agent, monitor',
+  'decides no answer': `compatibility, logging, metrics, log, dns.workers, dns.query_log, dns.dnstap, dns.cookies, dns.rate_limit,
+    dns.nsid, overwatch.validation.send_secrets_to, overwatch.validation.tls_resumption, regions[].servers[].host`,
+  'is written by the simulation for its machines': `api, etcd, publishers, webhooks, dns.listen_address, overwatch.identity, overwatch.peers,
+    overwatch.peer_address, overwatch.nameserver_address, overwatch.agent_tokens, overwatch.gossip, overwatch.data_dir, overwatch.lease,
+    overwatch.server_networks, overwatch.dnssec.bootstrap, overwatch.dnssec.key_sync, regions[].servers[].port, overwatch.delegation,
+    overwatch.dnssec.parents, overwatch.dnssec.parent_interval`,
+  'needs an outside that the world lacks': `postgres, tailscale, dns.acme_keys, overwatch.leader, overwatch.resolvers,
+    overwatch.validation.vantage_points, overwatch.latency_learning.services, regions[].servers[].answer, domains[].discover, domains[].behind`,
+  'needs a city database': 'overwatch.geolocation.use_coordinates, regions[].subdivisions, regions[].coordinates',
+  'has the effect of a setting or command that the search uses': `dns.default_ttl, dns.address_families, dns.zones[].records,
+    overwatch.validation.check_interval, overwatch.validation.check_timeout, overwatch.validation.failure_threshold,
+    regions[].servers[].health_check, regions[].servers[].dns_name, regions[].asns, overwatch.geolocation.ipv6_database_path,
+    overwatch.dnssec.rotate_every, overwatch.geolocation.custom_mappings[].comment`,
+  'switches off what the laws rest on': `overwatch.validation.enabled, overwatch.validation.wait_for_first_check, overwatch.dnssec.enabled,
+    overwatch.dnssec.security_acknowledgment, overwatch.geolocation.ecs_enabled`,
+  'matters only for larger installations or longer runs': `overwatch.validation.max_concurrent, overwatch.agents, overwatch.dnssec.algorithm,
+    overwatch.dnssec.ds_requires_peers, overwatch.notifications.resolve_wait, guards.max_shift, domains[].latency_config`,
+};
+
+const entriesOf = (table: object): string[] => Object.values(table).flatMap((list) => list.split(/,\s+/));
+
+const { scenario: random } = readScenario('random');
+const allTrials = Array.from({ length: 900 }, (_, seed) => randomScenario(random, undefined, seed));
+/** The shares in these tests exclude the calm seeds. */
+const trials = allTrials.filter(({ seed }) => !isCalm(seed));
+const steps = trials.flatMap(({ scenario }) => scenario.steps);
+
+function commandsBelow(command: Command, path: readonly string[]): string[] {
+  const runs = Reflect.get(command, '_actionHandler') !== null && path.length > 0;
+  return [...(runs ? [path.join(' ')] : []), ...command.commands.flatMap((inner) => commandsBelow(inner, [...path, inner.name()]))];
+}
+
+function pathsIn(value: unknown, path: string): string[] {
+  if (Array.isArray(value)) return [path, ...value.flatMap((item) => pathsIn(item, `${path}[]`))];
+  if (typeof value !== 'object' || value === null) return [path];
+  return [path, ...Object.entries(value).flatMap(([key, inner]) => pathsIn(inner, path === '' ? key : `${path}.${key}`))];
+}
+
+function compare(all: readonly string[], used: ReadonlySet<string | undefined>, entries: readonly string[], covers) {
+  const unknown = all.filter((name) => !used.has(name) && !entries.some((entry) => covers(entry, name)));
+  const outdated = entries.filter((entry) => !all.some((name) => covers(entry, name) && !used.has(name)));
+  assert.deepEqual({ unknown, outdated }, { unknown: [], outdated: [] });
+}
+
+test('the search runs every command', async () => {
+  const lines = steps.flatMap(({ run }) => [run?.command, run?.at_end].flatMap((line) => line ?? []));
+  const used = new Set(lines.map((line) => readCommandLine(commandWords(line))?.name));
+  assert(!used.has(undefined), 'the judge knows every command of the search');
+  const covers = (entry: string, name: string) => name === entry || (entry.endsWith('*') && name.split(' ')[0] === entry.split(' ')[0]);
+  compare(commandsBelow(await program(machineIo), []), used, entriesOf(commandsLeftOut), covers);
+});
+
+test('the search varies every setting', () => {
+  const used = new Set(trials.flatMap(({ scenario }) => pathsIn(scenario.configuration, '')));
+  const all = settingsOf(configuration, new Map()).map(({ path }) => path);
+  const covers = (entry: string, name: string) => name === entry || name.startsWith(`${entry}.`) || name.startsWith(`${entry}[`);
+  compare(all, used, entriesOf(settingsLeftOut), covers);
+});
+
+test('the search uses every action but those that the command line replaces', () => {
+  const used = new Set(steps.map(actionOf));
+  assert.deepEqual(
+    actionNames.filter((name) => !used.has(name)),
+    ['mistyped_check', 'override', 'apply'],
+  );
+});
+
+test('about three in ten seeds with agents and without providers have containers, after `init` and with files', () => {
+  const { length } = trials.filter(({ scenario }) => scenario.agents.length > 0 && scenario.providers.length === 0);
+  const found = trials.filter(({ scenario }) => scenario.agents.some(({ containers }) => containers));
+  assert(found.length > 0.2 * length && found.length < 0.4 * length, `${found.length} of ${length}`);
+  assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
+});
+
+test('about one seed in six has a zone that moves, and as many have aliases and servers with a DNS name', () => {
+  for (const has of [({ delegation }) => delegation !== undefined, ({ outside_names: names }) => names.length > 0]) {
+    const { length } = trials.filter(({ scenario }) => has(scenario));
+    assert(length > trials.length / 8 && length < trials.length / 4, `${length} of ${trials.length}`);
+  }
+  for (const command of [/^records set \S+ ALIAS \S+\.net /, /^records set \S+ ALIAS \S+\.com /, /^servers add \S+ \S+\.net:80 /])
+    assert(
+      steps.some(({ run }) => command.test(run?.command ?? '')),
+      String(command),
+    );
+});
+
+test('about one seed in twelve has providers, after `init` and with files, and the tests of fixed seeds have none', () => {
+  const found = trials.filter(({ scenario }) => scenario.providers.length > 0);
+  const { length } = Array.from({ length: 6_000 }, (_, seed) => seed).filter(selectsProviders);
+  assert(length > 6_000 / 16 && length < 6_000 / 9, `${length} of 6,000`);
+  assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
+  assert(found.every(({ seed }) => seed > 4));
+});
+
+test('most other seeds with `learned_latency` enter latencies, also for restricted clients, after `init` and with files', () => {
+  const learned = trials.filter((trial) => learnedDomainOf(trial.configuration) !== undefined && trial.scenario.providers.length === 0);
+  const found = learned.filter(({ scenario }) => scenario.steps.some(({ latency }) => latency));
+  assert(found.length > learned.length / 2, `${found.length} of ${learned.length}`);
+  assert.deepEqual(new Set(found.map(({ scenario }) => scenario.installation)), new Set(['file', 'init']));
+  const isRestricted = ({ regions, overwatch }) =>
+    regions.some(({ name, allowed_regions: allowed }) => allowed && name === overwatch.geolocation.default_region);
+  assert(found.some((trial) => isRestricted(trial.configuration)));
+});
+
+test('every random configuration is valid', () => {
+  const errors = allTrials.flatMap((trial) => configurationProblems(trial.configuration).filter(({ severity }) => severity !== 'warning'));
+  assert.deepEqual(errors, []);
+});
