@@ -1,39 +1,17 @@
 /**
- * Compiles TypeScript once for all processes of a test run. With a compiler in each process, most of them would spend more time
- * on compilation than on tests.
- *
- * As a module loader hook, it returns the compiled code under the URL of the source, so that paths in code and errors are those
- * of the sources.
+ * Loads the output of `compilation-cache.mjs` in the processes of a test run. With a compiler in each process, most of them would spend
+ * more time on compilation than on tests. The code has the URL of its source, so that paths in code and errors are those of the sources.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { join, parse } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-const typeScript = /(?<!\.d)\.tsx?$/;
+export const typeScript = /(?<!\.d)\.tsx?$/;
 
-/** Below the output folder, each file has the path of its source. */
-const outputOf = (folder, path) => join(folder, path.slice(parse(path).root.length).replace(typeScript, '.js'));
+let outputs;
 
-/** Compiles those of the files that are TypeScript. Prints syntax errors and rejects if there are any. */
-export async function compile(paths, folder) {
-  const { build, stop } = await import('esbuild');
-  await build({
-    entryPoints: paths.filter((path) => typeScript.test(path)),
-    outbase: parse(folder).root,
-    outdir: folder,
-    format: 'esm',
-    target: `node${process.versions.node}`,
-    sourcemap: 'external',
-    sourcesContent: false,
-    logLevel: 'error',
-  }).finally(stop);
-}
-
-let compiled;
-
-/** Module loader hook: receives the output folder. */
-export function initialize(folder) {
-  compiled = folder;
+/** Module loader hook: receives the path of a JSON file with the output of each source. */
+export function initialize(index) {
+  outputs = JSON.parse(readFileSync(index, 'utf8'));
 }
 
 /** Module loader hook: replaces the compiler that `worker-url.ts` would load in each thread. */
@@ -48,8 +26,8 @@ export function resolve(specifier, context, next) {
 /** Module loader hook: returns the compiled code with its source map. */
 export function load(url, context, next) {
   if (!url.startsWith('file:') || !typeScript.test(url)) return next(url, context);
-  const output = outputOf(compiled, fileURLToPath(url));
-  if (!existsSync(output)) return next(url, context);
+  const output = outputs[fileURLToPath(url)];
+  if (output === undefined) return next(url, context);
   const source = `${readFileSync(output, 'utf8')}//# sourceMappingURL=${output}.map\n`;
   return { format: 'module', source, shortCircuit: true };
 }

@@ -20,12 +20,12 @@
  *
  * Each file runs in its own process, and each process in its own network namespace with only a loopback interface, if available.
  */
-import { appendFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, constants, tmpdir } from 'node:os';
 import { join, resolve, sep } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import { compile } from './compiled-typescript.mjs';
+import { compile } from './compilation-cache.mjs';
 import { killGroup, runNode } from './foreground.mjs';
 import { ownNetwork } from './own-network.mjs';
 import { filesBelow, root } from './ready.mjs';
@@ -93,11 +93,15 @@ const environment = { OPENGSLB_PROPERTY_TIMES: values['property-times'], ...inhe
 if (!values.registry) delete environment.NODE_EXTRA_CA_CERTS;
 const { within, reason: noNetwork } = values.registry ? { within: [] } : ownNetwork();
 if (noNetwork !== undefined) console.error(`run-tests: tests share this machine's network: ${noNetwork}`);
-const compiled = join(folder, 'compiled');
 /** Tests in a folder elsewhere import nothing from here. */
 const isOwn = files.some((path) => path.startsWith(root + sep));
-const sources = isOwn ? ['src', 'test', 'scripts'].flatMap((name) => filesBelow(join(root, name))) : [];
-await compile([...new Set([...sources, ...files])], compiled).catch(() => fail('cannot compile the tests. Correct the errors above.'));
+const sources = isOwn ? [join(root, 'tsconfig.json'), ...['src', 'test', 'scripts'].flatMap((name) => filesBelow(join(root, name)))] : [];
+const cache = isOwn ? join(root, 'node_modules', '.cache', 'opengslb', 'tests') : join(folder, 'compiled');
+const outputs = await compile([...new Set([...sources, ...files])], cache).catch((error) =>
+  fail(error.errors === undefined ? `cannot compile the tests: ${error.message}` : 'cannot compile the tests. Correct the errors above.'),
+);
+const compiled = join(folder, 'compiled.json');
+writeFileSync(compiled, JSON.stringify(outputs));
 
 /** Registers the module loader hooks of a script of this folder in each process. */
 const hooks = [
