@@ -178,7 +178,7 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     const { mistyped_check: region = 'all' } = step;
     if (region !== 'all' && !regions.includes(region)) yield unknown(path, region, 'region', [...regions, 'all']);
     for (const node of overwatchesOf(step)) if (!overwatches.includes(node)) yield unknown(path, node, 'overwatch', overwatches);
-    for (const party of step.partition ?? (step.block === undefined ? [] : [step.block.from, ...step.block.to]))
+    for (const party of partiesOf(step))
       if (!parties.includes(party) && serversOfStep(party, endpoints, undefined).length === 0)
         yield unknown(path, party, 'party', [...parties, ...addresses]);
   }
@@ -194,6 +194,11 @@ function* containerProblems(step: Step, { agents }: Scenario): Generator<Pick<Pr
     };
   if (host !== undefined && !agents.some(({ name, containers }) => name === host && containers))
     yield { value: quoted(host), message: 'unknown host of containers', remedy: 'use the name of an agent with "containers: true"' };
+}
+
+function partiesOf(step: Step): readonly string[] {
+  const link = step.block ?? step.lossy_link ?? step.slow_link;
+  return link === undefined ? (step.partition ?? []) : [link.from, ...(link.to ?? [])];
 }
 
 function clustersOf(step: Step): readonly string[] {

@@ -50,13 +50,15 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
       if (node === overwatch || !nodeOf(node).hasProcess() || !nodeOf(overwatch).hasProcess()) return false;
       return isAgent(node) ? network.isOpen(node, overwatch, 'gossip') : arePeers && network.isOpen(node, overwatch, 'peers');
     },
+    isReliable: (node, overwatch) => network.isReliable(node, overwatch, isAgent(node) ? 'gossip' : 'peers'),
+    mayDelayWebhooks: (overwatch) => network.isOpen(overwatch, receiverParty) && !network.isReliable(overwatch, receiverParty),
     isSilent: (agent, overwatch) => !nodeOf(agent).hasProcess() || !network.passes(agent, overwatch, 'gossip'),
     containerOf: (agent, server) => agents.find(({ name }) => name === agent)?.engine?.statusOf(server),
     hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.hasFullDisk()),
     mayLackDatabases: (overwatch) => scene.databases.mayBeMissing(nodeOf(overwatch)),
     hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
     conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),
-    reaches: (node, server) => network.reachesServer(node, server, 'checks'),
+    roundTripTo: (node, server) => network.roundTripTo(node, server, 'checks'),
     dnsOf: (overwatch) => nodeOf(overwatch).machine.dns(),
     status: (overwatch) => commandResult(nodeOf(overwatch).machine, ['status', '--json']),
   };

@@ -59,6 +59,20 @@ const clientNetwork = network.refine(
   'expected a /24 of IPv4 or a /48 of IPv6',
 );
 
+const path = z.strictObject({
+  from: node,
+  to: z.array(node).min(1),
+  /** Default: all traffic. */
+  only: z.enum(['checks', 'gossip', 'peers']).optional(),
+  one_way: z.boolean().optional(),
+});
+/** Without `to`, it is the whole uplink of `from`. */
+const link = path.partial({ to: true });
+export type StepLink = z.output<typeof link>;
+
+/** Packets are still under way when the step ends, and the times of the laws allow for no more than this. */
+const linkDelay = positiveTime.refine((ms) => ms <= 5_000, 'expected at most 5s');
+
 const faults = {
   /** The server refuses connections. */
   down: server.optional(),
@@ -71,15 +85,11 @@ const faults = {
   /** Nothing passes between the two: nodes, addresses, or `overwatches`, `agents`, `servers` and `clients`. */
   partition: z.tuple([node, node], 'expected two parties, such as [ow-1, servers]').optional(),
   /** A firewall rule. The parties are those of a partition. */
-  block: z
-    .strictObject({
-      from: node,
-      to: z.array(node).min(1),
-      /** Default: all traffic. */
-      only: z.enum(['checks', 'gossip', 'peers']).optional(),
-      one_way: z.boolean().optional(),
-    })
-    .optional(),
+  block: path.optional(),
+  /** This share of the packets is lost, in each direction. */
+  lossy_link: link.extend({ share }).optional(),
+  /** Each packet takes this much longer, in each direction. */
+  slow_link: link.extend({ by: linkDelay }).optional(),
   /** The process of the overwatch or agent is killed. It starts again at the end of the step. */
   crash: node.optional(),
   /** The same in order: an agent drains its servers, and leaves. */

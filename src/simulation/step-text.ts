@@ -1,7 +1,7 @@
 /** The steps of a scenario in words. */
 import { assertNever } from '../base/assert-never.ts';
 import { durationText } from '../base/values/duration.ts';
-import { actionOf, type Step } from './scenario.ts';
+import { actionOf, type Step, type StepLink } from './scenario.ts';
 import { mistypedPath } from './world/servers.ts';
 
 const ingressText = (ingress: Step['ingress_deleted']): string => `${ingress?.name} in ${ingress?.cluster}`;
@@ -9,6 +9,10 @@ const ingressText = (ingress: Step['ingress_deleted']): string => `${ingress?.na
 function valuesText(ingress: Step['ingress_changed']): string {
   const { address, weight } = ingress ?? {};
   return [address && `, with the address ${address}`, weight === undefined ? '' : `, with the weight ${weight}`].join('');
+}
+
+function linkText({ from, to = ['all others'], only, one_way: isOneWay }: StepLink): string {
+  return `${only ?? 'all traffic'} ${isOneWay ? 'from' : 'between'} ${from} ${isOneWay ? 'to' : 'and'} ${to.join(', ')}`;
 }
 
 /** The beginning or the end of a step, as one line of the timeline. `server`: the text for the servers that it names. */
@@ -37,9 +41,16 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       return text(`partition between ${one} and ${other}`, `${one} and ${other} are connected again`);
     }
     case 'block': {
-      const { from, to, only = 'all traffic', one_way: isOneWay } = step.block as NonNullable<Step['block']>;
-      const link = `${only} ${isOneWay ? 'from' : 'between'} ${from} ${isOneWay ? 'to' : 'and'} ${to.join(', ')}`;
+      const link = linkText(step.block as StepLink);
       return text(`a firewall blocks ${link}`, `the firewall passes ${link} again`);
+    }
+    case 'lossy_link': {
+      const link = step.lossy_link as NonNullable<Step['lossy_link']>;
+      return `${linkText(link)}: ${text(`${Math.round(100 * link.share)} % of the packets are lost`, 'that loss ends')}`;
+    }
+    case 'slow_link': {
+      const link = step.slow_link as NonNullable<Step['slow_link']>;
+      return `${linkText(link)}: ${text(`packets take ${durationText(link.by)} longer`, 'that delay ends')}`;
     }
     case 'crash':
       return `${step.crash}: ${text('crashes', 'starts again')}`;

@@ -12,10 +12,11 @@ import type { End } from './node-process.ts';
 import type { OutsideNames } from './outside-names.ts';
 import type { Parties } from './parties.ts';
 import type { People } from './people.ts';
-import { actionOf, allServers, anyServer, isFault, otherServers, type Scenario, type Step } from './scenario.ts';
+import { actionOf, allServers, anyServer, isFault, otherServers, type Scenario, type Step, type StepLink } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { containersOfStep, serversOfStep } from './scenario-servers.ts';
 import { describeStep } from './step-text.ts';
+import type { Path } from './world/network/links.ts';
 import type { Disturbance, ServiceEndpoint } from './world/servers.ts';
 import type { World } from './world/world.ts';
 
@@ -53,6 +54,10 @@ export function createSteps(options: StepsOptions): Steps {
   const engineOf = (agent: string) => agents.find(({ name }) => name === agent)?.engine;
   const clusterOf = (cluster: string) => clusters.find(({ name }) => name === cluster) as ScenarioCluster;
 
+  function pathOf({ from, to, only, one_way: oneWay }: StepLink): Path {
+    return { from: parties.membersOf(from), to: to?.flatMap(parties.membersOf), only, oneWay };
+  }
+
   function onContainers(text: string, fault: 'stopContainer' | 'replaceContainer'): End {
     const ends = scenario.agents.flatMap((agent) => containersOfStep(text, agent).map((server) => engineOf(agent.name)?.[fault](server)));
     return () => {
@@ -75,10 +80,12 @@ export function createSteps(options: StepsOptions): Steps {
         return disturb(given.flapping.server, { kind: 'flapping', everyMs: given.flapping.every, since: world.now() });
       case 'partition':
         return network.cut({ from: parties.membersOf(given.partition[0]), to: parties.membersOf(given.partition[1]) });
-      case 'block': {
-        const { from, to, only, one_way: oneWay } = given.block;
-        return network.cut({ from: parties.membersOf(from), to: to.flatMap(parties.membersOf), only, oneWay });
-      }
+      case 'block':
+        return network.cut(pathOf(given.block));
+      case 'lossy_link':
+        return network.degrade(pathOf(given.lossy_link), { lossShare: given.lossy_link.share });
+      case 'slow_link':
+        return network.degrade(pathOf(given.slow_link), { delayMs: given.slow_link.by });
       case 'crash':
         return faults.end(given.crash, 'crash');
       case 'stop':

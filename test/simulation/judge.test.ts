@@ -72,6 +72,7 @@ const withoutProvider = [
 
 const run = (at: string, command: string) => ({ at, run: { on: 'ow-1', command } });
 const blind = { at: '40s', block: { from: 'ow-1', to: ['servers'], only: 'checks' } };
+const toFirst = { from: 'ow-1', to: ['10.0.0.1'] };
 const down = { at: '10s', for: '30s', down: '10.0.0.1' };
 
 const cases: readonly (readonly [guarantee: string, scenario: object, atSeconds: number, sabotage: Sabotage])[] = [
@@ -79,6 +80,9 @@ const cases: readonly (readonly [guarantee: string, scenario: object, atSeconds:
   ['working-server-returns', { steps: [down] }, 30, freeze],
   ['servers-return', { agents, steps: [{ ...down, down: '10.0.0.3' }] }, 30, freeze],
   ['failed-server-leaves', { steps: [down] }, 5, freeze],
+  ['failed-server-leaves', { steps: [{ at: '10s', slow_link: { ...toFirst, by: '600ms' } }] }, 5, freeze],
+  ['failed-server-leaves', { steps: [down, { at: '8s', lossy_link: { ...toFirst, share: '40%' } }] }, 5, freeze],
+  ['working-server-returns', { steps: [down, { at: '8s', slow_link: { ...toFirst, by: '200ms' } }] }, 30, freeze],
   ['blindness-keeps-answers', { steps: [blind] }, 60, withOneAddress],
   ['existing-name-is-not-denied', {}, 30, withRcode(3)],
   ['answer-validates', {}, 30, withForgedAddress],
@@ -123,6 +127,17 @@ for (const [guarantee, written, atSeconds, sabotage] of cases) {
     );
   });
 }
+
+test('a lossy uplink fails checks and delays a change, which breaks no law', async () => {
+  const steps = [
+    { at: '10s', for: '60s', lossy_link: { from: 'ow-2', share: '80%' } },
+    run('20s', 'records set www.example.com A 10.0.8.1'),
+  ];
+  const scenario = schema.parse({ duration: '100s', steps });
+  const { violations, timeline } = await simulate({ scenario, configuration, seed: 1, commandLine: runCommandLine });
+  assert.deepEqual(violations, []);
+  assert.deepEqual(new Set(timeline.filter(({ from }) => from).map(({ overwatch }) => overwatch)), new Set(['ow-2']));
+});
 
 test('the judge sees that a latency group decides, and only with `providers`', async () => {
   const regions = ['eu', 'us'].map((name, index) => ({ name, servers: [{ service, address: `10.0.${index}.1` }] }));

@@ -11,7 +11,7 @@ import { balancerPortsOf, type ClusterWatch, type SeenBalancer } from './cluster
 import { mayBeWithheld, observeContainer, type SeenContainer } from './containers.ts';
 import type { Ledger, Reader } from './ledger.ts';
 import type { ListedServer } from './subjects.ts';
-import { agentReconnectsMs, type Links, type Truth } from './truth.ts';
+import { agentReconnectsMs, type Links, reaches, sightOf, type Truth } from './truth.ts';
 
 export interface CheckLimits {
   readonly timeoutMs: number;
@@ -57,6 +57,7 @@ export interface Address extends CheckLimits, Durations {
   /** For the checks of this overwatch. */
   readonly sight: Condition;
   readonly isReached: boolean;
+  readonly mayBeReached: boolean;
   /** Whether a check of this overwatch can ever have passed. */
   readonly mayHavePassed: boolean;
   readonly mayBeOut: boolean;
@@ -149,12 +150,15 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
   const servers = ports.flatMap(({ server, values }) => (values.some(Boolean) ? values.flatMap((value) => value ?? []) : [server]));
   const limits = slowest([...servers.flatMap((server) => limitsOf(context, server)), ...(before === undefined ? [] : [before])]);
   const balancer = ports[0]?.balancer;
-  const conditions = servers.flatMap((server) => limitsOf(context, server).map((each) => truth.conditionOf(server, each.timeoutMs)));
-  const condition = behind(worst(conditions), balancer);
-  const isReached = endpoints.every((server) => truth.reaches(overwatch, server));
+  const overAllChecks = (find: Truth['conditionOf']): Condition =>
+    behind(worst(servers.flatMap((server) => limitsOf(context, server).map(({ timeoutMs }) => find(server, timeoutMs)))), balancer);
+  const condition = overAllChecks(truth.conditionOf);
+  const isReached = endpoints.every((server) => reaches(truth, overwatch, server));
+  const mayBeReached = isReached || endpoints.every((server) => truth.roundTripTo(overwatch, server) !== undefined);
+  const throughFaults = (): Condition => (mayBeReached ? overAllChecks((server, ms) => sightOf(truth, overwatch, server, ms)) : 'fails');
   // Only a server that has passed before a mistyped check keeps its old one.
   const mayLackOldCheck = (before?.passingMs ?? -1) < 0 && servers.some((server) => mayBeMistyped(context, server));
-  const seen = isReached ? condition : 'fails';
+  const seen = isReached ? condition : throughFaults();
   const sight = seen === 'works' && mayLackOldCheck ? 'unsteady' : seen;
   const agent = ports.find((port) => port.agent !== undefined)?.agent;
   const regions = [...new Set(servers.map(({ region }) => region))];
@@ -185,6 +189,7 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
     weight: Math.min(...servers.map(({ weight }) => weight)),
     sight,
     isReached,
+    mayBeReached,
     mayHavePassed: before?.mayHavePassed === true || sight !== 'fails',
     ...limits,
     ...listing,

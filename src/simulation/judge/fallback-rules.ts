@@ -7,7 +7,7 @@ import type { Address } from './addresses.ts';
 import type { Answer } from './answer-rules.ts';
 import { mayBeWithheld } from './containers.ts';
 import { addressIn, clientText, type SeenName, secondsText, settingOf, settlesMs } from './names.ts';
-import { agentReconnectsMs, type Lasting, type Links, type Truth } from './truth.ts';
+import { agentReconnectsMs, type Lasting, type Links, reaches, type Truth } from './truth.ts';
 
 export interface FallbackMemory {
   /** The answered addresses of the last moment at which all was settled, without those that have had a fault of their own since. */
@@ -150,7 +150,7 @@ function isUndisputed(address: Address, name: SeenName, { truth, others }: Witne
   const { agent, endpoints, workingMs } = address;
   if (address.container !== undefined && !address.isListed) return false;
   if (workingMs < settlesMs(name) + (agent === undefined ? 0 : agentReportsMs)) return false;
-  if (agent !== undefined && !endpoints.every((server) => truth.reaches(agent, server))) return false;
+  if (agent !== undefined && !endpoints.every((server) => reaches(truth, agent, server))) return false;
   return others.every((other) => {
     const isBlind = other.addresses.every(({ failingMs, leavesMs, mayBeListed }) => !mayBeListed || failingMs > leavesMs);
     const own = addressIn(other, address.address);

@@ -63,6 +63,7 @@ const newCheckFails = 'new-check-fails';
 const calmAfterMs = 150_000;
 const afterCommandMs = 20_000;
 const peerNoticedMs = 60_000;
+const webhookRepeatedWithinMs = 310_000;
 
 export function createLights(truth: Truth, links: Links, ledger: Ledger, findings: Findings, sources: readonly LightSource[]): Lights {
   /** The situations that last, with their beginnings. Infinity: the judge has asked. */
@@ -71,6 +72,10 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   const criticalAlerts = new Set<string>();
   /** The last moments at which something was wrong, and at which an overwatch had reason to believe that clients fail. */
   const last = { disturbed: -Infinity, harmed: truth.now() };
+  /** An overwatch repeats a message that a lossy or slow link has failed, so the message may arrive long after its cause. */
+  let webhooksDelayedAt = -Infinity;
+  const areWebhooksPrompt = (): boolean => truth.now() - webhooksDelayedAt > webhookRepeatedWithinMs;
+  const lacksAlert = (): boolean => criticalAlerts.size === 0 && areWebhooksPrompt();
   const isCalm = (): boolean => truth.now() - last.disturbed > calmAfterMs;
 
   let isApartByArrival = false;
@@ -84,7 +89,7 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   function* expectations(names: readonly SeenName[], commands: number): Generator<Expectation> {
     for (const source of sources) yield* source.expectations();
     for (const name of names) {
-      for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, criticalAlerts);
+      for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, lacksAlert);
       yield* differingPrimaries(name, names, links);
     }
     for (const overwatch of new Set(names.map((name) => name.overwatch))) {
@@ -113,6 +118,7 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
       const isHarmed = !areAllRunning || sources.some((source) => source.isHarmed());
       if (truth.isDisturbed() || isHarmed || !names.every(isSound)) last.disturbed = now;
       if (isHarmed || !names.every((name) => isHarmless(name, names, links))) last.harmed = now;
+      if (truth.overwatches.some(truth.mayDelayWebhooks)) webhooksDelayedAt = now;
       isApartByArrival ||= names.some((name) => mayDifferByArrival(name) && names.some((other) => areApart(name, other)));
       const current = [...expectations(names, commands)];
       situations = new Map(current.map(({ key }) => [key, situations.get(key) ?? { since: now }]));
@@ -134,7 +140,7 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
         if (isCritical) criticalAlerts.add(key);
         else criticalAlerts.delete(key);
         const isPlanned = isCalm() || truth.now() - last.harmed > notifiedWithinMs(truth);
-        if (isPlanned && !isDuringSetup)
+        if (isPlanned && !isDuringSetup && areWebhooksPrompt())
           findings.resultsOf(overwatch, null).check('no-false-alarm', isNew && `no client fails, but a critical message says: ${text}`);
       }
     },
@@ -195,7 +201,7 @@ function notifiedWithinMs({ configuration: { overwatch }, overwatches }: Truth):
   return 3 * groupWaitMs + overwatches.length * durationMs(overwatch.notifications?.peer_wait ?? '10s') + 15_000;
 }
 
-function outageOf(truth: Truth, name: SeenName, view: View, criticalAlerts: ReadonlySet<string>): Expectation {
+function outageOf(truth: Truth, name: SeenName, view: View, lacksAlert: () => boolean): Expectation {
   const { overwatch, service } = name;
   const outage = `no server works${clientText(view)}`;
   return {
@@ -208,7 +214,7 @@ function outageOf(truth: Truth, name: SeenName, view: View, criticalAlerts: Read
       if (!problems.some(({ severity }) => severity === 'critical')) return `${outage}, but status shows no critical problem`;
       // Only a webhook with problems learns of a failed server that a person has set up.
       if (view.possible.some(({ mayBeUp }) => mayBeUp) && !truth.configuration.webhooks.some((each) => each.problems)) return false;
-      return criticalAlerts.size === 0 && `${outage}, but no webhook has received a critical message`;
+      return lacksAlert() && `${outage}, but no webhook has received a critical message`;
     },
   };
 }

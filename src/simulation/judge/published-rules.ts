@@ -16,7 +16,7 @@ export function isZoneWritten({ published }: Truth, names: readonly SeenName[], 
     const addresses = names.filter((name) => name.overwatch === overwatch).flatMap((name) => name.addresses);
     const blindMs = lasting(
       `${overwatch} reaches no server`,
-      addresses.every(({ isReached }) => !isReached),
+      addresses.every(({ mayBeReached }) => !mayBeReached),
     );
     if (blindMs > newWriterMs) return 'standby';
     return addresses.every(({ isReached }) => isReached) ? published.roleOf(overwatch) : 'blocked';
@@ -28,7 +28,7 @@ export function isZoneWritten({ published }: Truth, names: readonly SeenName[], 
 export function checkPublished({ name, usable, results }: Answer, others: readonly SeenName[], { published }: Truth): void {
   const isSettled = [name, ...others].every(({ changedAt, now, mayBeFrozen }) => now - changedAt > publishedWithinMs && !mayBeFrozen);
   const isUsableEverywhere = (address: string): boolean =>
-    others.every(({ addresses }) => addresses.some((each) => each.address === address && (each.usableMs >= 0 || !each.isReached)));
+    others.every(({ addresses }) => addresses.some((each) => each.address === address && (each.usableMs >= 0 || !each.mayBeReached)));
   const hasServer = usable.some(
     ({ address, family, usableMs }) => family === 'A' && usableMs > publishedWithinMs && isUsableEverywhere(address),
   );

@@ -20,7 +20,7 @@ import { askedName, type SeenName, secondsText } from './names.ts';
 import type { Ask, Responses } from './responses.ts';
 import type { SignatureCheck } from './signature-rules.ts';
 import type { ListedServer, Subject } from './subjects.ts';
-import type { Resolution, Truth } from './truth.ts';
+import { type Resolution, sightOf, type Truth } from './truth.ts';
 
 export interface TargetWatch extends LightSource {
   /** `isTimeLost`: the hour of a missing target may have ended early by a wrong clock. */
@@ -116,8 +116,7 @@ function passesChecks(truth: Truth, reader: Reader, overwatch: string, { address
   const servers = truth.historyOf(target).flatMap(({ addresses }) => addresses.map((address) => ({ address, port })));
   const isHeld = [...reader.possible('drain', '', region), ...reader.possible('freeze', '', '')].some(Boolean);
   const hasCheck = reader.possible('region', '', region).every((value) => value && value.health_check?.path !== mistypedPath);
-  const works = (server: (typeof servers)[number]): boolean =>
-    truth.conditionOf(server, 1_000) === 'works' && truth.reaches(overwatch, server);
+  const works = (server: (typeof servers)[number]): boolean => sightOf(truth, overwatch, server, 1_000) === 'works';
   return !isHeld && hasCheck && servers.filter(truth.hasServer).every(works);
 }
 

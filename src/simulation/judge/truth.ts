@@ -3,6 +3,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Scenario } from '../scenario.ts';
 import type { ContainerStatus } from '../world/container-engine.ts';
 import type { CommandResult } from '../world/machine.ts';
+import type { RoundTrip } from '../world/network/links.ts';
 import type { Condition, Endpoint } from '../world/servers.ts';
 import type { DnsProbe } from '../world/simulated-dns-workers.ts';
 import type { ClusterReport } from './subjects.ts';
@@ -25,8 +26,11 @@ export interface Truth {
   runningSince(node: string): number | undefined;
   /** Whether that time is the end of a pause. */
   wasPaused(node: string): boolean;
-  /** Whether both have a process, and the network passes their messages. A paused process receives them later. */
+  /** Whether both have a process, and the network may pass their messages. A paused process receives them later. */
   areConnected(node: string, overwatch: string): boolean;
+  /** Whether the network passes all their messages in time, which a lossy or very slow link need not do. */
+  isReliable(node: string, overwatch: string): boolean;
+  mayDelayWebhooks(overwatch: string): boolean;
   /** Whether no message of the agent can arrive at the overwatch. */
   isSilent(agent: string, overwatch: string): boolean;
   /** Undefined: this backend of the agent is no container. */
@@ -36,8 +40,8 @@ export interface Truth {
   hasRightClock(node: string): boolean;
   /** For each observer that reaches the server. */
   conditionOf(server: Endpoint, timeoutMs: number): Condition;
-  /** Whether the checks of the node get through to the server. */
-  reaches(node: string, server: Endpoint): boolean;
+  /** What the network does to the checks of the node. Undefined: none gets through. */
+  roundTripTo(node: string, server: Endpoint): RoundTrip | undefined;
   /** Whether a fault of the world lasts. What people do is none. */
   isDisturbed(): boolean;
   /** Undefined: it does not serve DNS. */
@@ -106,6 +110,19 @@ export interface Published {
   addressesOf(name: string): readonly string[];
 }
 
+/** Whether the checks of the node get through to the server without loss or delay. */
+export function reaches(truth: Truth, node: string, server: Endpoint): boolean {
+  const trip = truth.roundTripTo(node, server);
+  return trip !== undefined && !trip.isLossy && trip.delayMs === 0;
+}
+
+/** What the checks of the node find. A check needs one round trip or two, by its type. Over a lossy path, it may pass or fail. */
+export function sightOf(truth: Truth, node: string, server: Endpoint, timeoutMs: number): Condition {
+  const trip = truth.roundTripTo(node, server);
+  if (trip === undefined || truth.conditionOf(server, timeoutMs - trip.delayMs) === 'fails') return 'fails';
+  return !trip.isLossy && truth.conditionOf(server, timeoutMs - 2 * trip.delayMs) === 'works' ? 'works' : 'unsteady';
+}
+
 /** For how long a condition has been true without a break; -1: it is false. It must be asked after each change. */
 export type Lasting = (key: string, isTrue: boolean) => number;
 
@@ -118,14 +135,17 @@ export function createLasting(now: () => number): Lasting {
   };
 }
 
-/** For how long two nodes have both run and reached each other; -1: they do not. Overwatches do so only as peers. */
+/** For how long two nodes have both run and certainly reached each other; -1: they may not. Overwatches do so only as peers. */
 export type Links = (node: string, overwatch: string) => number;
 
 export function watchLinks(truth: Truth): Links {
   const lasting = createLasting(truth.now);
   return (node, overwatch) => {
     const started = Math.max(truth.runningSince(node) ?? Infinity, truth.runningSince(overwatch) ?? Infinity);
-    const ms = lasting(`${node} ${overwatch}`, started !== Infinity && truth.areConnected(node, overwatch));
+    const ms = lasting(
+      `${node} ${overwatch}`,
+      started !== Infinity && truth.areConnected(node, overwatch) && truth.isReliable(node, overwatch),
+    );
     return ms < 0 ? ms : Math.min(ms, truth.now() - started);
   };
 }

@@ -58,8 +58,8 @@ export function startPublishedZone(world: World, parties: Parties, isConditional
   return {
     roleOf(name) {
       if (!world.network.isOpen(name, leaseStoreParty, 'api')) return 'standby';
-      const isOnTime = !delayed.has(parties.addressOf(name));
-      return isOnTime && world.network.isOpen(name, zoneParty, 'dns') ? 'writer' : 'blocked';
+      const isOnTime = !delayed.has(parties.addressOf(name)) && world.network.isReliable(name, leaseStoreParty, 'api');
+      return isOnTime && world.network.isReliable(name, zoneParty, 'dns') ? 'writer' : 'blocked';
     },
     addressesOf: nameserver.addressesOf,
     delayUpdates(overwatch) {

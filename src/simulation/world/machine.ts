@@ -99,7 +99,12 @@ export function createMachine(
     // A configuration for a single machine has servers at loopback addresses, which all machines of a scenario share.
     const isOwn = (isLoopbackAddress(given.address) || given.address === 'localhost') && !servers.has(given);
     const server = isOwn ? { ...given, address: addresses[0] } : given;
-    return network.reachesServer(name, server, isCheck ? 'checks' : undefined) ? servers.respond(server, scheduler.now()) : undefined;
+    const delays = network.drawDelays(name, server, isCheck ? 'checks' : undefined);
+    if (delays === undefined) return undefined;
+    const response = servers.respond(server, scheduler.now());
+    const sendsData = response.status !== null && (server.path ?? server.host) !== undefined;
+    const { connectMs, exchangeMs } = delays;
+    return { ...response, connectMs, afterMs: connectMs + response.afterMs + (sendsData ? exchangeMs : 0) };
   }
 
   function partsFor(lifetime: Lifetime): MachineParts {

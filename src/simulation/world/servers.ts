@@ -41,6 +41,8 @@ export type Disturbance =
 /** How a request ends, if the client waits long enough. */
 export interface Response {
   readonly afterMs: number;
+  /** The part of that time which lossy and slow links have added to the handshake. */
+  readonly connectMs?: number;
   /** null: the connection failed. */
   readonly status: number | null;
   readonly error: string | null;

@@ -37,24 +37,25 @@ export function simulatedProbes(lifetime: Lifetime, respond: (request: Request) 
 
 function inTime(response: Response | undefined, timeoutMs: number): Response {
   if (response !== undefined && response.afterMs < timeoutMs) return response;
-  const stage = response === undefined ? stageWords.connect : stageWords.firstByte;
+  const stage = response === undefined || (response.connectMs ?? 0) >= timeoutMs ? stageWords.connect : stageWords.firstByte;
   return { afterMs: timeoutMs, status: null, error: `${noAnswer} within ${durationText(timeoutMs)} (${stage})` };
 }
 
 const isHttp = ({ type }: CheckTarget): boolean => checkTypes[type].protocol === 'http';
 
 function resultOf(target: CheckTarget, response: Response): FullResult {
-  const { status, error } = response;
+  const { status, error, connectMs = 0 } = response;
   const totalUs = 1_000 * response.afterMs;
+  const connectUs = 500 + 1_000 * connectMs;
   return {
     ok: error === null,
     status: isHttp(target) ? status : null,
     error,
     address: target.address,
     dnsUs: null,
-    connectUs: status === null ? totalUs : 500,
+    connectUs: status === null ? totalUs : connectUs,
     tlsUs: null,
-    firstByteUs: status === null ? null : totalUs - 500,
+    firstByteUs: status === null ? null : totalUs - connectUs,
     transferUs: null,
     totalUs,
     certificateExpiresAt: null,

@@ -6,13 +6,14 @@ import { edit } from '../../../src/simulation/judge/subjects.ts';
 import { watchLinks } from '../../../src/simulation/judge/truth.ts';
 
 function twoOverwatches() {
-  const world = { now: 1, isCut: false, wrongClock: '' };
+  const world = { now: 1, isCut: false, isLossy: false, wrongClock: '' };
   const truth = {
     now: () => world.now,
     overwatches: ['a', 'b'],
     agents: [],
     runningSince: () => 0,
     areConnected: (one, other) => one !== other && !world.isCut,
+    isReliable: () => !world.isLossy,
     hasFullDisk: () => false,
     hasRightClock: (node) => node !== world.wrongClock,
   };

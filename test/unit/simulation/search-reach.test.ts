@@ -99,7 +99,7 @@ test('the search uses every action but those that the command line replaces', ()
   const used = new Set(steps.map(actionOf));
   assert.deepEqual(
     actionNames.filter((name) => !used.has(name)),
-    ['mistyped_check', 'override', 'apply'],
+    ['lossy_link', 'slow_link', 'mistyped_check', 'override', 'apply'],
   );
 });
 

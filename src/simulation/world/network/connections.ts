@@ -1,6 +1,7 @@
 /**
  * The stream connections of the simulated world, as kernels keep them. Segments arrive in order, after the latency of their link. They wait
  * while the link is cut in either direction, because TCP needs acknowledgements. Buffers have no limit, so a writer never waits.
+ * On a lossy link, a lost segment and all behind it wait for its retransmission.
  *
  *     the other end                          a new connection       an open connection
  *     listens, also in a paused process      is established         receives, when the process runs
@@ -11,6 +12,7 @@
 import type { Lifetime } from '../lifetime.ts';
 import type { Scheduler } from '../scheduler.ts';
 import type { Links } from './links.ts';
+import { giveUpMs, type Phase, retransmitsAfterMs } from './retransmission.ts';
 import type { Connection, Endpoint, Listener, Place, Receive, Segment, Traffic } from './station.ts';
 
 /** For a Unix socket, `path` replaces address and port. */
@@ -31,13 +33,14 @@ interface End {
   receive: Receive;
   peer?: End;
   traffic?: Traffic | undefined;
+  /** Set while it waits after so many losses in a row. */
+  retransmission?: { readonly losses: number; readonly cancel: () => void } | undefined;
+  /** When a segment last got through. Those of the same millisecond are in the same packet. */
+  sentAt?: number;
   hasEnded?: true;
   isClosed?: true;
   release?: () => void;
 }
-
-/** The defaults of Linux: `tcp_syn_retries` and `tcp_retries2`. */
-const giveUpMs = { connect: 127_000, send: 924_000 };
 
 const reset: Segment = { type: 'failure', code: 'ECONNRESET' };
 
@@ -49,7 +52,7 @@ export function createConnections(scheduler: Scheduler, links: Links): Connectio
   function wait(end: End, limitMs: number, again: () => void): void {
     if (waiting.has(end)) return;
     const cancel = scheduler.schedule(scheduler.now() + limitMs, () => {
-      waiting.delete(end);
+      stopWaiting(end);
       end.outbox.length = 0;
       deliver(end, { type: 'failure', code: 'ETIMEDOUT' }, 0);
     });
@@ -59,6 +62,26 @@ export function createConnections(scheduler: Scheduler, links: Links): Connectio
   function stopWaiting(end: End): void {
     waiting.get(end)?.cancel();
     waiting.delete(end);
+    end.retransmission?.cancel();
+    end.retransmission = undefined;
+  }
+
+  /** Returns whether the packet gets through. If not, `again` is called after a cut has healed, or when the retransmission is due. */
+  function transmit(end: End, to: Place, phase: Phase, again: () => void): boolean {
+    const { at: from, traffic, retransmission } = end;
+    if (to.station !== undefined && isUp(from, to, traffic)) {
+      const losses = retransmission?.losses ?? 0;
+      const waitMs = end.sentAt === scheduler.now() ? undefined : retransmitsAfterMs(links, { phase, from, to, traffic }, losses);
+      if (waitMs === undefined) {
+        stopWaiting(end);
+        end.sentAt = scheduler.now();
+        return true;
+      }
+      retransmission?.cancel();
+      end.retransmission = { losses: losses + 1, cancel: scheduler.schedule(scheduler.now() + waitMs, again) };
+    }
+    wait(end, giveUpMs[phase], again);
+    return false;
   }
 
   /** Segments of the same millisecond are one event, so that the events do not depend on how a writer divides its bytes. */
@@ -77,15 +100,11 @@ export function createConnections(scheduler: Scheduler, links: Links): Connectio
 
   function flush(from: End): void {
     const to = from.peer as End;
-    if (!isUp(from.at, to.at, from.traffic)) {
-      wait(from, giveUpMs.send, () => flush(from));
-      return;
-    }
-    stopWaiting(from);
-    const latencyMs = links.latencyMs(from.at, to.at);
+    if (!transmit(from, to.at, 'send', () => flush(from))) return;
+    const latencyMs = links.latencyMs(from.at, to.at, from.traffic);
     for (const segment of from.outbox.splice(0)) {
       if (!to.isClosed) deliver(to, segment, latencyMs);
-      else if (segment.type !== 'end' || !to.hasEnded) deliver(from, reset, 2 * latencyMs);
+      else if (segment.type !== 'end' || !to.hasEnded) deliver(from, reset, latencyMs + links.latencyMs(to.at, from.at, from.traffic));
     }
   }
 
@@ -93,7 +112,7 @@ export function createConnections(scheduler: Scheduler, links: Links): Connectio
     if (from.isClosed || from.peer === undefined) return;
     if (segment.type === 'end') from.hasEnded = true;
     from.outbox.push(segment);
-    flush(from);
+    if (from.retransmission === undefined) flush(from);
   }
 
   function close(end: End, last: Segment): void {
@@ -121,22 +140,18 @@ export function createConnections(scheduler: Scheduler, links: Links): Connectio
   /** The request for a connection has reached its destination. */
   function arrive(client: End, to: Destination): void {
     if (client.isClosed) return;
-    const { station } = links.placeOf(to.address, client.at.station);
-    const at = station && { station, address: to.address, port: to.port };
-    client.traffic = station?.ports.traffic.get(to.port);
-    if (at === undefined || !isUp(client.at, at, client.traffic)) {
-      wait(client, giveUpMs.connect, () => request(client, to));
-      return;
-    }
-    stopWaiting(client);
+    const place = links.placeOf(to.address, client.at.station);
+    client.traffic = place.station?.ports.traffic.get(to.port);
+    if (!transmit(client, place, 'connect', () => request(client, to))) return;
+    const at = { ...place, port: to.port } as Endpoint;
     const { tcp, paths } = at.station.ports;
     const listener = to.path === undefined ? tcp.find(to.address, to.port) : paths.get(to.path);
     if (listener !== undefined) establish(client, at, listener);
-    else deliver(client, { type: 'failure', code: to.path ? 'ENOENT' : 'ECONNREFUSED' }, links.latencyMs(client.at, at));
+    else deliver(client, { type: 'failure', code: to.path ? 'ENOENT' : 'ECONNREFUSED' }, links.latencyMs(at, client.at, client.traffic));
   }
 
   function establish(client: End, at: Endpoint, listener: Listener): void {
-    const latencyMs = links.latencyMs(client.at, at);
+    const latencyMs = links.latencyMs(at, client.at, client.traffic);
     const accept = () => {
       server.receive = listener.accept(connection, at, client.at);
     };
@@ -144,11 +159,12 @@ export function createConnections(scheduler: Scheduler, links: Links): Connectio
     const connection = connectionOf(server);
     client.peer = server;
     deliver(client, { type: 'open' }, latencyMs);
-    deliver(server, { type: 'open' }, 2 * latencyMs);
+    deliver(server, { type: 'open' }, latencyMs + links.latencyMs(client.at, at, client.traffic));
   }
 
   function request(client: End, to: Destination): void {
-    const latencyMs = links.latencyMs(client.at, links.placeOf(to.address, client.at.station));
+    const place = links.placeOf(to.address, client.at.station);
+    const latencyMs = links.latencyMs(client.at, place, place.station?.ports.traffic.get(to.port));
     scheduler.schedule(scheduler.now() + latencyMs, () => client.peer === undefined && arrive(client, to));
   }
 

@@ -73,17 +73,20 @@ export class SimulatedDatagramSocket extends EventEmitter {
   }
 
   #transmit(bytes: Buffer, source: string, { address, port }: Peer): void {
-    const { station, links, lifetime, isLost } = this.#own;
+    const { station, links, lifetime } = this.#own;
     const from = { station, address: source, port: this.#local.port };
     const to = links.placeOf(address, station);
     const traffic = to.station?.ports.traffic.get(port) ?? station.ports.traffic.get(from.port);
-    if (to.station === undefined || !links.passes(from, to, traffic) || (to.station !== station && isLost())) return;
-    const latencyMs = links.latencyMs(from, to);
+    if (to.station === undefined || !links.passes(from, to, traffic) || links.drops(from, to, traffic)) return;
+    const latencyMs = links.latencyMs(from, to, traffic);
     const receive = to.station.ports.udp.find(address, port);
     if (receive !== undefined) receive(bytes, from, latencyMs);
     // The kernel reports the ICMP error only to a connected socket.
-    else if (this.#remote !== undefined && links.passes(to, from, traffic))
-      lifetime.after(2 * latencyMs, () => this.#isClosed || this.emit('error', socketError('recvmsg', 'ECONNREFUSED')));
+    else if (this.#remote !== undefined && links.passes(to, from, traffic) && !links.drops(to, from, traffic))
+      lifetime.after(
+        latencyMs + links.latencyMs(to, from, traffic),
+        () => this.#isClosed || this.emit('error', socketError('recvmsg', 'ECONNREFUSED')),
+      );
   }
 
   readonly #receive: Receiver = (bytes, from, delayMs) => {

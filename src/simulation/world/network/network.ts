@@ -1,6 +1,6 @@
 /**
- * The network of the simulated world: machines with addresses, a fixed latency for each pair of them, and cuts. It gives each process a
- * `Network` whose sockets exist only in memory.
+ * The network of the simulated world: machines with addresses, a fixed latency for each pair of them, and links that are cut, lossy
+ * or slow. It gives each process a `Network` whose sockets exist only in memory.
  */
 import type { Socket as DatagramSocket } from 'node:dgram';
 import type { NetworkInterfaceInfo } from 'node:os';
@@ -9,15 +9,15 @@ import type { Time } from '../../../platform/host/time.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { Lifetime } from '../lifetime.ts';
 import type { Scheduler } from '../scheduler.ts';
-import { seededRandom } from '../seeded-random.ts';
 import type { Endpoint } from '../servers.ts';
 import { simulatedClient } from './client.ts';
 import { createConnections } from './connections.ts';
 import { SimulatedDatagramSocket } from './datagrams.ts';
-import { type Cut, createLinks } from './links.ts';
+import { createLinks, type Degradation, type Path, type RoundTrip } from './links.ts';
 import { createNames } from './names.ts';
 import { createPorts, familyName, socketError } from './ports.ts';
 import type { ProcessOnNetwork } from './process.ts';
+import { drawRequestDelays, type RequestDelays } from './retransmission.ts';
 import { adoptServer } from './server.ts';
 import type { SimulatedSocket } from './socket.ts';
 import { isLoopbackAddress, type Place, type Station, type Traffic } from './station.ts';
@@ -27,19 +27,23 @@ export interface SimulatedNetwork {
   /** The machine is on. Addresses are in their shortest form. */
   attach(machine: { readonly name: string; readonly addresses: readonly string[] }): NetworkInterface;
   /** Datagrams are lost, and stream data wait. Returns a function that heals this cut; cuts may overlap. */
-  cut(cut: Cut): () => void;
-  /** Whether a request and its response get through. Each end is an address, which need not be a machine's, or the name of a machine. */
+  cut(path: Path): () => void;
+  /** Makes a path lossy or slow. Returns a function that ends this; degradations add up. */
+  degrade(path: Path, degradation: Degradation): () => void;
+  /** Whether a request and its response can get through. Each end is an address, which need not be a machine's, or the name of a machine. */
   isOpen(from: string, to: string, traffic?: Traffic): boolean;
-  /** The same for a server. One with a loopback address belongs to no machine. */
-  reachesServer(from: string, server: Endpoint, traffic?: Traffic): boolean;
-  /** Whether a packet gets through in this direction. */
+  /** Whether they certainly do, and soon enough for every timeout between nodes. */
+  isReliable(from: string, to: string, traffic?: Traffic): boolean;
+  /** Undefined: the path is cut. A server with a loopback address belongs to no machine. */
+  roundTripTo(from: string, server: Endpoint, traffic?: Traffic): RoundTrip | undefined;
+  /** Draws the delays of one request to a server. Undefined: the path is cut. */
+  drawDelays(from: string, server: Endpoint, traffic?: Traffic): RequestDelays | undefined;
+  /** Whether a packet can get through in this direction. */
   passes(from: string, to: string, traffic?: Traffic): boolean;
   /** In one direction. */
   latencyMs(from: string, to: string): number;
   /** Without addresses, the name does not exist. Undefined: its lookups fail. */
   setName(name: string, addresses: readonly string[] | undefined): void;
-  /** The share of the datagrams between machines that are lost, from 0 (the default) to 1. */
-  setLossRate(rate: number): void;
 }
 
 export interface NetworkInterface {
@@ -48,15 +52,23 @@ export interface NetworkInterface {
   setPower(isOn: boolean): void;
 }
 
+/** A round trip that is longer by this much is still an ordinary one between continents. */
+const harmlessDelayMs = 200;
+
 export function createNetwork({ scheduler, seed }: { readonly scheduler: Scheduler; readonly seed: number }): SimulatedNetwork {
   const links = createLinks(seed);
   const connections = createConnections(scheduler, links);
   const names = createNames();
-  const random = seededRandom(seed, 'lost datagrams');
-  let lossRate = 0;
-  const shared = { links, connections, names, certificates: createCertificates(), isLost: () => lossRate > 0 && random() < lossRate };
+  const shared = { links, connections, names, certificates: createCertificates() };
   const passesBothWays = (client: Place, server: Place, traffic: Traffic | undefined): boolean =>
     links.passes(client, server, traffic) && links.passes(server, client, traffic);
+  const roundTripOf = (client: Place, server: Place, traffic: Traffic | undefined): RoundTrip | undefined =>
+    passesBothWays(client, server, traffic) ? links.roundTripOf(client, server, traffic) : undefined;
+  const placeOfServer = ({ address, port }: Endpoint): Place => ({ ...links.placeOf(address), endpoint: endpointText(address, port) });
+  const withRetry = (heal: () => void) => (): void => {
+    heal();
+    connections.retry();
+  };
 
   return {
     attach({ name, addresses }) {
@@ -71,22 +83,21 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
         },
       };
     },
-    cut(cut) {
-      const heal = links.cut(cut);
-      return () => {
-        heal();
-        connections.retry();
-      };
-    },
+    cut: (path) => withRetry(links.cut(path)),
+    degrade: (path, degradation) => withRetry(links.degrade(path, degradation)),
     isOpen: (from, to, traffic) => passesBothWays(links.placeOf(from), links.placeOf(to, links.placeOf(from).station), traffic),
-    reachesServer: (from, { address, port }, traffic) =>
-      passesBothWays(links.placeOf(from), { ...links.placeOf(address), endpoint: endpointText(address, port) }, traffic),
+    isReliable(from, to, traffic) {
+      const trip = roundTripOf(links.placeOf(from), links.placeOf(to), traffic);
+      return trip !== undefined && !trip.isLossy && trip.delayMs <= harmlessDelayMs;
+    },
+    roundTripTo: (from, server, traffic) => roundTripOf(links.placeOf(from), placeOfServer(server), traffic),
+    drawDelays(from, endpoint, traffic) {
+      const [client, server] = [links.placeOf(from), placeOfServer(endpoint)];
+      return passesBothWays(client, server, traffic) ? drawRequestDelays(links, client, server, traffic) : undefined;
+    },
     passes: (from, to, traffic) => links.passes(links.placeOf(from), links.placeOf(to), traffic),
     latencyMs: (from, to) => links.latencyMs(links.placeOf(from), links.placeOf(to, links.placeOf(from).station)),
     setName: names.set,
-    setLossRate(rate) {
-      lossRate = rate;
-    },
   };
 }
 

@@ -19,5 +19,4 @@ export interface ProcessOnNetwork {
   readonly connections: Connections;
   readonly certificates: Certificates;
   readonly names: Names;
-  readonly isLost: () => boolean;
 }

@@ -156,10 +156,85 @@ for (const when of ['before', 'after'])
 
 test('a share of the datagrams can be lost', async () => {
   const { world, send, atServer } = twoMachines();
-  world.setLossRate(0.3);
+  world.degrade({ from: 'a', to: 'b' }, { lossShare: 0.3 });
   for (let count = 0; count < 200; count += 1) send('one');
   await world.pass(100);
   assert(atServer.length > 110 && atServer.length < 170, `${atServer.length} of 200 arrived`);
+});
+
+test('a lossy uplink affects all paths of its machine, and no others', () => {
+  const { world } = twoMachines();
+  const heal = world.degrade({ from: 'a' }, { lossShare: 0.1 });
+  const reliable = () => ['ab', 'ba', 'ac', 'aa', 'bc'].filter(([from, to]) => world.isReliable(from, to));
+  assert.deepEqual([reliable(), world.isOpen('a', 'b')], [['aa', 'bc'], true]);
+  heal();
+  assert.equal(reliable().length, 5);
+});
+
+test('a slow link delays packets in its direction, and only those of its traffic', async () => {
+  const { world, connect, send, atServer } = twoMachines();
+  const [before, usualMs] = [world.now(), world.latencyMs('a', 'b')];
+  world.degrade({ from: 'a', to: 'b', oneWay: true, only: 'gossip' }, { delayMs: 300 });
+  world.degrade({ from: 'a', to: 'b', only: 'checks' }, { delayMs: 1_000 });
+  const socket = connect();
+  await world.finish(once(socket, 'connect'));
+  assert.equal(world.now() - before, 2 * usualMs + 300);
+  socket.write('late');
+  send('late');
+  await world.pass(usualMs + 299);
+  assert.deepEqual(atServer, []);
+  await world.pass(2);
+  assert.deepEqual(atServer.toSorted(), ['datagram late', 'late']);
+});
+
+test('a lost handshake is repeated after 1, 3 and 7 seconds, as the seed decides', async () => {
+  const secondsOf = async (seed: number) => {
+    const { world, connect } = twoMachines(seed);
+    const [before, seconds] = [world.now(), []];
+    world.degrade({ from: 'b', oneWay: true }, { lossShare: 0.5 });
+    for (let count = 0; count < 100; count += 1) connect().on('connect', () => seconds.push(Math.floor((world.now() - before) / 1_000)));
+    await world.pass(10_000);
+    return seconds;
+  };
+  assert.deepEqual([...new Set(await secondsOf(1))], [0, 1, 3, 7]);
+  assert.deepEqual(await secondsOf(1), await secondsOf(1));
+  assert.notDeepEqual(await secondsOf(1), await secondsOf(2));
+});
+
+test('stream data on a lossy link arrive late, but complete and in order', async () => {
+  const { world, connect, atServer } = twoMachines();
+  const socket = connect();
+  await world.pass(100);
+  world.degrade({ from: 'a' }, { lossShare: 0.4 });
+  const text = 'abcdefghijklmnopqrst';
+  for (const letter of text) {
+    socket.write(letter);
+    await world.pass(5);
+  }
+  await world.pass(50);
+  assert(atServer.length < text.length / 2, atServer.join(''));
+  await world.pass(60_000);
+  assert.equal(atServer.join(''), text);
+});
+
+test('a connection times out if all its packets are lost', async () => {
+  const { world, connect, atClient } = twoMachines();
+  const heal = world.degrade({ from: 'a' }, { lossShare: 1 });
+  connect();
+  await world.pass(128_000);
+  heal();
+  await world.pass(300_000);
+  assert.deepEqual(atClient, ['ETIMEDOUT']);
+});
+
+test('a request to a server has the delays of TCP', () => {
+  const { world } = twoMachines();
+  world.degrade({ from: 'a', oneWay: true }, { lossShare: 0.5, delayMs: 50 });
+  const all = Array.from({ length: 100 }, () => world.drawDelays('a', { address: addressB, port: 80 }));
+  const shortest = (key: string) => [...new Set(all.map((each) => each[key]))].sort((one, other) => one - other).slice(0, 3);
+  const timeoutMs = 200 + world.latencyMs('a', 'b') + world.latencyMs('b', 'a');
+  assert.deepEqual(shortest('connectMs'), [50, 1_050, 3_050]);
+  assert.deepEqual(shortest('exchangeMs'), [50, 50 + timeoutMs, 50 + 3 * timeoutMs]);
 });
 
 test('names come from the table of the world', async () => {
