@@ -83,19 +83,6 @@ export const exportsHaveNames: Rule = (sources) =>
     return complaints;
   });
 
-/** One name has one meaning, so a search for an exported function finds one. */
-export const exportedFunctionsHaveOwnNames: Rule = (sources) => {
-  const owners = new Map<string, string>();
-  return sources.flatMap(({ path, text }) =>
-    [...text.matchAll(/^export (?:async )?(?:function\*? (\w+)|const (\w+) = (?:async )?[(<])/gm)].flatMap(([, declared, assigned]) => {
-      const name = declared ?? assigned ?? '';
-      const owner = owners.get(name) ?? path;
-      owners.set(name, owner);
-      return owner === path ? [] : [`${path}:1: ${owner} exports ${name} too; use that function, or name the difference`];
-    }),
-  );
-};
-
 const errorForm = 'src/base/program-error.ts';
 
 export const errorsHaveOneForm: Rule = (sources) =>

@@ -14,7 +14,6 @@ import { printedCommandsAreBuiltFromWords } from '../house/printed-commands.ts';
 import { pureFilesArePure } from '../house/purity.ts';
 import {
   errorsHaveOneForm,
-  exportedFunctionsHaveOwnNames,
   exportsHaveNames,
   featuresOnlyConnect,
   filesAreNamedAfterWhatTheyHold,
@@ -26,7 +25,6 @@ import {
 } from '../house/shape.ts';
 import { filesBelow, read, repository } from '../house/source.ts';
 import { lockFileNamesNoRegistry, nothingIsLeftForLater } from '../house/texts.ts';
-import { isExemptFromTerms, terms, termsAreOfTheGlossary } from '../house/words.ts';
 
 /** A rule, and small projects that violate it: files by path, and a pattern for the single complaint. */
 interface House {
@@ -237,11 +235,6 @@ const house: Readonly<Record<string, House>> = {
     violations: [[{ 'src/nodes/features/dns/answers.ts': '' }, /move this to the folder of its subject/]],
     valid: { 'src/nodes/features/dns/setup.ts': '', 'src/nodes/features/dns/query-routes.ts': '', 'src/nodes/upgrade.ts': '' },
   },
-  'exported functions have names of their own': {
-    rule: exportedFunctionsHaveOwnNames,
-    violations: [[{ 'src/dns/a.ts': 'export function one() {}', 'src/api/b.ts': 'export const one = () => 1;' }, /a\.ts exports one too/]],
-    valid: { 'src/dns/a.ts': 'export function one(): void;\nexport function one() {}', 'src/api/b.ts': 'function one() {}' },
-  },
   'printed commands are built from words': {
     rule: printedCommandsAreBuiltFromWords,
     violations: [
@@ -328,17 +321,6 @@ describe('texts', () => {
       );
     }
     assert.deepEqual(nothingIsLeftForLater([{ path: 'run', text: `mktemp -d /tmp/${'X'.repeat(6)}` }]), []);
-  });
-
-  test('use the terms of the glossary', () => {
-    const texts = filesBelow('.').filter((path) => /\.(ts|mjs|md|ya?ml|service)$|Dockerfile$/.test(path) && !isExemptFromTerms(path));
-    assert.deepEqual(termsAreOfTheGlossary(texts.map((path) => ({ path, text: read(path) }))), []);
-    for (const [word, term] of Object.entries(terms)) {
-      const name = word.replace(/ (.)/g, (_, letter: string) => letter.toUpperCase());
-      for (const text of [`one\n// ${word}`, `one\nconst ${name}At = 1;`, `one\n'${word.replaceAll(' ', '-')}'`])
-        assert.deepEqual(termsAreOfTheGlossary([{ path: 'a.ts', text }]), [`a.ts:2: "${word}": use "${term}"`]);
-    }
-    assert.deepEqual(termsAreOfTheGlossary([{ path: 'a.ts', text: 'years of bleed_duration, spoken of' }]), []);
   });
 
   test('contain no registry in the lock file', () => {

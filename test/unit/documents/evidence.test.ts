@@ -1,4 +1,4 @@
-/** The claims in `test/evidence` cite existing tests, and cover what `docs/dns.md` and `SECURITY.md` promise. */
+/** The claims in `test/evidence` cite existing test files, and cover what `docs/dns.md` and `SECURITY.md` promise. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { dnsConformance } from '../../evidence/dns-conformance.ts';
@@ -7,9 +7,9 @@ import { threatModel } from '../../evidence/threat-model.ts';
 import { read } from '../../house/source.ts';
 
 const untested = ({ claims }: Evidence) =>
-  Object.values(claims).flatMap((group) => group.filter(({ tests }) => Object.keys(tests).length === 0).map(({ claim }) => claim));
+  Object.values(claims).flatMap((group) => group.filter(({ tests }) => tests.length === 0).map(({ claim }) => claim));
 
-test('every claim of the threat model cites existing tests', () => {
+test('every claim of the threat model cites existing test files', () => {
   assert.deepEqual([...brokenCitations(threatModel), ...untested(threatModel)], []);
 });
 
@@ -18,7 +18,7 @@ test('every section of the threat model has claims', () => {
   assert.deepEqual(headings, Object.keys(threatModel.claims));
 });
 
-test('every RFC section cites existing tests, or is not supported', () => {
+test('every RFC section cites existing test files, or is not supported', () => {
   const unexplained = untested(dnsConformance).filter((claim) => !/^Not supported.{20}|dnssec\.md|^No subnet is sent/.test(claim));
   assert.deepEqual([...brokenCitations(dnsConformance), ...unexplained], []);
 });

@@ -1,6 +1,6 @@
 /**
  * Clauses of the RFCs that no other test covers, by RFC, tested on the reference and on the answer table.
- * `test/evidence/dns-conformance.ts` lists the tests of each clause, here and elsewhere.
+ * `test/evidence/dns-conformance.ts` lists the test files of each clause.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
