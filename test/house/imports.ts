@@ -23,10 +23,14 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   api: [...engine, 'cluster', 'dns', 'inputs', 'history'],
   nodes: [...engine, 'native', 'cluster', 'dns', 'inputs', 'history', 'outputs', 'api'],
   dashboard: ['base', 'events', 'projections', 'history', 'api/operations'],
-  demo: [...programs, 'cli'],
+  demo: programs,
+  cli: programs,
   simulation: [...programs, 'demo', 'cli'],
-  cli: [...programs, 'demo', 'simulation'],
+  'cli/commands': [...programs, 'demo', 'cli', 'simulation'],
 };
+
+/** The commands and the files that load them are a layer of their own, above the rest of `cli`. */
+const commandLayer = /^src\/cli\/(commands\/|(main|program|command-line|machine-command-line)\.ts$)/;
 
 interface Room {
   /** Folders (with `/` at the end) and files that may import the package. */
@@ -80,7 +84,7 @@ export const bundledRooms: Readonly<Record<string, Room>> = {
 
 const isOurs = (specifier: string) => specifier.startsWith('.');
 const isBuiltin = (specifier: string) => specifier.startsWith('node:');
-const folderOf = (path: string) => path.split('/')[1] ?? '';
+const folderOf = (path: string) => (commandLayer.test(path) ? 'cli/commands' : (path.split('/')[1] ?? ''));
 const target = (source: Source, { specifier }: Import) => join(dirname(source.path), specifier);
 
 /** `fastify/types` and `@fastify/websocket/x` without what follows the package. */
@@ -101,9 +105,8 @@ export const importsPointDown: Rule = (sources) =>
         if (allowed === undefined) return [`${source.path}:1: src/${from} is not listed in test/house/imports.ts`];
         if (!target(source, entry).startsWith('src/'))
           return [`${source.path}:${entry.line}: imports ${entry.specifier}, which is outside src`];
-        return [from, ...allowed].some((folder) => target(source, entry).startsWith(`src/${folder}/`))
-          ? []
-          : [`${source.path}:${entry.line}: ${from} may not import ${to} (${entry.specifier})`];
+        const isIn = (folder: string) => folder === to || (folder.includes('/') && target(source, entry).startsWith(`src/${folder}/`));
+        return [from, ...allowed].some(isIn) ? [] : [`${source.path}:${entry.line}: ${from} may not import ${to} (${entry.specifier})`];
       }),
   );
 

@@ -6,7 +6,7 @@ import ts from 'typescript';
 import { type Complaint, lineOf, type Rule, type Source, walk } from './parsed-source.ts';
 
 /** Programs of their own, and what stands for the process and the machine. The module of a thread is its instance. */
-const exempt = /^src\/(cli|dashboard|native|platform)\/|-thread\.ts$|^src\/base\/memoize\.ts$/;
+const exempt = /^src\/(cli|dashboard|demo|native|platform)\/|-thread\.ts$|^src\/base\/memoize\.ts$/;
 
 /** Why each of these carries nothing from one node to another. None may be in events, projections or commands. */
 const harmless: Readonly<Record<string, string>> = {

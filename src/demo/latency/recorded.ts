@@ -4,13 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { runSteps } from '../../base/steps.ts';
-import { machineIo } from '../../cli/machine-io.ts';
 import { readCountryDatabase } from '../../dns/geography/country-database.ts';
 import type { Databases } from '../../dns/geography/databases.ts';
 import { createGeography } from '../../dns/geography/geography.ts';
 import { createEngine, type Listener } from '../../engine/engine.ts';
+import { machineLogs } from '../../engine/log/machine/machine-logs.ts';
 import { openMemoryLog } from '../../engine/log/memory-log.ts';
 import { openReplaySource } from '../../engine/log/offline-log.ts';
 import type { EventOf } from '../../events/event.ts';
@@ -60,7 +61,8 @@ export async function replayObservations(): Promise<readonly Observation[]> {
       observe({ kind: 'assigned', place: place.name, region });
     }
   };
-  const { source, close } = await openReplaySource(machineIo, fixture('latency.ndjson'), { skipBad: false });
+  const host = { ...machine, logs: machineLogs, stdin: Readable.from([]) };
+  const { source, close } = await openReplaySource(host, fixture('latency.ndjson'), { skipBad: false });
   const world = { clock: virtualClock(0), random: () => 0, log: openMemoryLog({ node: source.node }) };
   try {
     await createEngine(machine.time, world, [onChange], () => {}).fold(source);
