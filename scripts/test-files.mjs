@@ -14,10 +14,10 @@ export const isSeeded = (path) => /from '(?:fast-check|[./]+support\/tries\.ts)'
 
 /**
  * Only a test with real time, disks and processes can fail because the machine is busy. The failure of any other test is a fault, and so
- * is a counterexample, wherever its property is.
+ * is a counterexample, wherever its property is. The tests of single modules must pass on a busy machine.
  */
 export function mayRepeat(path) {
-  return /(?:^|\/)test\/(?:contract|integration|e2e|installation|releases)\//.test(withSlashes(path)) && !isSeeded(path);
+  return /(?:^|\/)test\/(?:contract|integration(?!\/modules\/)|e2e|installation|releases)\//.test(withSlashes(path)) && !isSeeded(path);
 }
 
 /** Loads modules sequentially: with concurrent imports, the tests of one file could be reported under the name of another. */

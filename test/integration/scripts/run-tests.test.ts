@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { runsIn } from '../../../scripts/shares.mjs';
@@ -232,9 +232,9 @@ test('flakes', () => { if (!existsSync(${marker(name)})) { writeFileSync(${marke
     assert.match(out, /^flaky: failed at first, passed when run again: \S*a\.test\.ts$/m);
   });
 
-  for (const suite of ['unit', 'property', 'simulation']) {
+  for (const suite of ['unit', 'property', 'simulation', 'integration/modules']) {
     test(`is never made in test/${suite}`, async () => {
-      const { code, out } = await runOn(`never/test/${suite}`, { 'a.test.ts': flaky(suite) }, '--repeat-failed');
+      const { code, out } = await runOn(`never/test/${suite}`, { 'a.test.ts': flaky(basename(suite)) }, '--repeat-failed');
       assert.deepEqual([code, out.includes('second attempt')], [1, false]);
     });
   }

@@ -1,10 +1,10 @@
 /** Holds the `later` marks of the operations that the command line calls against the recorded releases. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import type { Operation } from '../../../../src/api/operations/operation.ts';
+import { filesBelow, read } from '../../../house/source.ts';
 import { recordedLines, releases } from '../../../releases/recorded-releases.ts';
 
 /** The first release has other names for their fields. The client names it in its error, and reads none of its dry runs either. */
@@ -23,10 +23,8 @@ const unreadableOfFirst = [
 ];
 
 const called = new Set<Operation>();
-for (const file of readdirSync('src/cli', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'))) {
-  const imports = readFileSync(join('src/cli', file), 'utf8').matchAll(
-    /\{([^{}]*)\} (?:from |= await import\()'[./]*(api\/operations\/[^']*)'/g,
-  );
+for (const file of ['src/cli', 'src/demo', 'src/simulation'].flatMap(filesBelow).filter((name) => name.endsWith('.ts'))) {
+  const imports = read(file).matchAll(/\{([^{}]*)\} (?:from |= await import\()'[./]*(api\/operations\/[^']*)'/g);
   for (const [, names = '', path = ''] of imports) {
     const module = await import(pathToFileURL(join('src', path)).href);
     for (const name of names.match(/\w+/g) ?? []) if (module[name]?.responses !== undefined) called.add(module[name]);

@@ -1,0 +1,83 @@
+/** Which connection is closed for a new one, over HTTP and HTTPS. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer, type RequestListener } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import { type AddressInfo, connect, type Socket } from 'node:net';
+import { type TestContext, test } from 'node:test';
+import { connect as connectTls } from 'node:tls';
+import { clientNetwork, limitConnections } from '../../../../src/platform/connection-limit.ts';
+
+const connectionsMax = 8;
+/** Responds to all paths but `/slow`. */
+const answer: RequestListener = ({ url }, response) => void (url !== '/slow' && response.end('ok'));
+const [cert, key] = ['crt', 'key'].map((kind) => readFileSync(new URL(`../../fixtures/tls/valid.${kind}`, import.meta.url)));
+
+const protocols = {
+  HTTP: { create: () => createServer(answer), wrap: (socket: Socket) => socket },
+  HTTPS: {
+    create: () => createTlsServer({ cert, key }, answer),
+    wrap: (socket: Socket): Socket => connectTls({ socket, rejectUnauthorized: false }),
+  },
+};
+
+async function listening(test: TestContext, { create, wrap }: (typeof protocols)['HTTP']) {
+  const server = create();
+  limitConnections(server, connectionsMax);
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  test.after(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+  const { port } = server.address() as AddressInfo;
+  /** Opens a connection, with one complete request on it. */
+  return async (localAddress: string) => {
+    const socket = wrap(connect({ host: '127.0.0.1', port, localAddress }));
+    socket.on('error', () => {});
+    const closed = once(socket, 'close');
+    const ask = async (path: string) => {
+      socket.write(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`);
+      if (path !== '/slow') await once(socket, 'data');
+      else await once(server, 'request');
+    };
+    await ask('/');
+    return { socket, closed, ask };
+  };
+}
+
+for (const [name, protocol] of Object.entries(protocols)) {
+  test(`${name}: a client with half of the connections closes its longest-idle one, an active one last`, async (test) => {
+    const open = await listening(test, protocol);
+    const other = await open('127.0.0.2');
+    const [active, first, second, third] = [
+      await open('127.0.0.1'),
+      await open('127.0.0.1'),
+      await open('127.0.0.1'),
+      await open('127.0.0.1'),
+    ];
+    await active.ask('/slow');
+    await first.ask('/');
+    await open('127.0.0.1');
+    await second.closed;
+    await open('127.0.0.1');
+    await third.closed;
+    for (const { socket } of [other, active, first]) assert.equal(socket.destroyed, false);
+  });
+
+  test(`${name}: without a free connection, a new client closes the longest-idle one of all`, async (test) => {
+    const open = await listening(test, protocol);
+    const [oldest, next] = [await open('127.0.0.1'), await open('127.0.0.2')];
+    for (let nth = 3; nth <= connectionsMax; nth += 1) await open(`127.0.0.${nth}`);
+    await open('127.0.0.99');
+    await oldest.closed;
+    assert.equal(next.socket.destroyed, false);
+  });
+}
+
+test('an IPv6 /64 and an IPv4 address are one client each', () => {
+  assert.equal(clientNetwork('2001:db8::1'), clientNetwork('2001:db8::ffff:0:1%eth0'));
+  assert.notEqual(clientNetwork('2001:db8::1'), clientNetwork('2001:db8:0:1::1'));
+  assert.equal(clientNetwork('::ffff:192.0.2.1'), clientNetwork('192.0.2.1'));
+});
