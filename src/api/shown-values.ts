@@ -2,8 +2,9 @@
 import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { type Clock, clockOffsetSeconds } from '../platform/clock.ts';
-import { type EffectiveStatus, effectiveStatusOf } from '../projections/servers/effective-status.ts';
+import { effectiveStatusOf } from '../projections/servers/effective-status.ts';
 import type { Server } from '../projections/servers/registry.ts';
+import type { EffectiveStatus } from '../projections/servers/status.ts';
 import type { State } from '../projections/state.ts';
 import type { effectiveStatus } from './operations/fields.ts';
 

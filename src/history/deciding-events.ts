@@ -6,6 +6,7 @@
 
 import { claimOn } from '../projections/agents/claims.ts';
 import type { ServiceAnswer } from '../projections/answers/answers.ts';
+import { decidingReportOf } from '../projections/answers/candidate-tiers.ts';
 import { isValidationEnabled } from '../projections/health/check-settings.ts';
 import { healthOf } from '../projections/health/health.ts';
 import { isPassing, withVotedChecks } from '../projections/health/votes.ts';
@@ -16,9 +17,9 @@ import type { State } from '../projections/state.ts';
 /** In the order of the log. */
 export function decidingEvents(state: State, { candidates }: ServiceAnswer): number[] {
   const positions = candidates.flatMap(({ servers }) =>
-    servers.flatMap(({ server, effectiveStatus: { status, causes }, report }) => [
+    servers.flatMap(({ server, effectiveStatus: { status, causes }, rule, condition }) => [
       ...causes,
-      report?.position ?? 0,
+      decidingReportOf({ rule, condition })?.position ?? 0,
       // The tier of a server that drains depends on whether it is unhealthy as well.
       ...(status === 'draining' ? observedStatusOf(state, server).causes : []),
       ...confirmationOf(state, server),

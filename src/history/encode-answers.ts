@@ -5,7 +5,7 @@ import { formatTime } from '../base/format-time.ts';
 import { answeringBeyondLimit, type FamilyAnswer, type ServiceAnswer } from '../projections/answers/answers.ts';
 import { regionAnswersOf, shownFamilies } from '../projections/answers/client-answers.ts';
 import type { AnswerSet } from '../projections/routing/answer-variants.ts';
-import type { EffectiveStatus } from '../projections/servers/effective-status.ts';
+import type { EffectiveStatus } from '../projections/servers/status.ts';
 import type { familiesSchema, familySchema, statusSchema, variantsSchema } from './shapes/answers.ts';
 
 export function encodeStatus({

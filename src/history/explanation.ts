@@ -15,6 +15,7 @@ import { unlistedClustersOf } from '../projections/agents/cluster-terms.ts';
 import { type Family, families } from '../projections/answers/address-family.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import type { Candidate } from '../projections/answers/candidate-tiers.ts';
+import { decidingReportOf } from '../projections/answers/candidate-tiers.ts';
 import { inactiveRegionsOf, unavailableRegionsOf } from '../projections/answers/client-answers.ts';
 import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
 import { primaryWaitOf } from '../projections/answers/primary-wait.ts';
@@ -216,11 +217,14 @@ function encodeCandidate(state: State, candidate: Candidate, answer: ServiceAnsw
     address: candidate.address,
     family: candidate.family,
     tier: candidate.tier ?? null,
+    rule: candidate.servers[0].rule,
     answers: isSelected(candidate, answer),
     standby,
     weight: candidate.weight,
     explanation: explainCandidate(candidate, answer),
-    servers: candidate.servers.map(({ server, effectiveStatus, report: failure }) => {
+    servers: candidate.servers.map((evaluated) => {
+      const { server, effectiveStatus } = evaluated;
+      const failure = decidingReportOf(evaluated);
       const { address, port, dnsName, region, source, weight, agent } = server;
       const overruled = overruledClaimOf(state, server, effectiveStatus);
       const report = isSpareLoadBalancer(state, server) ? undefined : clusterNameOf(state, server);

@@ -12,8 +12,10 @@ import { firstCheckpoint, firstConfigurationApplied } from '../events/first-rele
 import type { Logger } from '../platform/logger.ts';
 import type { Family } from '../projections/answers/address-family.ts';
 import { candidatesWithin } from '../projections/answers/answers.ts';
-import { evolvePrimaries, primariesOf, type RecordedPrimary } from '../projections/answers/primaries.ts';
-import { delaysFailback, failBack } from '../projections/answers/primary.ts';
+import { contestOf } from '../projections/answers/contest.ts';
+import { evolvePrimaries } from '../projections/answers/failover-state.ts';
+import { delaysFailback, primariesOf, type RecordedPrimary } from '../projections/answers/primaries.ts';
+import { failBack } from '../projections/decision/election.ts';
 import { hasAnswers, mayBeFirstRelease } from '../projections/node/recorded-answers.ts';
 import { endpointText } from '../projections/servers/endpoint.ts';
 import { type Server, serverOf } from '../projections/servers/registry.ts';
@@ -69,11 +71,11 @@ async function answeredPrimaries(log: EventLog, { checkpoint }: State): Promise<
   function follow(service: string): void {
     const domain = state.configuration?.domains.get(service);
     if (domain === undefined || !delaysFailback(domain)) return void answered.delete(service);
-    const candidates = candidatesWithin(state, service, undefined);
+    const contest = contestOf(state, { domain, candidates: candidatesWithin(state, service, undefined), allowed: undefined });
     const addressOf = (family: Family) => {
-      const answering = candidates.filter((candidate) => candidate.family === family && candidate.answers);
+      const answering = contest.contenders.filter((candidate) => candidate.family === family && candidate.answers);
       const before = answering.find(({ address }) => address === answered.get(service)?.[family]);
-      return before === undefined ? (answering[0]?.address ?? null) : failBack(state, before, answering, domain).primary;
+      return before === undefined ? (answering[0]?.address ?? null) : failBack(before, answering, contest).address;
     };
     answered.set(service, { service, A: addressOf('A'), AAAA: addressOf('AAAA') });
   }

@@ -7,7 +7,8 @@
 import { getOrCreate, groupBy } from '../base/maps.ts';
 import type { DataOf, EventOf } from '../events/event.ts';
 import { backendKey } from './agents/claims.ts';
-import { evolvePrimaries, primariesOf } from './answers/primaries.ts';
+import { evolvePrimaries } from './answers/failover-state.ts';
+import { primariesOf } from './answers/primaries.ts';
 import { noCachedRecords } from './answers/record-ttls.ts';
 import {
   restatedHealth,
@@ -365,7 +366,8 @@ export function evolveCheckpoint(state: MutableState, { data, position, at }: Ev
   }
   completeConfiguration(state);
   state.checkpoint = { position, at };
-  state.version ??= version;
+  // The checkpoints of the first two releases have neither a version nor a history.
+  state.version ??= version ?? (data.history === undefined ? '0.1.0' : undefined);
   setPendingDeadlines(state);
   rebuildOwners(state.networkOwners, state.latencies);
   return evolvePrimaries({ failoverStates: recomputed }, primariesOf(state));

@@ -23,11 +23,14 @@ import {
   removePin,
   stepAgentWeight,
 } from './agents/evolve-agents.ts';
-import { deferFailoverState, updateFailoverState } from './answers/failover-state.ts';
-import { excludesStopped } from './answers/fallback.ts';
+import {
+  deferFailoverState,
+  evolveChosenPrimary,
+  evolvePeerReports,
+  evolvePrimaries,
+  updateFailoverState,
+} from './answers/failover-state.ts';
 import { updateLatencySelection } from './answers/latency-selection.ts';
-import { evolvePrimaries } from './answers/primaries.ts';
-import { evolveChosenPrimary } from './answers/primary.ts';
 import { updateYielding, withYieldingNames } from './answers/yielding-names.ts';
 import { evolveCheckpoint, evolveCheckpointPart } from './checkpoint.ts';
 import { evolveGeoMappings, servicesByRegion } from './clients/geo-mappings.ts';
@@ -38,13 +41,13 @@ import { evolveDiscovered } from './configuration/discovered-domains.ts';
 import { evolveActive } from './configuration/evolve-configuration.ts';
 import { wildcardDomainsOf } from './configuration/wildcards.ts';
 import { type Deadline, dueAt, takeDue } from './deadlines.ts';
+import { olderRulesOf } from './decision/older-rules.ts';
 import { evolveExecutedCommands, removeExecutedCommand } from './executed-commands.ts';
 import { endFreeze, evolveFreezes } from './freezes/freezes.ts';
 import { holdAfterCheck, updateHolds } from './freezes/update-holds.ts';
 import { evolveCheckResult, evolveCheckVotes } from './health/evolve-checks.ts';
 import { evolveBalancerReport } from './health/outside-checks.ts';
 import { evolveForced, evolveTried } from './health/pending-checks.ts';
-import { evolvePeerReports } from './health/reports.ts';
 import { evolveCompacted, evolveIntent } from './intent/evolve-intent.ts';
 import { evolveKeys, setKeyDeadlines } from './keys/key-rotation.ts';
 import { evolveMonitors } from './monitors/monitors.ts';
@@ -237,10 +240,10 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
     return none;
   },
   'node.started'(state, event) {
-    const didExclude = excludesStopped(state);
+    const didReturnStopped = state.version === undefined || olderRulesOf(state).returnsStopped;
     state.version = event.data.version;
     const changed = evolveNodeStarted(state, event);
-    return didExclude === excludesStopped(state) ? changed : [...new Set([...changed, ...state.failoverStates.keys()])];
+    return didReturnStopped === olderRulesOf(state).returnsStopped ? changed : [...new Set([...changed, ...state.failoverStates.keys()])];
   },
   'node.stalled'(state, { data }) {
     extendDuringStall(state.liveness, state.deadlines, data.forMs);

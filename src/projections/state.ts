@@ -25,6 +25,7 @@ import type { ActiveConfiguration } from './configuration/configuration.ts';
 import type { DiscoveredDomains } from './configuration/discovered-domains.ts';
 import { noChanges, type RuntimeChanges } from './configuration/runtime-changes.ts';
 import { type Deadlines, type MutableDeadlines, noDeadlines } from './deadlines.ts';
+import type { PrimaryMemory } from './decision/contest.ts';
 import type { ExecutedCommands } from './executed-commands.ts';
 import type { Freezes, Holds, MutableHolds } from './freezes/freezes.ts';
 import { type Health, type MutableHealth, type Reach, unknownReach } from './health/health.ts';
@@ -47,17 +48,13 @@ interface LastCheckpoint {
 }
 
 /** Earlier health that an answer depends on. */
-export interface FailoverMemory {
+export interface FailoverMemory extends PrimaryMemory {
   /** The healthy addresses at the last time when there was any. */
   readonly lastHealthy: Readonly<Record<Family, readonly string[]>>;
   /** When each family had a healthy address again, while that keeps others in `lastHealthy`; omitted: it keeps none. */
   readonly regainedAt?: Readonly<Record<Family, number | null>> | undefined;
   /** With `dns.return_drained: false`: the addresses of the answering tiers. Replaced, never changed. */
   readonly answered?: string[] | undefined;
-  /** The primary: the address that a failover service answers with first while it is healthy; null: none yet. */
-  readonly primary: Readonly<Record<Family, string | null>>;
-  /** Time since which a healthy server waits to take over from the primary; null: none does. */
-  readonly takeoverSince: Readonly<Record<Family, number | null>>;
 }
 
 /** An address that was declared safe to stop: `fallback.ts`. */
@@ -86,7 +83,7 @@ export interface FailoverState extends FailoverMemory {
   readonly stopped?: readonly StoppedAddress[] | undefined;
   /** Omitted while all clients have a server that passes the checks of this node. Replaced, never changed. */
   readonly reports?: PeerReport[] | undefined;
-  /** Chosen primaries that wait for their servers to become healthy here: `primary-choice.ts`. */
+  /** Chosen primaries that wait for their servers to become healthy here: `decision/choice.ts`. */
   readonly choice?: { readonly primaries: ViewPrimaries[]; readonly until: number } | undefined;
   /** When the answer may change without an event; null: it will not. */
   readonly dueAt: number | null;

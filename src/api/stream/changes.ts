@@ -22,9 +22,10 @@ import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve, type Services } from '../../projections/evolve.ts';
 import { type ShownAnswer, shown } from '../../projections/explain/timeline.ts';
 import { detachedServices } from '../../projections/preview.ts';
-import { type EffectiveStatus, effectiveStatusOf } from '../../projections/servers/effective-status.ts';
+import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
+import type { EffectiveStatus } from '../../projections/servers/status.ts';
 import { initialState, type MutableState, type State } from '../../projections/state.ts';
 import { apiLimits } from '../http/limits.ts';
 

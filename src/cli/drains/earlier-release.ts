@@ -4,6 +4,7 @@
  */
 
 import type { Time } from '../../platform/host/time.ts';
+import { isDrainedOrDown } from '../../projections/servers/status.ts';
 import { type Direction, type DrainStatus, type Finding, someNames } from '../../projections/waits/drain-status.ts';
 import * as found from '../../projections/waits/findings.ts';
 import type { Wait } from '../../projections/waits/wait-result.ts';
@@ -44,9 +45,9 @@ function findingOf(direction: Direction, service: string, own: AnswersCandidate,
   const [first] = own.servers;
   if (first === undefined) return undefined;
   const server = { ...first, ...first.health, service, address: own.address, decidedBy: first.health.decided_by };
-  if (direction === 'return' && found.isDrainedOrDown(server)) return found.stillTakenOut(server);
+  if (direction === 'return' && isDrainedOrDown(server)) return found.stillTakenOut(server);
   if (direction === 'return') return server.status !== 'healthy' || server.failing ? found.notHealthy(server) : undefined;
-  if (!found.isDrainedOrDown(server)) return found.notDrained(server);
+  if (!isDrainedOrDown(server)) return found.notDrained(server);
   if (own.answers) return found.stillAnswered(server);
   const others = all.filter(({ answers, family }) => answers && family === own.family);
   if (server.status !== 'draining' || others.length === 0) return undefined;

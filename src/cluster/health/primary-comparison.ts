@@ -14,11 +14,16 @@ import type { Engine } from '../../engine/engine.ts';
 import { primariesRecorded } from '../../events/node/node.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
-import { arePrimariesApart, primariesOf, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
-import { awaitsCheck } from '../../projections/answers/primary.ts';
-import { isUsable } from '../../projections/answers/primary-choice.ts';
+import {
+  arePrimariesApart,
+  awaitsCheck,
+  primariesOf,
+  primariesOfService,
+  type RecordedPrimary,
+} from '../../projections/answers/primaries.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import { isUsable } from '../../projections/decision/contest.ts';
 import { checkSettingsOf } from '../../projections/health/check-settings.ts';
 import { chosenPrimaryEntry } from '../../projections/intent/primary-entries.ts';
 import type { NodePrimaries, PrimaryDifference, PrimaryStatus } from '../../projections/problems/facts.ts';

@@ -3,8 +3,7 @@
 import type { AdoptPrimaries } from '../../commands/primaries/primary-commands.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { families } from '../../projections/answers/address-family.ts';
-import { arePrimariesApart, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
-import { delaysFailback } from '../../projections/answers/primary.ts';
+import { arePrimariesApart, delaysFailback, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
 import type { State } from '../../projections/state.ts';
 import { primariesOfPeers } from '../health/primary-comparison.ts';

@@ -14,7 +14,7 @@ import { effectsOf } from '../../commands/intent/intent-effects.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
-import { delaysFailback } from '../../projections/answers/primary.ts';
+import { delaysFailback } from '../../projections/answers/primaries.ts';
 import { primaryStatusOf } from '../../projections/answers/primary-status.ts';
 import { failingChanges, failingChangeText } from '../../projections/health/failing-changes.ts';
 import {

@@ -33,8 +33,9 @@ import { isValidationEnabled } from '../../projections/health/check-settings.ts'
 import { healthOf } from '../../projections/health/health.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
 import { type AnswerChange, preview } from '../../projections/preview.ts';
-import { type EffectiveStatus, effectiveStatusOf, isUpWithoutAgent } from '../../projections/servers/effective-status.ts';
+import { effectiveStatusOf, isUpWithoutAgent } from '../../projections/servers/effective-status.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
+import type { EffectiveStatus } from '../../projections/servers/status.ts';
 import type { State } from '../../projections/state.ts';
 import { type Decision, isRejection, type Rejection } from '../command.ts';
 import { domainsRemoved } from '../configuration/discovered-domains.ts';

@@ -19,10 +19,10 @@ import type { IntentEntry } from '../../events/intent/intent.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { families } from '../../projections/answers/address-family.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
-import { arePrimariesApart, leadingAddress, primariesOfService } from '../../projections/answers/primaries.ts';
-import { delaysFailback } from '../../projections/answers/primary.ts';
-import { isLeaving, isTakenOut } from '../../projections/answers/primary-choice.ts';
+import { isLeaving } from '../../projections/answers/candidate-tiers.ts';
+import { arePrimariesApart, delaysFailback, leadingAddress, primariesOfService } from '../../projections/answers/primaries.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
+import { isTakenOut } from '../../projections/decision/contest.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import {
   chosenPrimaryEntry,

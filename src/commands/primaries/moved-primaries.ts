@@ -17,7 +17,7 @@ import type { IntentEntry } from '../../events/intent/intent.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { answerOf, candidatesWithin } from '../../projections/answers/answers.ts';
 import { failoverTarget, leadingAddress, primariesOfService, primaryPlace } from '../../projections/answers/primaries.ts';
-import { isTakenOut } from '../../projections/answers/primary-choice.ts';
+import { isTakenOut } from '../../projections/decision/contest.ts';
 import { isSelected } from '../../projections/explain/candidates.ts';
 import { serviceOfPrimary, valueOfPrimary } from '../../projections/intent/primary-entries.ts';
 import { stateAfter } from '../../projections/preview.ts';

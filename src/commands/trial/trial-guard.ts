@@ -18,10 +18,11 @@ import type { Finding, IsHealthy, PlannedName, Trial, TrialPlan } from './trial.
 export function healthyWith(checks: readonly NewCheck[], findingOf: (check: NewCheck) => Finding): IsHealthy {
   const findings = new Map<Server, Finding>();
   for (const check of checks) findings.set(check.server, findingOf(check));
-  return ({ server, tier, weight, awaitsFirstCheck, effectiveStatus: { decidedBy, votes, held } }) => {
+  return ({ server, tier, weight, condition, effectiveStatus: { decidedBy, votes, held } }) => {
     const finding = findings.get(server);
     if (finding === 'fails' && votes === undefined) return false;
-    if (finding === 'passes' && !held && (decidedBy === 'validation' || decidedBy === 'nothing')) return weight > 0 && !awaitsFirstCheck;
+    if (finding === 'passes' && !held && (decidedBy === 'validation' || decidedBy === 'nothing'))
+      return weight > 0 && condition.identity !== 'unproven';
     return tier === 'healthy';
   };
 }

@@ -23,15 +23,15 @@ import { awaitsFirstHeartbeat } from '../../projections/agents/container-servers
 import { answerOf } from '../../projections/answers/answers.ts';
 import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
 import { hasStrandedClients, unavailableRegionsOf } from '../../projections/answers/client-answers.ts';
-import { awaitsCheck } from '../../projections/answers/primary.ts';
+import { awaitsCheck } from '../../projections/answers/primaries.ts';
 import { waitingStandbyOf } from '../../projections/answers/primary-wait.ts';
 import { type Causes, causesOf } from '../../projections/causes/causes.ts';
-import { isManual } from '../../projections/causes/failed-servers.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve, provesRunning } from '../../projections/evolve.ts';
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { effectiveStatusOf, observedStatusOf } from '../../projections/servers/effective-status.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
+import { isManual } from '../../projections/servers/status.ts';
 import { hasRun, type MutableState, type State } from '../../projections/state.ts';
 import { hasOnePrimary } from '../../projections/traffic-moves/traffic-moves.ts';
 import { notRunningAt } from '../not-running.ts';

@@ -10,6 +10,7 @@ import { claimedServers } from '../../projections/agents/claims.ts';
 import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';
+import { isDrainedOrDown } from '../../projections/servers/status.ts';
 import type { State } from '../../projections/state.ts';
 import type { ConnectionMessages } from '../agents/connection-messages.ts';
 import type { CheckConnection } from '../health/connection/check-connections.ts';
@@ -100,6 +101,6 @@ function withinLimit<T extends { readonly sourcePorts: readonly number[] }>(endp
 
 /** Whether an operator has taken the server out of the answers, or is doing so. */
 function isLeaving(state: State, server: Server): boolean {
-  const { status, decidedBy, leaving = false } = effectiveStatusOf(state, server);
-  return leaving || status === 'draining' || server.weight === 0 || (status === 'unhealthy' && decidedBy.endsWith('override'));
+  const status = effectiveStatusOf(state, server);
+  return status.leaving || status.unready || server.weight === 0 || isDrainedOrDown(status);
 }

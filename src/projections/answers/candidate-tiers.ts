@@ -1,9 +1,6 @@
 /**
  * Decides which candidates DNS may return. A candidate is one address of a service, and has the worst tier and the worst rank of its ports.
- * Only the candidates of the best rank are answered (I5). `fallback.ts` defines the tiers and ranks.
- *
- * The signals of an agent can reduce the weight of a candidate; an override restores the full weight.
- * A server that an agent added has no tier before its first successful check (`added-servers.ts`), unless an override sets its status.
+ * Only the candidates of the best rank are answered (I5). `decision/ranks.ts` defines the tiers and ranks.
  *
  * Most clients query both address families and use what they get. But some clients fail for the whole name after a SERVFAIL for one family.
  * So the answer for a family without healthy servers depends on the other family. Each row describes the queried family:
@@ -17,53 +14,40 @@
  *     none         any                       some may still be served  from the first tier of those servers
  *     none         any                       all are out               NODATA
  *
- * The next table decides which servers may still be served while the other family is healthy, and in which tier. A dash means "out":
- *
- *     status                           the other family in its region  tier
- *     unknown                          any                             as above
- *     unhealthy only by peers          any                             as above
- *     unhealthy by checks, confirmed   any                             -
- *     unhealthy by another source      any                             -
- *     draining, and unhealthy as well  any                             -
- *     unhealthy by checks, stale,      has servers, but none is healthy
- *     draining or weight 0             or answered as healthy last     -: the site is out
- *     unhealthy by checks              any other                       unknown: perhaps only this node cannot reach the family
- *     stale, draining, weight 0        any other                       as above
+ * `standingBesideOtherFamily` decides which servers may still be served, and in which tier.
  */
 
 import { tiers } from '../../base/values/vocabulary.ts';
 import type { Domain } from '../../events/settings/domains.ts';
-import { type AddedServers, isAdmitted } from '../agents/added-servers.ts';
-import { isUnconfirmed } from '../agents/container-servers.ts';
-import { reducedWeight } from '../agents/weight-reduction.ts';
+import type { AddedServers } from '../agents/added-servers.ts';
 import { type ClientView, viewKey } from '../clients/client-views.ts';
 import { type ActiveConfiguration, cnameTargetsOf } from '../configuration/configuration.ts';
-import { isFailureConfirmed, pausedAt, tenthsOf } from '../freezes/freezes.ts';
+import type { Condition, FailureReport } from '../decision/condition.ts';
+import { ranks, type Standing, standingBesideOtherFamily, standingOf, type Tier } from '../decision/ranks.ts';
+import { pausedAt } from '../freezes/freezes.ts';
 import { latencyOfServer, type ServerLatency } from '../health/server-latencies.ts';
-import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
+import { baseWeightOf, conditionOf } from '../servers/condition.ts';
+import { sourcesOf } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
 import { withReplacedServers } from '../servers/replaced-servers.ts';
 import { inAnswerOrder } from '../servers/server-order.ts';
 import { rampedWeight, rampMsOf } from '../servers/slow-start.ts';
+import { type EffectiveStatus, statusOf } from '../servers/status.ts';
 import type { FailoverMemory, State } from '../state.ts';
 import { type Family, families, familyOf, otherFamily } from './address-family.ts';
-import { excluded, type Fallback, fallbackOf, ranks, type Standing } from './fallback.ts';
+import { type Fallbacks, fallbacksOf } from './fallback.ts';
 import type { GroupedCandidate } from './family-groups.ts';
-
-export type Tier = (typeof tiers)[number];
 
 /** One server of a service with its effective status. */
 export interface EvaluatedServer extends Standing {
   readonly server: Server;
+  readonly condition: Condition;
   readonly effectiveStatus: EffectiveStatus;
   /** The weight after weight reduction; the full weight where an override decides. */
   readonly weight: number;
   /** The weight before weight reduction, within the limits of `added-servers.ts`. */
   readonly baseWeight: number;
   readonly latency: ServerLatency | undefined;
-  /** Whether an agent added the server and no check has succeeded yet. */
-  readonly awaitsFirstCheck: boolean;
-  readonly isDrainedAndUnhealthy: boolean;
 }
 
 /** One address that a service can be answered with. */
@@ -74,8 +58,15 @@ export interface Candidate extends GroupedCandidate {
    * address.
    */
   readonly servers: readonly [EvaluatedServer, ...EvaluatedServer[]];
-  /** Set if `answers` does not follow from its tier: `only-primary.ts`. */
+  /** Set if `answers` does not follow from its tier: `decision/only-primary.ts`. */
   readonly isDecidedByPrimary?: true;
+}
+
+/** The candidates for the clients with these allowed regions; undefined: all regions. */
+export interface View {
+  readonly domain: Domain;
+  readonly candidates: readonly Candidate[];
+  readonly allowed: readonly string[] | undefined;
 }
 
 /** Everything that the candidates of a service depend on. */
@@ -93,8 +84,8 @@ export function candidatesByFamily(
   allowed: ClientView['allowed'],
 ): Readonly<Record<Family, readonly Candidate[]>> {
   const { state, domain } = context;
-  const fallback = fallbackOf(state, domain, failoverMemoryOf(state, domain.name, allowed));
-  return candidatesOfBoth(context, fallback, evaluatedServers(context, fallback, servers, allowed));
+  const fallbackOf = fallbacksOf(state, domain, failoverMemoryOf(state, domain.name, allowed));
+  return candidatesOfBoth(context, fallbackOf, evaluatedServers(context, fallbackOf, servers, allowed));
 }
 
 /** The failover state for clients that may receive servers of these regions; undefined: all regions. */
@@ -106,36 +97,34 @@ export function failoverMemoryOf({ failoverStates }: State, service: string, all
 
 function evaluatedServers(
   { state, active, domain, added }: ServiceContext,
-  fallback: Fallback,
+  fallbackOf: Fallbacks,
   servers: readonly Server[],
   allowed: ClientView['allowed'],
 ): EvaluatedServer[] {
   return withReplacedServers(state, domain.name, inAnswerOrder(state.intent, active, domain, servers)).map((server) => {
-    const effectiveStatus = effectiveStatusOf(state, server);
-    const isOverridden = effectiveStatus.decidedBy === 'human-override' || effectiveStatus.decidedBy === 'tool-override';
-    const baseWeight = isOverridden ? server.weight : added.weightOf(server);
-    const weight = isOverridden ? baseWeight : reducedWeight(baseWeight, tenthsOf(state, server));
-    const awaitsFirstCheck = !isOverridden && added.isAdded(server) && !isAdmitted(state, server);
-    const { tier, rank, report } = awaitsFirstCheck ? excluded : fallback.standingOf({ server, effectiveStatus, weight });
-    return {
-      server,
-      effectiveStatus,
-      weight,
-      baseWeight,
-      latency: latencyOfServer(state.serverLatencies, server, allowed),
-      awaitsFirstCheck,
-      isDrainedAndUnhealthy: effectiveStatus.status === 'draining' && observedStatusOf(state, server).status === 'unhealthy',
-      tier,
-      rank,
-      report,
-    };
+    const sources = sourcesOf(state, server);
+    const condition = conditionOf(state, server, sources, added);
+    const { rule, tier, rank } = standingOf(condition, fallbackOf(server, condition));
+    const baseWeight = baseWeightOf(server, sources, added);
+    const latency = latencyOfServer(state.serverLatencies, server, allowed);
+    return { server, condition, effectiveStatus: statusOf(sources), weight: condition.weight, baseWeight, latency, rule, tier, rank };
   });
 }
 
-/** Both families of a service, by the truth tables above. */
+/** The report of an agent or a peer that has lowered the rank of the server. */
+export function decidingReportOf({ rule, condition }: Pick<EvaluatedServer, 'rule' | 'condition'>): FailureReport | undefined {
+  return rule === 'healthy-last-reported' ? condition.reports.failure : undefined;
+}
+
+/** Whether a gradual drain moves clients out of its region. */
+export function isLeaving({ servers }: Candidate): boolean {
+  return servers.some(({ effectiveStatus }) => effectiveStatus.leaving);
+}
+
+/** Both families of a service, by the table above. */
 function candidatesOfBoth(
   context: ServiceContext,
-  fallback: Fallback,
+  fallbackOf: Fallbacks,
   evaluated: readonly EvaluatedServer[],
 ): Readonly<Record<Family, readonly Candidate[]>> {
   const own = { A: candidatesOf(context, 'A', evaluated), AAAA: candidatesOf(context, 'AAAA', evaluated) };
@@ -153,22 +142,10 @@ function candidatesOfBoth(
     if (tier === 'healthy' || effectiveStatus.status === 'unknown' || (isFallback && rank === answeringRank))
       regionsOut.delete(server.region);
   const reevaluated = evaluated.map((entry) => {
-    const { tier, rank, report } = standingWithOtherFamily(context.state, fallback, entry, regionsOut);
-    return { ...entry, tier, rank, report };
+    const { server, condition } = entry;
+    return { ...entry, ...standingBesideOtherFamily(condition, fallbackOf(server, condition), regionsOut.has(server.region)) };
   });
   return { ...own, [degradedFamily]: candidatesOf(context, degradedFamily, reevaluated) };
-}
-
-/** Implements the last truth table above. */
-function standingWithOtherFamily(state: State, fallback: Fallback, entry: EvaluatedServer, regionsOut: ReadonlySet<string>): Standing {
-  const { server, effectiveStatus, tier, awaitsFirstCheck } = entry;
-  if (awaitsFirstCheck || effectiveStatus.status === 'unknown' || (tier === undefined && isUnconfirmed(state, server))) return entry;
-  if (entry.rank === ranks.passesInside) return entry;
-  if (effectiveStatus.status === 'draining' && tier !== 'draining') return excluded;
-  const isDown = effectiveStatus.status === 'unhealthy';
-  if (isDown && (effectiveStatus.decidedBy !== 'validation' || isFailureConfirmed(state, server))) return excluded;
-  if (regionsOut.has(server.region)) return excluded;
-  return isDown ? fallback.unreachedStandingOf(entry) : entry;
 }
 
 function isWorse(one: Standing, other: Standing): boolean {
@@ -220,7 +197,7 @@ function candidatesOf(
       tierRank: rank,
       answers: tier !== undefined && rank === best,
       weight: tier === 'healthy' ? rampedWeight(weight, rampMs, since, pausedAt(state, domain.name, since) ?? state.at) : weight,
-      fullWeight: servers.some((each) => each.awaitsFirstCheck) ? undefined : baseWeight,
+      fullWeight: servers.some((each) => each.condition.identity === 'unproven') ? undefined : baseWeight,
       since,
       regions,
       isSlower: servers.some(({ latency }) => latency?.slowerThanUs !== undefined),

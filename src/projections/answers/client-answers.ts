@@ -9,11 +9,11 @@
  */
 
 import { clientViewsOf } from '../clients/client-views.ts';
+import type { Tier } from '../decision/ranks.ts';
 import type { AnswerSet, AnswerVariant } from '../routing/answer-variants.ts';
 import type { State } from '../state.ts';
 import { type Family, families, otherFamily } from './address-family.ts';
 import type { FamilyAnswer, FamilyView, ServiceAnswer } from './answers.ts';
-import type { Tier } from './candidate-tiers.ts';
 
 export interface RegionAnswer {
   /** Undefined: the default view. */

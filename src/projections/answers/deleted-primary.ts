@@ -1,33 +1,25 @@
 /**
  * With `failback: manual`, a name awaits a primary whose cluster has deleted it: a deployment may create the objects again, in any order
- * and with another address. The entry outlives the domain of the name. Meanwhile only that cluster is answered:
- *
- *     the cluster                                 a standby                  result
- *     has a healthy server again                  any                        it is the primary, and the entry ends
- *     has one that an operator has taken out      any                        `primary.ts` selects one
- *     has none, or it is not healthy              is not healthy             the name waits
- *     the same                                    is healthy                 the name waits as long as for a takeover
- *     the same                                    has waited that long       it takes over, and the entry records the lost primary
+ * and with another address. The entry outlives the domain of the name. `decision/absence.ts` decides how long the name waits.
+ * If a standby takes over, the entry records the lost primary.
  *
  * A lost primary is a problem until a person chooses one, which also ends a wait. With `failover_between: regions`, the cluster stands for its region.
  */
-import { isAtLeast } from '../../base/compatibility/versions.ts';
+
 import { clusterLimits } from '../../events/agents/clusters.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
 import { viewKey } from '../clients/client-views.ts';
 import { derivedFrom } from '../configuration/discovered-domains.ts';
+import { isUsable } from '../decision/contest.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { chosenPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { Server } from '../servers/registry.ts';
 import type { DeletedPrimary, FailoverMemory, MutableState, PrimaryPlace, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
-import type { PrimaryGroup, PrimaryMemory } from './absent-primary.ts';
-import { type Family, familyOf } from './address-family.ts';
-import type { Candidate } from './candidate-tiers.ts';
+import type { Candidate, View } from './candidate-tiers.ts';
 import { leadingAddress, primariesOfService } from './primaries.ts';
-import { isTakenOut, isUsable, mayBeUsable } from './primary-choice.ts';
-import { takeoverMsOf } from './takeover.ts';
 
 /** Beyond it, the oldest name is forgotten. */
 const namesMax = clusterLimits.namesMax;
@@ -67,7 +59,7 @@ export function isAtPlace({ servers: [{ server }] }: Candidate, place: PrimaryPl
 export function noteDeletedPrimary(state: MutableState, removed: Server): void {
   const { service, address, region, agent: cluster = '' } = removed;
   const isDeleted = isOfCluster(removed) && state.clusterStatuses.has(cluster) && clusterNameOf(state, removed) === undefined;
-  if (!isDeleted || !hasOnePrimary(state.configuration?.domains.get(service)) || !isAtLeast(state.version, '0.4')) return;
+  if (!isDeleted || !hasOnePrimary(state.configuration?.domains.get(service)) || olderRulesOf(state).replacesDeletedAtOnce) return;
   const views = primariesOfService(state, service).filter((view) => leadingAddress(view) === address);
   // A person has chosen another primary, which only waits for its check. The choice of `inherited-state.ts` lasts a millisecond.
   const pending = state.failoverStates.get(service)?.choice;
@@ -102,43 +94,10 @@ function store({ deletedPrimaries }: MutableState, service: string, entries: rea
   else deletedPrimaries.set(service, entries);
 }
 
-interface AwaitedDecision {
-  readonly primary: PrimaryMemory['primary'];
-  /** Undefined: `primary.ts` decides, beginning with that primary. */
-  readonly wait?: { readonly takeoverSince: number | null; readonly dueAt: number | null };
-}
-
-/** Implements the table above. Undefined: the group awaits no deleted primary. `eligibleAmong` selects those that count as healthy. */
-export function waitForDeleted(
-  state: State,
-  group: PrimaryGroup,
-  memory: PrimaryMemory,
-  eligibleAmong: (candidates: readonly Candidate[]) => readonly Candidate[],
-): AwaitedDecision | undefined {
-  const { domain, candidates, allowed, families } = group;
-  const place = awaitedPrimaryOf(state, domain.name, allowed);
-  if (place === undefined || !families.includes(familyOf(place.address))) return undefined;
-  const family = familyOf(place.address);
-  const returnedIn = (wanted: Family): Candidate | undefined => {
-    const own = candidates.filter((each) => each.family === wanted && isAtPlace(each, place, domain));
-    const same = own.filter(({ address }) => address === place.address);
-    return same.find(mayBeUsable) ?? own.find(isUsable) ?? same[0] ?? own.find(({ fullWeight }) => fullWeight !== 0) ?? own[0];
-  };
-  const returned = returnedIn(family);
-  const primary = { A: null, AAAA: returnedIn('AAAA')?.address ?? null, [family]: returned?.address ?? place.address };
-  const eligible = eligibleAmong(candidates);
-  if (returned !== undefined && (eligible.includes(returned) || isTakenOut(returned))) return { primary };
-  const standby = eligible.find((each) => !isAtPlace(each, place, domain));
-  if (standby === undefined) return { primary, wait: { takeoverSince: null, dueAt: null } };
-  const takeoverSince = memory.takeoverSince[family] ?? state.at;
-  const dueAt = takeoverSince + takeoverMsOf(state, standby.servers[0].server);
-  return dueAt > state.at ? { primary, wait: { takeoverSince, dueAt } } : { primary };
-}
-
 /** Updates the entry of a view after its primary was determined. */
 export function settleDeletedPrimary(
   state: MutableState,
-  { domain, candidates, allowed }: Omit<PrimaryGroup, 'families'>,
+  { domain, candidates, allowed }: View,
   { primary }: Pick<FailoverMemory, 'primary'>,
 ): void {
   if (!state.deletedPrimaries.has(domain.name)) return;

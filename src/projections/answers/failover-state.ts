@@ -1,31 +1,30 @@
-/** Updates what the answer of a service remembers of the past: its primary (`primary.ts`) and its fallback (`fallback.ts`). */
+/**
+ * The only writer of the failover state, which is what the answer of a service remembers of the past: its primary (`decision/primary.ts`)
+ * and its fallback (`fallback.ts`).
+ */
 
+import type { DataOf, EventOf } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { clientViewsOf, viewKey } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { earliest, setDeadline } from '../deadlines.ts';
+import type { PrimaryMemory } from '../decision/contest.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
+import { memoryOf, noMemory } from '../decision/primary.ts';
 import { pausedAt } from '../freezes/freezes.ts';
-import { unseenAddresses } from '../health/reports.ts';
-import { sizeOf } from '../servers/registry.ts';
+import { reportsAfter, unseenAddresses } from '../health/reports.ts';
+import { withoutServer } from '../servers/inherited-state.ts';
+import { type Server, serversOf, sizeOf } from '../servers/registry.ts';
 import { nextStepAt, rampMsOf } from '../servers/slow-start.ts';
-import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
-import { families } from './address-family.ts';
+import { takeoverMsMin, takeoverMsOf } from '../servers/takeover-evidence.ts';
+import type { FailoverMemory, FailoverState, MutableState, State, StoppedAddress } from '../state.ts';
 import { candidatesWithin } from './answers.ts';
-import { type Candidate, failoverMemoryOf } from './candidate-tiers.ts';
-import { settleDeletedPrimary } from './deleted-primary.ts';
-import {
-  answeredPart,
-  type Candidates,
-  excludesStopped,
-  lastHealthyPart,
-  returnsDrained,
-  returnsLastHealthy,
-  stoppedAddresses,
-} from './fallback.ts';
-import { areFamiliesIndependent } from './family-groups.ts';
-import { awaitsCheck, delaysFailback, determinePrimaries } from './primary.ts';
-import { applyChoice } from './primary-choice.ts';
+import { type Candidate, failoverMemoryOf, type View } from './candidate-tiers.ts';
+import { stepsOf } from './contest.ts';
+import { endDeletedPrimaries, settleDeletedPrimary } from './deleted-primary.ts';
+import { answeredPart, lastHealthyPart, returnsDrained, returnsLastHealthy, stoppedAddresses } from './fallback.ts';
+import { awaitsCheck, delaysFailback, leadingAddress, type RecordedPrimary } from './primaries.ts';
 
 /**
  * Updates the failover state of a service to the current time of the state. Must be called after every change that may
@@ -37,38 +36,70 @@ export function updateFailoverState(state: MutableState, service: string): void 
     if (state.failoverStates.delete(service)) setDeadline(state.deadlines, 'answer-due', service, null);
     return;
   }
+  const before = state.failoverStates.get(service);
   const all = candidatesWithin(state, service, undefined);
-  const listsStopped = excludesStopped(state) && returnsLastHealthy(state, domain);
-  const stopped = listsStopped ? stoppedAddresses(state, all, state.failoverStates.get(service)?.stopped) : [];
-  const active = state.configuration as ActiveConfiguration;
-  const pending = state.failoverStates.get(service)?.choice;
-  const chosen = pending !== undefined && pending.until > state.at && delaysFailback(domain) ? pending.primaries : [];
-  const waiting: ViewPrimaries[] = [];
-  let usesFallback = false;
-  const updated = (candidates: readonly Candidate[], allowed?: readonly string[]): ReturnType<typeof rememberedFrom> => {
-    usesFallback ||= candidates.some(({ answers, tier }) => answers && tier !== 'healthy');
-    const before = failoverMemoryOf(state, service, allowed);
-    const ofView = chosen.find((view) => viewKey(view.allowed) === viewKey(allowed));
-    const applied =
-      before && ofView && applyChoice(state, before, ofView, candidates, areFamiliesIndependent(active.configuration, domain));
-    if (applied?.waiting !== undefined) waiting.push(applied.waiting);
-    const remembered = rememberedFrom(state, domain, { candidates, stopped }, applied?.memory ?? before, allowed);
-    settleDeletedPrimary(state, { domain, candidates, allowed }, remembered);
-    return remembered;
-  };
-  const own = updated(all);
-  const restricted = clientViewsOf(active, domain).flatMap(({ allowed }) =>
-    allowed === undefined ? [] : [{ allowed, ...updated(candidatesWithin(state, service, allowed), allowed) }],
+  const listsStopped = returnsLastHealthy(state, domain) && !olderRulesOf(state).returnsStopped;
+  const stopped = listsStopped ? stoppedAddresses(state, all, before?.stopped) : [];
+  const own = updateView(state, { domain, candidates: all, allowed: undefined }, stopped);
+  const restricted = clientViewsOf(state.configuration as ActiveConfiguration, domain).flatMap(({ allowed }) =>
+    allowed === undefined
+      ? []
+      : [{ allowed, ...updateView(state, { domain, candidates: candidatesWithin(state, service, allowed), allowed }, stopped) }],
   );
-  const choice = pending !== undefined && waiting.length > 0 ? { primaries: waiting, until: pending.until } : undefined;
-  const dueAt = earliest([...[own, ...restricted].map((each) => each.dueAt), choice?.until ?? null]);
-  const views = restricted.map(({ dueAt: _due, ...view }) => view);
-  const lists = { ...(views.length > 0 && { views }), ...(stopped.length > 0 && { stopped }) };
-  const reports = state.failoverStates.get(service)?.reports;
-  const needsReports = reports !== undefined && unseenAddresses(state, service, { ...own, views }).size > 0;
-  state.failoverStates.set(service, { ...own, ...lists, ...(needsReports && { reports }), ...(choice !== undefined && { choice }), dueAt });
+  const updates = [own, ...restricted];
+  const waiting = updates.flatMap((each) => each.waiting ?? []);
+  const choice = before?.choice !== undefined && waiting.length > 0 ? { primaries: waiting, until: before.choice.until } : undefined;
+  const dueAt = earliest([...updates.map((each) => each.dueAt), choice?.until ?? null]);
+  const views = restricted.map(({ allowed, memory }) => ({ allowed, ...memory }));
+  const needsReports = before?.reports !== undefined && unseenAddresses(state, service, { ...own.memory, views }).size > 0;
+  state.failoverStates.set(service, {
+    ...own.memory,
+    dueAt,
+    ...(views.length > 0 && { views }),
+    ...(stopped.length > 0 && { stopped }),
+    ...(needsReports && { reports: before.reports }),
+    ...(choice !== undefined && { choice }),
+  });
   setDeadline(state.deadlines, 'answer-due', service, dueAt);
-  if (usesFallback && !returnsDrained(state)) updateAnswered(state, service);
+  if (!returnsDrained(state) && updates.some(({ usesFallback }) => usesFallback)) updateAnswered(state, service);
+}
+
+interface Update<Memory> {
+  readonly memory: Memory;
+  readonly dueAt: number | null;
+  /** The part of a choice that still waits. */
+  readonly waiting: ViewPrimaries | undefined;
+}
+
+function updateView(
+  state: MutableState,
+  view: View,
+  stopped: readonly StoppedAddress[],
+): Update<FailoverMemory> & { usesFallback: boolean } {
+  const { domain, candidates, allowed } = view;
+  const before = failoverMemoryOf(state, domain.name, allowed);
+  const { memory, dueAt, waiting } = updatePrimaries(state, view, before);
+  settleDeletedPrimary(state, view, memory);
+  return {
+    memory: { ...lastHealthyPart(state, { candidates, stopped }, before), ...answeredPart(state, candidates), ...memory },
+    dueAt: earliest([dueAt, ...candidates.map((candidate) => rampDue(state, domain, candidate))]),
+    waiting,
+    usesFallback: candidates.some(({ answers, tier }) => answers && tier !== 'healthy'),
+  };
+}
+
+function updatePrimaries(state: State, view: View, before: PrimaryMemory | undefined): Update<PrimaryMemory> {
+  if (!delaysFailback(view.domain)) return { memory: noMemory, dueAt: null, waiting: undefined };
+  const pending = before && state.failoverStates.get(view.domain.name)?.choice;
+  const isPending = pending !== undefined && pending.until > state.at;
+  const chosen = isPending ? pending.primaries.find(({ allowed }) => viewKey(allowed) === viewKey(view.allowed)) : undefined;
+  const { A, AAAA } = stepsOf(state, view, before, chosen);
+  const rest = chosen && { ...chosen, A: A.endsChoice ? null : chosen.A, AAAA: AAAA.endsChoice ? null : chosen.AAAA };
+  return {
+    memory: memoryOf({ A: A.primaries.A, AAAA: AAAA.primaries.AAAA }),
+    dueAt: earliest([A.primaries.A.dueAt, AAAA.primaries.AAAA.dueAt]),
+    waiting: leadingAddress(rest) === null ? undefined : rest,
+  };
 }
 
 /** A fallback depends on the other lists of the failover state, so an address may have left the answers with their update. */
@@ -107,31 +138,57 @@ export function deferFailoverState(state: MutableState, service: string): boolea
   return true;
 }
 
-/** `answer`: for clients that may receive all of these candidates, which are in the `allowed` regions. */
-function rememberedFrom(
-  state: State,
-  domain: Domain,
-  answer: Candidates<Candidate>,
-  before: FailoverMemory | undefined,
-  allowed: readonly string[] | undefined,
-): FailoverMemory & Pick<FailoverState, 'dueAt'> {
-  const results = determinePrimaries(state, answer.candidates, domain, before, allowed);
-  return {
-    ...lastHealthyPart(state, answer, before),
-    ...answeredPart(state, answer.candidates),
-    primary: { A: results.A.primary, AAAA: results.AAAA.primary },
-    takeoverSince: { A: results.A.takeoverSince, AAAA: results.AAAA.takeoverSince },
-    dueAt: earliest([
-      ...families.map((family) => results[family].dueAt),
-      ...answer.candidates.map((candidate) => rampDue(state, domain, candidate)),
-    ]),
-  };
-}
-
 function needsFailoverState(state: State, domain: Domain): boolean {
   return returnsLastHealthy(state, domain) || delaysFailback(domain) || rampMsOf(domain) > 0 || !returnsDrained(state);
 }
 
 function rampDue(state: State, domain: Domain, { tier, since }: Candidate): number | null {
   return tier === 'healthy' && pausedAt(state, domain.name, since) === undefined ? nextStepAt(rampMsOf(domain), since, state.at) : null;
+}
+
+/** The next update applies the choice: `decision/choice.ts`. */
+export function evolveChosenPrimary(state: MutableState, { service, primaries }: DataOf<'primary.chosen'>): readonly string[] {
+  const known = state.failoverStates.get(service);
+  if (known === undefined) return [];
+  endDeletedPrimaries(state, service, primaries);
+  const waitMs = [...serversOf(state.registry, service)].reduce((most, each) => Math.max(most, takeoverMsOf(state, each)), takeoverMsMin);
+  state.failoverStates.set(service, { ...known, choice: { primaries, until: state.at + waitMs } });
+  return [service];
+}
+
+/**
+ * A primary depends on the whole history and on the rules of the release, so a later release could compute another one from the same
+ * events. The recorded one replaces it. Returns the services in which that has changed a primary.
+ */
+export function evolvePrimaries(
+  { failoverStates }: Pick<MutableState, 'failoverStates'>,
+  primaries: readonly RecordedPrimary[],
+): readonly string[] {
+  const changed = new Set<string>();
+  for (const { service, allowed, A, AAAA } of primaries) {
+    const known = failoverStates.get(service);
+    if (known === undefined) continue;
+    const replaced = <M extends FailoverMemory>(memory: M): M => {
+      if (memory.primary.A === A && memory.primary.AAAA === AAAA) return memory;
+      changed.add(service);
+      return { ...memory, primary: { A, AAAA }, takeoverSince: { A: null, AAAA: null } };
+    };
+    const views = known.views?.map((view) => (viewKey(view.allowed) === viewKey(allowed) ? replaced(view) : view));
+    failoverStates.set(service, { ...(allowed === undefined ? replaced(known) : known), ...(views !== undefined && { views }) });
+  }
+  return [...changed];
+}
+
+export function evolvePeerReports({ failoverStates }: MutableState, event: EventOf<'peers.reported'>): readonly string[] {
+  const { service } = event.data;
+  const known = failoverStates.get(service);
+  if (known === undefined) return [];
+  failoverStates.set(service, { ...known, reports: reportsAfter(known, event) });
+  return [service];
+}
+
+/** Must be called after the server was removed from the registry, and before the failover state is updated. */
+export function replaceInFailoverState(state: MutableState, removed: Server): void {
+  const known = state.failoverStates.get(removed.service);
+  if (known !== undefined) state.failoverStates.set(removed.service, withoutServer(state, known, removed));
 }

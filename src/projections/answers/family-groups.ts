@@ -2,24 +2,25 @@
  * Prepares the candidates of a service for routing. Both address families are routed as one group, so that they lead to the same region;
  * with `address_families: independent`, each is a group of its own.
  */
-import { isAtLeast } from '../../base/compatibility/versions.ts';
+
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { AddedServers } from '../agents/added-servers.ts';
 import type { ClientView } from '../clients/client-views.ts';
 import { type ActiveConfiguration, neighboursIn } from '../configuration/configuration.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
+import { ranks } from '../decision/ranks.ts';
 import { availableRegions } from '../routing/available-regions.ts';
 import { planService } from '../routing/plan.ts';
 import { isWeak, regionHealthOf } from '../routing/region-health.ts';
 import type { Plan, RoutedService, RoutedView, RoutingCandidate, Shift } from '../routing/routed-service.ts';
 import { canOverflow, leftRegions } from '../routing/select-regions.ts';
 import { withFullWeightOfNames } from '../servers/dns-names.ts';
-import type { EffectiveStatus } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
+import type { EffectiveStatus } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { type ActiveShift, keptSharesOf, shiftOf } from '../traffic-moves/traffic-moves.ts';
 import type { Family } from './address-family.ts';
-import { ranks } from './fallback.ts';
 
 export interface GroupedCandidate extends RoutingCandidate {
   /** Set if clients leave or pass over its regions because of `min_healthy_share`: the healthy share of the region. */
@@ -70,10 +71,10 @@ export function familyGroupsOf<C extends GroupedCandidate>(
 
 /**
  * While no server is healthy, overflow counts the servers that were healthy last. Otherwise a firewall that blocks the checks would return
- * all clients to a weakened region. Releases before 0.4 ended the overflow, and a replay of their logs must give their answers.
+ * all clients to a weakened region.
  */
 function withLastCapacity(state: State, domain: Domain, candidates: readonly RoutingCandidate[]): readonly RoutingCandidate[] {
-  if (domain.overflow !== 'proportional' || !canOverflow(domain) || !isAtLeast(state.version, '0.4')) return candidates;
+  if (domain.overflow !== 'proportional' || !canOverflow(domain) || olderRulesOf(state).endsOverflowWhenBlind) return candidates;
   if (candidates.some(({ tierRank }) => tierRank < ranks.healthyLast)) return candidates;
   return candidates.map((each) => (each.tierRank === ranks.healthyLast ? { ...each, tierRank: ranks.healthy } : each));
 }

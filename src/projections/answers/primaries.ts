@@ -1,16 +1,25 @@
-/**
- * The primaries of failover services, as the log records them. A primary depends on the whole history and on the rules of the release, so
- * a later release could compute another one from the same events. The recorded one replaces it; with the same rules, it changes nothing.
- */
+/** Reads and compares the primaries of failover services. */
 
 import type { DataOf } from '../../events/event.ts';
+import type { Domain } from '../../events/settings/domains.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
-import { viewKey } from '../clients/client-views.ts';
 import { serversOf } from '../servers/registry.ts';
-import type { FailoverMemory, MutableState, State } from '../state.ts';
+import type { State } from '../state.ts';
 import { families, familyOf } from './address-family.ts';
 
 export type RecordedPrimary = DataOf<'primaries.recorded'>['primaries'][number];
+
+/** Whether a recovered server may have to wait before it answers again. */
+export function delaysFailback({ routing_algorithm: algorithm, failback }: Domain): boolean {
+  return algorithm === 'failover' && failback !== 'auto';
+}
+
+/** Whether a takeover waits, which a check may end although no status changes. */
+export function awaitsCheck({ failoverStates }: State, service: string): boolean {
+  const failoverState = failoverStates.get(service);
+  if (failoverState === undefined) return false;
+  return [failoverState, ...(failoverState.views ?? [])].some(({ takeoverSince: { A, AAAA } }) => A !== null || AAAA !== null);
+}
 
 /** One entry for each service and view that has a primary. */
 export function primariesOf(state: State): RecordedPrimary[] {
@@ -18,26 +27,6 @@ export function primariesOf(state: State): RecordedPrimary[] {
     primariesOfService(state, service).map((view) => ({ service, ...view })),
   );
   return all.filter(({ A, AAAA }) => A !== null || AAAA !== null);
-}
-
-/** Returns the services in which a primary was replaced. */
-export function evolvePrimaries(
-  { failoverStates }: Pick<MutableState, 'failoverStates'>,
-  primaries: readonly RecordedPrimary[],
-): readonly string[] {
-  const changed = new Set<string>();
-  for (const { service, allowed, A, AAAA } of primaries) {
-    const known = failoverStates.get(service);
-    if (known === undefined) continue;
-    const replaced = <M extends FailoverMemory>(memory: M): M => {
-      if (memory.primary.A === A && memory.primary.AAAA === AAAA) return memory;
-      changed.add(service);
-      return { ...memory, primary: { A, AAAA }, takeoverSince: { A: null, AAAA: null } };
-    };
-    const views = known.views?.map((view) => (viewKey(view.allowed) === viewKey(allowed) ? replaced(view) : view));
-    failoverStates.set(service, { ...(allowed === undefined ? replaced(known) : known), ...(views !== undefined && { views }) });
-  }
-  return [...changed];
 }
 
 /** For each view, first for clients without restrictions. Empty: the service has no failover state. */

@@ -1,12 +1,13 @@
 /** The primary of a failover service on this node, and what has become of the last choice. */
 
+import { isUsable } from '../decision/contest.ts';
+import { failBack } from '../decision/election.ts';
 import type { Entry } from '../intent/intent.ts';
 import { latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { State } from '../state.ts';
 import { candidatesWithin } from './answers.ts';
-import { arePrimariesApart, leadingAddress, primariesOfService, primaryPlace } from './primaries.ts';
-import { delaysFailback, failBack } from './primary.ts';
-import { isUsable } from './primary-choice.ts';
+import { contestOf } from './contest.ts';
+import { arePrimariesApart, delaysFailback, leadingAddress, primariesOfService, primaryPlace } from './primaries.ts';
 
 export interface PrimaryStatus {
   readonly address: string;
@@ -24,21 +25,21 @@ export function primaryStatusOf(state: State, service: string): PrimaryStatus | 
   const domain = state.configuration?.domains.get(service);
   const [own] = primariesOfService(state, service);
   if (domain === undefined || own === undefined || !delaysFailback(domain)) return undefined;
-  const candidates = candidatesWithin(state, service, undefined);
-  const primary = candidates.find(({ address }) => address === leadingAddress(own));
+  const contest = contestOf(state, { domain, candidates: candidatesWithin(state, service, undefined), allowed: undefined });
+  const primary = contest.contenders.find(({ address }) => address === leadingAddress(own));
   if (primary === undefined) return undefined;
   const entry = latestPrimaryEntry(state.intent, service);
   const value = entry?.section === 'primary' ? valueOfPrimary(entry) : undefined;
   const isChosen = entry !== undefined && value?.primaries[0] !== undefined && !arePrimariesApart(state, service, value.primaries[0], own);
   const awaited = leadingAddress(state.failoverStates.get(service)?.choice?.primaries.find(({ allowed }) => allowed === undefined));
   const place = primaryPlace(state, service, primary.address);
-  const rivals = candidates.filter(
+  const rivals = contest.contenders.filter(
     (each) => each === primary || (each.family === primary.family && isUsable(each) && !each.regions.includes(place ?? '')),
   );
-  const { dueAt } = failBack(state, primary, rivals, domain);
+  const { dueAt } = failBack(primary, rivals, contest);
   return {
     address: primary.address,
-    region: primary.servers[0].server.region,
+    region: primary.regions[0] as string,
     ...(isChosen && { chosen: { change: entry.change, reason: value.reason } }),
     ...(awaited !== null && awaited !== primary.address && { awaited }),
     ...(dueAt !== null && { failbackAt: dueAt }),

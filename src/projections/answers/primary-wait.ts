@@ -12,6 +12,7 @@ import { formatTime } from '../../base/format-time.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { earliest } from '../deadlines.ts';
+import { isUnchecked, isUsable } from '../decision/contest.ts';
 import { healthOf } from '../health/health.ts';
 import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
@@ -19,10 +20,9 @@ import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { families } from './address-family.ts';
 import { candidatesWithin, type ServiceAnswer } from './answers.ts';
 import type { Candidate } from './candidate-tiers.ts';
+import { stepsOf } from './contest.ts';
 import { deletedPrimariesOf } from './deleted-primary.ts';
 import { failoverTarget } from './primaries.ts';
-import { determinePrimaries } from './primary.ts';
-import { isUnchecked, isUsable } from './primary-choice.ts';
 
 /** Implements the table above, for clients without `allowed_regions`. Undefined: there is no such outage. */
 export function waitingStandbyOf(state: State, answer: ServiceAnswer): Candidate | undefined {
@@ -61,8 +61,8 @@ export function primaryWaitOf(state: State, answer: ServiceAnswer): PrimaryWait 
   if (standby === undefined) return awaited && { text: `${deletion}a standby takes over only after a wait`, isOutage: false };
   const domain = state.configuration?.domains.get(service) as Domain;
   const memory = state.failoverStates.get(service);
-  const { A, AAAA } = determinePrimaries(state, candidatesWithin(state, service, undefined), domain, memory, undefined);
-  const dueAt = earliest([A.dueAt, AAAA.dueAt]);
+  const { A, AAAA } = stepsOf(state, { domain, candidates: candidatesWithin(state, service, undefined), allowed: undefined }, memory);
+  const dueAt = earliest([A.primaries.A.dueAt, AAAA.primaries.AAAA.dueAt]);
   const command = shellCommand`opengslb failover ${service} --to ${failoverTarget(state, service, standby.address)} --reason TEXT`;
   const until = dueAt === null ? '' : ` until ${formatTime(dueAt)}`;
   const text = `${deletion}the healthy standby ${standby.address} waits${until} (failback: manual); to make it the primary for good, run "${command}"`;

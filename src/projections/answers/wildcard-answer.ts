@@ -10,9 +10,10 @@
  *     any other                                    answers no address     its own
  */
 import { wildcardsAbove } from '../configuration/wildcards.ts';
+import type { Tier } from '../decision/ranks.ts';
 import type { State } from '../state.ts';
 import type { Family } from './address-family.ts';
-import type { Candidate, Tier } from './candidate-tiers.ts';
+import type { Candidate } from './candidate-tiers.ts';
 
 /** The part of a `ServiceAnswer` that the table reads. */
 interface ComparedAnswer {

@@ -7,10 +7,11 @@
  *     answers a healthy server            no
  *     fails, drains, or is out of sight   as before: no check shows that the servers of the wildcard still have the application
  *
- * Without health checks nothing proves a name, so it always yields. Releases before 0.4 answered a new name at once.
+ * Without health checks nothing proves a name, so it always yields.
  */
-import { isAtLeast } from '../../base/compatibility/versions.ts';
+
 import { matchesAny } from '../configuration/wildcards.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
@@ -21,7 +22,7 @@ import { answersHealthyServer } from './wildcard-answer.ts';
 /** Implements the table above. Call it after the failover state is updated. */
 export function updateYielding(state: MutableState, service: string): void {
   const known = state.discovered.get(service);
-  if (!known?.isDerived || !isAtLeast(state.version, '0.4')) return;
+  if (!known?.isDerived || olderRulesOf(state).answersNewNameAtOnce) return;
   const { yields, ...domain } = known;
   const hasPassed = ({ address, port }: Server) => (healthOf(state.health, service, address, port)?.lastOkAt ?? null) !== null;
   const weighted = [...serversOf(state.registry, service)].filter(({ weight }) => weight > 0);

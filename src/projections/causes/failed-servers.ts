@@ -35,9 +35,10 @@ import { outsideFailureOf } from '../health/outside-checks.ts';
 import { latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { KeptViews } from '../kept-views.ts';
 import { decidingOverride } from '../overrides/overrides.ts';
-import { agentDrainStatusOf, type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
+import { agentDrainStatusOf, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
+import { type EffectiveStatus, isManual } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { addressDrainsOn } from '../traffic-moves/address-drains.ts';
 import { drainedSince, drainOn } from '../traffic-moves/traffic-moves.ts';
@@ -89,11 +90,6 @@ export function groupsOf({ address, port, region }: Server) {
     endpoint: `port:${endpointText(address, port)}`,
     port: `port:${region}:${port}`,
   };
-}
-
-/** Whether a person, a tool or an agent decides the status, instead of an observation. */
-export function isManual({ decidedBy, unready }: EffectiveStatus): boolean {
-  return decidedBy.endsWith('override') || (decidedBy.endsWith('drain') && !unready) || decidedBy === 'cordon';
 }
 
 /** How a server counts in the tallies. */

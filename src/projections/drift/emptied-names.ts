@@ -6,12 +6,12 @@
 import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answers.ts';
-import { isManual } from '../causes/failed-servers.ts';
 import { type Entry, isVoid } from '../intent/intent.ts';
 import { targetOfName } from '../intent/intent-subjects.ts';
 import { isSet } from '../overrides/override-origin.ts';
 import { observedStatusOf } from '../servers/effective-status.ts';
 import { serverOf } from '../servers/registry.ts';
+import { isManual } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { addressDrainSubjectIn, servicesOfAddressDrain } from '../traffic-moves/address-drains.ts';
 import { drainSubjectIn, servicesOfDrain } from '../traffic-moves/traffic-moves.ts';

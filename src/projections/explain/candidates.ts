@@ -5,6 +5,7 @@ import { tiers } from '../../base/values/vocabulary.ts';
 import { otherFamily } from '../answers/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
+import { decidingReportOf } from '../answers/candidate-tiers.ts';
 import { isWithheld, variantsOf } from '../answers/client-answers.ts';
 import { latencyOfAddress } from '../answers/latency-selection.ts';
 import { yieldingText } from '../answers/wildcard-answer.ts';
@@ -85,7 +86,7 @@ export function explainCandidate(candidate: Candidate, answer: ServiceAnswer): s
 
 /** Why a candidate that has a tier does not answer. The ranks of the fallback do not follow the order of the tiers. */
 function precedenceText({ tier, servers }: Candidate, deciding: FamilyAnswer | undefined): string {
-  const report = servers.find((each) => each.report !== undefined)?.report;
+  const report = servers.map(decidingReportOf).find((each) => each !== undefined);
   if (report !== undefined && deciding?.tier !== 'healthy') return `${report.source} reported that it fails`;
   const isLaterTier = tier !== undefined && deciding?.tier !== undefined && tiers.indexOf(deciding.tier) >= tiers.indexOf(tier);
   return isLaterTier && tier !== 'draining'
@@ -114,7 +115,7 @@ function selectedText(family: FamilyAnswer | undefined): string {
 }
 
 function explainStatus({ servers }: Candidate): string {
-  const [{ server, effectiveStatus, weight, baseWeight, isDrainedAndUnhealthy }] = servers;
+  const [{ server, effectiveStatus, weight, baseWeight }] = servers;
   const worst = servers.length > 1 ? `port ${server.port}, the worst of ${servers.length}, is ` : '';
   const limited = baseWeight === server.weight ? '' : `, limited from ${server.weight} (maximum for servers added by agents)`;
   const reduced = weight === baseWeight ? '' : `, reduced from ${baseWeight} by its agent's signals`;
@@ -122,5 +123,5 @@ function explainStatus({ servers }: Candidate): string {
     effectiveStatus.status !== 'unhealthy' && (weight === 0 || `${reduced}${limited}` !== '')
       ? `; weight ${weight}${reduced}${limited}`
       : '';
-  return `${worst}${statusText(effectiveStatus)}${isDrainedAndUnhealthy ? `; also unhealthy: ${effectiveStatus.failure}` : ''}${weightText}`;
+  return `${worst}${statusText(effectiveStatus)}${effectiveStatus.failure !== undefined ? `; also unhealthy: ${effectiveStatus.failure}` : ''}${weightText}`;
 }

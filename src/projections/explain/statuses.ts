@@ -5,8 +5,8 @@ import { commandCheckFails } from '../../events/agents/heartbeats.ts';
 import { agentDrainOn } from '../agents/agent-drains.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { claimOn } from '../agents/claims.ts';
-import type { EffectiveStatus } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
+import type { EffectiveStatus } from '../servers/status.ts';
 import type { State } from '../state.ts';
 
 const sources: Readonly<Record<EffectiveStatus['decidedBy'], string | undefined>> = {

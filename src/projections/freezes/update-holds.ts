@@ -14,11 +14,11 @@ import { runSteps, type Steps } from '../../base/steps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { isSafeToStop } from '../answers/fallback.ts';
-import { isManual } from '../causes/failed-servers.ts';
 import { healthOf } from '../health/health.ts';
-import { agentDrainStatusOf, type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
+import { agentDrainStatusOf, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { type Endpoint, endpointText } from '../servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../servers/registry.ts';
+import { type EffectiveStatus, isManual } from '../servers/status.ts';
 import type { MutableState, State } from '../state.ts';
 import { freezeOf, type Hold, holdOn, isFailureConfirmed, servicesInScope, tenthsOf } from './freezes.ts';
 

@@ -166,8 +166,11 @@ export function checkSourcesOf<Own extends AnyCheck>(
 
 export function checkSettingsOf(active: ActiveConfiguration, server: CheckedServer): CheckSettings {
   const sources = checkSourcesOf(active, server);
-  const { intervalMs } = checkTimesOf(active.configuration.overwatch.validation, { ...sources.ofRegion, ...sources.own });
-  return { intervalMs, ...requestSettingsOf(active, server, sources) };
+  return { intervalMs: intervalMsOf(active, sources), ...requestSettingsOf(active, server, sources) };
+}
+
+function intervalMsOf({ configuration }: ActiveConfiguration, { ofRegion, own }: ReturnType<typeof checkSourcesOf>): number {
+  return checkTimesOf(configuration.overwatch.validation, { ...ofRegion, ...own }).intervalMs;
 }
 
 /** The active rules for secrets apply, also to the sources of an earlier configuration. */
@@ -272,5 +275,6 @@ export function statusRange(status: number | string): readonly [number, number] 
 }
 
 export function checkIntervalMsOf({ configuration }: { readonly configuration: ActiveConfiguration | undefined }, server: Server): number {
-  return checkSettingsOf(configuration as ActiveConfiguration, server).intervalMs;
+  const active = configuration as ActiveConfiguration;
+  return intervalMsOf(active, checkSourcesOf(active, server));
 }

@@ -1,15 +1,14 @@
 /** Applies check results and votes to all affected projections. Each function returns the services whose answers may have changed. */
 
-import { isAtLeast } from '../../base/compatibility/versions.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { isOfCluster } from '../agents/cluster-names.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { updateFailoverState } from '../answers/failover-state.ts';
 import { updateLatencySelection } from '../answers/latency-selection.ts';
-import { primariesOfService } from '../answers/primaries.ts';
-import { awaitsCheck } from '../answers/primary.ts';
+import { awaitsCheck, primariesOfService } from '../answers/primaries.ts';
 import { lacksCheckInWait } from '../answers/primary-wait.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { isUpWithoutAgent } from '../servers/effective-status.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import { evolveFirstCheck } from '../servers/inherited-state.ts';
@@ -39,7 +38,8 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
   // One success refutes an old report, although the status may need more.
   const refutes = event.data.ok && isReportedAsFailing(state, server);
   const admits = event.data.ok && hasOnlyFailed(state, server);
-  const isAwaited = awaitsCheck(state, service) && lacksCheckInWait(state, server) && isAtLeast(state.version, '0.4');
+  const isAwaited = awaitsCheck(state, service) && lacksCheckInWait(state, server);
+  const changesFallback = (admits || isAwaited) && !olderRulesOf(state).publishesFallbackLate;
   // Vantage points repeat only checks that were recorded as failed.
   const isRepeated = !recorded.data.ok && hasVantagePoints(state.configuration);
   const flips = evolveHealth(state.health, event, thresholdsOf(state.configuration, server), isRepeated);
@@ -49,18 +49,19 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
   const selectsAgain =
     !state.holds.has(service) && evolveServerLatencies(state.serverLatencies, event, latencySettingsOf(state.configuration, service));
   if (flips) endReplacements(state, service);
-  if (flips || confirms || refutes || admits || isAwaited || standingWithoutAgent(state, server) !== before) return [service];
+  if (flips || confirms || refutes || changesFallback || standingWithoutAgent(state, server) !== before) return [service];
   if (awaitsCheck(state, service) && changesWait(state, event.data)) return [service];
   return selectsAgain && updateLatencySelection(state, service) ? [service] : none;
 }
 
 /**
- * Whether the result completes a takeover, or changes the fallback during the wait. Releases before 0.4 published the fallback late.
+ * Whether the result completes a takeover, or changes the fallback during the wait.
  * A further failure of an unhealthy server does neither, and may be skipped (`routine-results.ts`).
  */
 function changesWait(state: MutableState, { service, address, port, ok }: DataOf<'validation.recorded'>): boolean {
   if (!ok && healthOf(state.health, service, address, port)?.status === 'unhealthy') return false;
-  const memory = (): unknown => (isAtLeast(state.version, '0.4') ? state.failoverStates.get(service) : primariesOfService(state, service));
+  const memory = (): unknown =>
+    olderRulesOf(state).publishesFallbackLate ? primariesOfService(state, service) : state.failoverStates.get(service);
   const before = memory();
   updateFailoverState(state, service);
   return !isSame(before, memory());
@@ -80,9 +81,9 @@ export function evolveCheckVotes(state: MutableState, event: EventOf<'vote.recor
   return flips || standingWithoutAgent(state, server) !== before ? [service] : none;
 }
 
-/** The first success admits a server to the fallback, although the status may need more. Releases before 0.4 published that late. */
-function hasOnlyFailed({ health, version }: State, { service, address, port }: Server): boolean {
-  return healthOf(health, service, address, port)?.lastOkAt === null && isAtLeast(version, '0.4');
+/** The first success admits a server to the fallback, although the status may need more. */
+function hasOnlyFailed({ health }: State, { service, address, port }: Server): boolean {
+  return healthOf(health, service, address, port)?.lastOkAt === null;
 }
 
 function isReportedAsFailing(state: State, server: Server): boolean {

@@ -11,12 +11,12 @@
  *     comes from a healthy server, and the agent is not stale and may still confirm    a success, until the next check
  *     any other                                                                        a failure
  *
- * The application may only have changed while its agent was silent, so `answers/fallback.ts` returns such a server if no other one works.
+ * The application may only have changed while its agent was silent, so `decision/ranks.ts` returns such a server if no other one works.
  */
 
-import { isAtLeast } from '../../base/compatibility/versions.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { type BackendHealth, healthOf, type MutableBackendHealth, type NotFoundWatch } from './health.ts';
@@ -37,9 +37,8 @@ export interface CountedResult {
   readonly settles: boolean;
 }
 
-/** Releases before 0.4 passed every 404, and a replay of their logs must give their answers. */
 function isWatched(state: State, server: Server): boolean {
-  return isOfCluster(server) && server.agent !== undefined && isAtLeast(state.version, '0.4');
+  return isOfCluster(server) && server.agent !== undefined && !olderRulesOf(state).passesEveryNotFound;
 }
 
 /** Implements the table above, before the result is applied. Undefined: the server is not of a cluster, or has nothing to compare with. */

@@ -11,7 +11,7 @@
  *     otherwise                                                                                undecided
  *
  * `cluster/health/balancer-reports.ts` records the failures. A server behind a failing load balancer is unhealthy, but
- * `answers/fallback.ts` keeps that server in the answers unless another server works.
+ * `decision/ranks.ts` keeps that server in the answers unless another server works.
  */
 
 import { getOrCreate } from '../../base/maps.ts';

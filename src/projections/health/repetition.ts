@@ -11,7 +11,7 @@
 
 import type { NewEvent } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
-import { awaitsCheck, delaysFailback } from '../answers/primary.ts';
+import { awaitsCheck, delaysFailback } from '../answers/primaries.ts';
 import { holdOn } from '../freezes/freezes.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
 import type { State, StoppedAddress } from '../state.ts';

@@ -1,5 +1,5 @@
 /**
- * What agents and peers report about a server that fails the checks of this overwatch. `answers/fallback.ts` applies it to the addresses that
+ * What agents and peers report about a server that fails the checks of this overwatch. `decision/ranks.ts` applies it to the addresses that
  * were healthy last. The first row that applies decides:
  *
  *     evidence                                                               the server
@@ -17,18 +17,12 @@ import { memoize } from '../../base/memoize.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { claimOn } from '../agents/claims.ts';
+import type { FailureReport } from '../decision/condition.ts';
 import { agentDrainStatusOf } from '../servers/effective-status.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
-import type { FailoverState, MutableState, PeerReport, State } from '../state.ts';
+import type { FailoverState, PeerReport, State } from '../state.ts';
 import { isValidationEnabled } from './check-settings.ts';
 import { healthOf } from './health.ts';
-
-export interface FailureReport {
-  /** Who reported the failure, such as `agent web1` or `peers ns2, ns3`. */
-  readonly source: string;
-  /** Of its event. */
-  readonly position: number;
-}
 
 /** Each check of a recovering server looks up its report, so the index must not be built for each. */
 const byAddress = memoize((reports: readonly PeerReport[]) => new Map(reports.map((report) => [report.address, report])));
@@ -63,13 +57,10 @@ export function peersReachOther({ failoverStates }: State, { service, address }:
 type Reported = DataOf<'peers.reported'>['addresses'];
 
 /** Addresses that no peer reports any more keep their last report. */
-export function evolvePeerReports(state: MutableState, { data, at, position }: EventOf<'peers.reported'>): readonly string[] {
-  const known = state.failoverStates.get(data.service);
-  if (known === undefined) return [];
+export function reportsAfter(known: FailoverState, { data, at, position }: EventOf<'peers.reported'>): PeerReport[] {
   const reports = new Map(known.reports?.map((report) => [report.address, { ...report, endedAt: report.endedAt ?? at } as PeerReport]));
   for (const each of data.addresses) reports.set(each.address, { ...resultOf(each), position, endedAt: null });
-  state.failoverStates.set(data.service, { ...known, reports: [...reports.values()] });
-  return [data.service];
+  return [...reports.values()];
 }
 
 function resultOf({ address, passes, fails }: Reported[number]): Pick<PeerReport, 'address' | 'ok' | 'peers'> {

@@ -19,7 +19,7 @@
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { type Family, families, familyOf } from '../answers/address-family.ts';
-import { awaitsCheck } from '../answers/primary.ts';
+import { awaitsCheck } from '../answers/primaries.ts';
 import { holdOn } from '../freezes/freezes.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { MutableState } from '../state.ts';

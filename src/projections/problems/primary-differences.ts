@@ -17,9 +17,10 @@
 import { shellCommand } from '../../base/shell-command.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { candidatesWithin } from '../answers/answers.ts';
+import { isLeaving } from '../answers/candidate-tiers.ts';
 import { arePrimariesApart, failoverTarget, leadingAddress } from '../answers/primaries.ts';
-import { isLeaving, isUsable } from '../answers/primary-choice.ts';
 import { viewKey } from '../clients/client-views.ts';
+import { isUsable } from '../decision/contest.ts';
 import { latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { State } from '../state.ts';
 import type { NodePrimaries, PrimaryDifference } from './facts.ts';

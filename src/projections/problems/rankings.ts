@@ -5,10 +5,10 @@
 
 import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
-import type { Tier } from '../answers/candidate-tiers.ts';
 import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { primaryWaitOf } from '../answers/primary-wait.ts';
 import { servicesOf } from '../configuration/configuration.ts';
+import type { Tier } from '../decision/ranks.ts';
 import type { KeptViews } from '../kept-views.ts';
 import type { State } from '../state.ts';
 import { clusterNameProblems } from './cluster-name-problems.ts';

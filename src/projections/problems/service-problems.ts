@@ -17,7 +17,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { ServiceAnswer } from '../answers/answers.ts';
-import type { Candidate, Tier } from '../answers/candidate-tiers.ts';
+import type { Candidate } from '../answers/candidate-tiers.ts';
 import {
   activeFallbackOf,
   inactiveRegionsOf,
@@ -26,10 +26,12 @@ import {
   unavailableRegionsOf,
 } from '../answers/client-answers.ts';
 import type { PrimaryWait } from '../answers/primary-wait.ts';
-import { isManual } from '../causes/failed-servers.ts';
+import { isFailure } from '../decision/condition.ts';
+import type { Tier } from '../decision/ranks.ts';
 import { shiftTargetText } from '../explain/traffic-moves.ts';
-import type { EffectiveStatus } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
+import type { EffectiveStatus } from '../servers/status.ts';
+import { isManual } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { pauseReason } from '../traffic-moves/shift-targets.ts';
 import { drainOn, keptSharesOf, percentAt } from '../traffic-moves/traffic-moves.ts';
@@ -58,7 +60,10 @@ const namedMax = 3;
 function isDrainedWithoutTier({ tier, servers }: Candidate): boolean {
   return (
     tier === undefined &&
-    servers.every((each) => each.effectiveStatus.status === 'draining' && !each.isDrainedAndUnhealthy && !each.awaitsFirstCheck)
+    servers.every(
+      (each) =>
+        each.effectiveStatus.status === 'draining' && !isFailure(each.condition.operational) && each.condition.identity !== 'unproven',
+    )
   );
 }
 

@@ -43,7 +43,7 @@ export function byRegion<C extends Pick<RoutingCandidate, 'regions'>>(candidates
   return groupBy(candidates, ({ regions }) => regions);
 }
 
-export function regionsWithIpv4(candidates: readonly RoutingCandidate[]): ReadonlySet<string> {
+export function regionsWithIpv4(candidates: readonly Pick<RoutingCandidate, 'family' | 'fullWeight' | 'regions'>[]): ReadonlySet<string> {
   const found = new Set<string>();
   for (const { family, fullWeight, regions } of candidates) {
     if (family === 'A' && fullWeight !== undefined) for (const region of regions) found.add(region);

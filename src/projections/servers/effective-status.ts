@@ -1,5 +1,5 @@
 /**
- * Determines the effective status of a server from all sources. The table lists the sources with the highest precedence first (I4).
+ * Reads what each source finds about a server, for `status.ts` and `condition.ts`. The table has the highest precedence first (I4).
  * A source with lower precedence keeps its data, and decides again when the higher source ends. In the table, "it" is the server,
  * `validation` means the health checks of this overwatch, and "against `up`" means that the drain also wins over an `up` override.
  *
@@ -33,9 +33,7 @@ import { formatTime } from '../../base/format-time.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { createMemo } from '../../base/memoize.ts';
 import { durationText } from '../../base/values/duration.ts';
-import type { healthStatuses, statusSources } from '../../base/values/vocabulary.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
-import type { Vote } from '../../events/event.ts';
 import { agentDrainOn, commandFailsSince } from '../agents/agent-drains.ts';
 import type { Liveness } from '../agents/agent-status.ts';
 import { type ActiveClaim, claimOn } from '../agents/claims.ts';
@@ -59,49 +57,39 @@ import { type AddressDrain, addressDrainName, addressDrainsOn, addressDrainText 
 import { completesAt, drainName, drainOn, drainText, keptShare, type RegionDrain } from '../traffic-moves/traffic-moves.ts';
 import type { Server } from './registry.ts';
 import { isKeptPrimary, isReplacedServer } from './replaced-servers.ts';
-
-export interface EffectiveStatus {
-  readonly status: (typeof healthStatuses)[number];
-  readonly decidedBy: (typeof statusSources)[number];
-  readonly since: number;
-  /** A readable explanation: the status and its source. */
-  readonly reason: string;
-  /** Positions of the events that caused the status. */
-  readonly causes: readonly number[];
-  /** Votes of the vantage points, while health checks of this overwatch fail and decide the status. */
-  readonly votes?: readonly Vote[];
-  /** On an overwatch with peers: who made the change that decides, and where. */
-  readonly origin?: string;
-  /** Set if health checks find the server unhealthy, and only an `up` override or a freeze keeps it healthy. */
-  readonly failing?: true;
-  /** Set if the server is draining, and unhealthy as well: why. */
-  readonly failure?: string;
-  /** Set while a freeze holds the status. */
-  readonly held?: true;
-  /** The status without that freeze, if it is another one. */
-  readonly heldBack?: (typeof healthStatuses)[number];
-  /** Set while a gradual drain moves clients out of its region. */
-  readonly leaving?: true;
-  /** Set if only the readiness of its cluster drains the server. That is a failure, although the status is `draining`. */
-  readonly unready?: true;
-}
+import { type EffectiveStatus, isOverride, type Sources, statusOf } from './status.ts';
 
 const statusOfAction = { up: 'healthy', down: 'unhealthy', drain: 'draining' } as const;
 
 export function effectiveStatusOf(state: State, server: Server): EffectiveStatus {
-  const status = withRegionDrain(state, server);
-  const observed = status.status === 'draining' ? observedStatusOf(state, server) : undefined;
-  return observed?.status === 'unhealthy' ? { ...status, failure: observed.reason } : status;
+  return statusOf(sourcesOf(state, server));
 }
 
-function withRegionDrain(state: State, server: Server): EffectiveStatus {
-  const own = statusOfServer(state, server);
+/** The status without the drain of its region. */
+export function statusOfServer(state: State, server: Server): EffectiveStatus {
+  return statusOf(ownSourcesOf(state, server));
+}
+
+export function sourcesOf(state: State, server: Server): Sources {
+  const own = ownSourcesOf(state, server);
   const drain = drainOn(state, server.region, server.service);
-  if (drain?.to !== 0 || (own.decidedBy.endsWith('override') && own.status !== 'healthy')) return own;
-  if (keptShare(drain, state.at) > 0) return { leaving: true, ...own };
+  if (drain?.to !== 0 || (isOverride(own.requested) && own.requested?.status !== 'healthy')) return own;
+  if (keptShare(drain, state.at) > 0) return { ...own, isLeaving: true };
   let known = drainedStatuses.get(state);
   if (known?.position !== state.position) known = drainedStatuses.keep(state, { position: state.position, byDrain: new Map() });
-  return getOrCreate(known.byDrain, drain, () => drainedStatusOf(state, drain));
+  return { ...own, requested: getOrCreate(known.byDrain, drain, () => drainedStatusOf(state, drain)) };
+}
+
+function ownSourcesOf(state: State, server: Server): Sources {
+  const ofAgent = agentDrainStatusOf(state, server);
+  const hold = holdOn(state, server);
+  return {
+    requested: requestedStatusOf(state, server) ?? (ofAgent?.unready ? undefined : ofAgent),
+    isLeaving: false,
+    unready: ofAgent?.unready ? ofAgent : undefined,
+    hold: hold && { ...hold, causes: [...hold.causes, state.holds.get(server.service)?.position as number].sort((a, b) => a - b) },
+    observed: observedStatusOf(state, server),
+  };
 }
 
 /** Until the next event: a drain gives thousands of servers the same status, and its origin is slow to find with peers. */
@@ -129,22 +117,20 @@ function addressDrainStatusOf(state: State, drain: AddressDrain): EffectiveStatu
   };
 }
 
-/** Without the drain of its region. */
-export function statusOfServer(state: State, server: Server): EffectiveStatus {
+/** Ranks 1 to 3, without the drain of its region. */
+function requestedStatusOf(state: State, server: Server): EffectiveStatus | undefined {
   const { service, address, port } = server;
   const override = decidingOverride(state.overrides, service, address, port);
   const ofAddress = addressDrainsOn(state, server)[0];
   if (ofAddress !== undefined && (override === undefined || override.action === 'up')) return addressDrainStatusOf(state, ofAddress);
   if (override !== undefined) {
-    const failure = override.action === 'up' ? failureOf(state, server) : undefined;
     return {
       status: statusOfAction[override.action],
       decidedBy: override.authority === 'human' ? 'human-override' : 'tool-override',
       since: override.at,
-      reason: failure === undefined ? override.reason : `${override.reason}, but its health checks fail: ${failure}`,
+      reason: override.reason,
       causes: [override.position],
       ...originOf(state, decidingEntry(state, overrideName(override))),
-      ...(failure !== undefined && { failing: true }),
     };
   }
   const cordon = server.agent === undefined ? undefined : state.cordons.get(server.agent);
@@ -159,7 +145,7 @@ export function statusOfServer(state: State, server: Server): EffectiveStatus {
       ...originOf(state, wholeEntry(entriesOf(state.intent, { section: 'cordon', name: server.agent ?? '' }))),
     };
   }
-  return agentDrainStatusOf(state, server) ?? withHold(state, server, observedStatusOf(state, server));
+  return undefined;
 }
 
 /** Rank 4, also where a higher one hides it. The agent of a cluster drains for no other reason than readiness: a weight of 0 is no drain. */
@@ -168,31 +154,6 @@ export function agentDrainStatusOf(state: State, server: Server): EffectiveStatu
   if (drain === undefined || drain.agent !== server.agent || drain.reason === commandCheckFails) return undefined;
   const { at: since, reason, position } = drain;
   return { status: 'draining', decidedBy: 'agent-drain', since, reason, causes: [position], ...(isOfCluster(server) && { unready: true }) };
-}
-
-function withHold(state: State, server: Server, observed: EffectiveStatus): EffectiveStatus {
-  const hold = holdOn(state, server);
-  if (hold === undefined) return observed;
-  const { status, decidedBy, since } = hold;
-  if (status === observed.status) return { ...observed, decidedBy, since, held: true };
-  const reason = `held by a freeze, otherwise ${observed.status}: ${observed.reason}`;
-  const causes = [...hold.causes, state.holds.get(server.service)?.position as number].sort((a, b) => a - b);
-  return {
-    status,
-    decidedBy,
-    since,
-    reason,
-    causes,
-    held: true,
-    heldBack: observed.status,
-    ...(status === 'healthy' && { failing: true }),
-  };
-}
-
-/** Why health checks find the server unhealthy; undefined: they do not. */
-function failureOf(state: State, server: Server): string | undefined {
-  const { status, decidedBy, reason } = observedStatusOf(state, server);
-  return status === 'unhealthy' && decidedBy === 'validation' ? reason : undefined;
 }
 
 function originOf(state: State, entry: Entry | undefined): Pick<EffectiveStatus, 'origin'> {

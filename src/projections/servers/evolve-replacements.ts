@@ -2,14 +2,13 @@
 
 import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
-import { deferFailoverState, updateFailoverState } from '../answers/failover-state.ts';
+import { deferFailoverState, replaceInFailoverState, updateFailoverState } from '../answers/failover-state.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { forgetHealth, healthOf } from '../health/health.ts';
 import { provesChecks } from '../health/pending-checks.ts';
 import { forgetServerLatency } from '../health/server-latencies.ts';
 import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
-import { replaceInFailoverState } from './inherited-state.ts';
 import { type Server, serversOf, sizeOf } from './registry.ts';
 import { noteRemoved } from './removed-servers.ts';
 import { isKeptPrimary, isWaitingSuccessor } from './replaced-servers.ts';

@@ -8,14 +8,15 @@
  *     of the same region                       the same, those of the change first     the unchecked ones
  *     none of these                            none yet; `manual`: unchanged           -
  */
-import { isAtLeast } from '../../base/compatibility/versions.ts';
+
 import type { EventOf } from '../../events/event.ts';
 import { isOfCluster } from '../agents/cluster-names.ts';
-import { isAwaited } from '../answers/absent-primary.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { candidatesWithin } from '../answers/answers.ts';
+import type { Candidate } from '../answers/candidate-tiers.ts';
 import { leadingAddress, primariesOfService } from '../answers/primaries.ts';
-import { isUnchecked } from '../answers/primary-choice.ts';
+import { isAwaited, isUnchecked } from '../decision/contest.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
 import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
@@ -23,14 +24,11 @@ import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { endpointText } from './endpoint.ts';
 import { type Server, serversOf } from './registry.ts';
 
-/** Must be called after the server was removed from the registry, and before the failover state is updated. Its `updatedAt` is that time. */
-export function replaceInFailoverState(state: MutableState, removed: Server): void {
-  const { service } = removed;
-  const before = state.failoverStates.get(service);
-  if (before === undefined) return;
+/** `removed`: it is not in the registry any more, and its `updatedAt` is the time of the removal. */
+export function withoutServer(state: State, before: FailoverState, removed: Server): FailoverState {
   const views = before.views?.map((view) => ({ ...view, ...replacedIn(state, view, removed, view.allowed) }));
   const after = { ...before, ...replacedIn(state, before, removed), ...(views !== undefined && { views }) };
-  state.failoverStates.set(service, { ...after, ...choiceDuringChange(state, removed) });
+  return { ...after, ...choiceDuringChange(state, removed) };
 }
 
 /**
@@ -61,11 +59,11 @@ function replacedIn(
   const ofName = others.filter(({ servers }) => dnsName !== undefined && servers.some(({ server }) => server.dnsName === dnsName));
   const inRegion = others.filter(({ servers }) => servers.some(({ server }) => server.region === region));
   const added = inRegion.filter(({ servers }) => servers.some(({ server }) => server.registeredAt >= updatedAt));
-  const prefersCluster = isOfCluster(removed) && isAtLeast(state.version, '0.4');
+  const prefersCluster = isOfCluster(removed) && !olderRulesOf(state).ignoresClusterOfSuccessor;
   const ofCluster = prefersCluster ? [...added, ...inRegion].filter(({ servers }) => servers[0].server.agent === agent) : [];
   const successor =
     [...ofName, ...ofCluster, ...added].find((candidate) => candidate.tier === 'healthy' || isUnchecked(candidate)) ??
-    inRegion.find((candidate) => candidate.tier === 'healthy' || isAwaited(state, candidate, others));
+    inRegion.find((candidate) => candidate.tier === 'healthy' || isAwaited(withRecord(state, candidate), others, olderRulesOf(state)));
   const next = successor?.address ?? (hasOnePrimary(state.configuration?.domains.get(service)) ? address : null);
   const replacements = ofName.length > 0 ? ofName : inRegion.filter(isUnchecked);
   const remaining = [...lastHealthy[family], ...replacements.map((candidate) => candidate.address)].filter((other) => other !== address);
@@ -73,6 +71,11 @@ function replacedIn(
     ...(primary[family] === address && { primary: { ...primary, [family]: next }, takeoverSince: { ...takeoverSince, [family]: null } }),
     ...(wasLastHealthy && { lastHealthy: { ...lastHealthy, [family]: [...new Set(remaining)] } }),
   };
+}
+
+function withRecord({ health }: State, candidate: Candidate): Parameters<typeof isAwaited>[0] {
+  const { service, address, port, registeredAt } = candidate.servers[0].server;
+  return { ...candidate, registeredAt, hasOnlyFailed: healthOf(health, service, address, port)?.lastOkAt === null };
 }
 
 /** The address of a DNS name in this service that has been healthy for the longest time; undefined: none is healthy. */

@@ -1,7 +1,8 @@
 /** The statuses of the servers of a service without their reasons, as a kept view (`kept-views.ts`) for those who count servers. */
 import type { State } from '../state.ts';
-import { type EffectiveStatus, effectiveStatusOf } from './effective-status.ts';
+import { effectiveStatusOf } from './effective-status.ts';
 import { type Server, serversOf } from './registry.ts';
+import type { EffectiveStatus } from './status.ts';
 
 export interface PlainStatus extends Pick<EffectiveStatus, 'status' | 'decidedBy'> {
   readonly server: Server;

@@ -7,7 +7,8 @@ import { getOrCreate } from '../../base/maps.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { areFamiliesIndependent } from '../answers/family-groups.ts';
-import { type EffectiveStatus, effectiveStatusOf, statusOfServer } from '../servers/effective-status.ts';
+import { effectiveStatusOf, statusOfServer } from '../servers/effective-status.ts';
+import type { EffectiveStatus } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { serversInUse, servicesOfDrain } from './traffic-moves.ts';
 

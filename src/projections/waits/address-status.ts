@@ -16,12 +16,13 @@
  *     has a weight that its agent reduces                   reduced-weight
  *     is in no answer                                       weight-zero, standby or not-selected
  */
+
 import { durationMs } from '../../base/values/duration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate, EvaluatedServer } from '../answers/candidate-tiers.ts';
 import { variantsOf } from '../answers/client-answers.ts';
-import { delaysFailback } from '../answers/primary.ts';
+import { delaysFailback } from '../answers/primaries.ts';
 import { pausedAt } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
 import { isPassing } from '../health/votes.ts';
@@ -30,6 +31,7 @@ import { contentsOf } from '../routing/answer-variants.ts';
 import { targetText } from '../servers/endpoint.ts';
 import { isReplacedServer } from '../servers/replaced-servers.ts';
 import { rampedWeight, rampMsOf } from '../servers/slow-start.ts';
+import { isDrainedOrDown } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { addressDrainsOn } from '../traffic-moves/address-drains.ts';
 import { completesAt, drainOn, hasOnePrimary, keptShare } from '../traffic-moves/traffic-moves.ts';
@@ -66,7 +68,7 @@ function answeredCname({ state, contents, domain }: AnsweredName, { address, cna
 /** Implements the first table above. */
 export function leavingStatus(name: AnsweredName, candidate: Candidate): AddressStatus {
   const { address, servers, answers } = candidate;
-  const out = servers.find(({ effectiveStatus }) => found.isDrainedOrDown(effectiveStatus));
+  const out = servers.find(({ effectiveStatus }) => isDrainedOrDown(effectiveStatus));
   const server = described(out ?? servers[0]);
   if (out === undefined) {
     const leaving = servers.find(({ effectiveStatus }) => effectiveStatus.leaving);
@@ -95,7 +97,7 @@ function failingOthers({ answer: { candidates } }: AnsweredName, { family }: Can
 /** When the last of the drains and overrides that take the address out expires. Infinity: never, or it is not out. */
 export function drainExpiryOf(state: State, { servers }: Candidate): number {
   const untils = servers.flatMap(({ server, effectiveStatus }) => {
-    if (!found.isDrainedOrDown(effectiveStatus)) return [];
+    if (!isDrainedOrDown(effectiveStatus)) return [];
     const { decidedBy } = effectiveStatus;
     const override = decidedBy.endsWith('override') && decidingOverride(state.overrides, server.service, server.address, server.port);
     const ofRegion = drainOn(state, server.region, server.service);
@@ -127,7 +129,7 @@ const progress = (percent: number, leftMs: number, text: string): AddressStatus 
 export function returningStatus(name: AnsweredName, candidate: Candidate): AddressStatus {
   const { state } = name;
   const { servers } = candidate;
-  const out = servers.find(({ effectiveStatus }) => found.isDrainedOrDown(effectiveStatus) || effectiveStatus.leaving);
+  const out = servers.find(({ effectiveStatus }) => isDrainedOrDown(effectiveStatus) || effectiveStatus.leaving);
   if (out !== undefined) return { finding: takenOutFinding(state, out) };
   const unready = servers.find(({ effectiveStatus }) => effectiveStatus.unready);
   if (unready !== undefined) return { finding: found.notReady(described(unready)) };
@@ -147,15 +149,15 @@ export function returningStatus(name: AnsweredName, candidate: Candidate): Addre
 
 function takenOutFinding(state: State, out: EvaluatedServer): Finding {
   const { service, address, port } = out.server;
-  if (!found.isDrainedOrDown(out.effectiveStatus))
+  if (!isDrainedOrDown(out.effectiveStatus))
     return found.stillTakenOut({ ...described(out), status: 'draining', decidedBy: 'region-drain', reason: 'clients leave in steps' });
   return found.stillTakenOut(described(out), targetText(address, decidingOverride(state.overrides, service, address, port)?.port ?? null));
 }
 
 /** A server that was stopped a moment ago is healthy until the failure threshold. */
-function works(state: State, { server, effectiveStatus, awaitsFirstCheck }: EvaluatedServer): boolean {
+function works(state: State, { server, effectiveStatus, condition }: EvaluatedServer): boolean {
   const { status, decidedBy, failing } = effectiveStatus;
-  if (status !== 'healthy' || failing || awaitsFirstCheck) return false;
+  if (status !== 'healthy' || failing || condition.identity === 'unproven') return false;
   const health = decidedBy === 'validation' ? healthOf(state.health, server.service, server.address, server.port) : undefined;
   return health === undefined || isPassing(health);
 }

@@ -18,11 +18,6 @@ export interface ServerStatus {
 
 type Effect = 'fails' | 'waits' | 'note';
 
-/** Whether the server stays out of the answers until an operator ends that. */
-export function isDrainedOrDown({ status, decidedBy, unready }: Pick<ServerStatus, 'status' | 'decidedBy' | 'unready'>): boolean {
-  return (status === 'draining' && !unready) || (status === 'unhealthy' && decidedBy.endsWith('override'));
-}
-
 const subject = ({ address, service }: ServerStatus) => `${address} of ${service}`;
 const explain = ({ service }: ServerStatus) => `show the reason with "${shellCommand`opengslb explain ${service}`}"`;
 

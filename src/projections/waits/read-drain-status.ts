@@ -16,6 +16,7 @@ import { addressesOfRecord, nameserversOf } from '../configuration/removed-recor
 import { effectiveStatusOf } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
 import { cacheMarginMs } from '../servers/removed-servers.ts';
+import { isDrainedOrDown } from '../servers/status.ts';
 import type { RemovedServer, State } from '../state.ts';
 import { drainReportInSteps } from '../traffic-moves/drain-report.ts';
 import { drainOn, serversInUse } from '../traffic-moves/traffic-moves.ts';
@@ -37,7 +38,7 @@ import {
   slowest,
   someNames,
 } from './drain-status.ts';
-import { isDrainedOrDown, regionFindings } from './findings.ts';
+import { regionFindings } from './findings.ts';
 import { copiesStatus, type PublishedCopies } from './published-copies.ts';
 
 /** Exactly one of `addresses`, `agent` and `region`. */

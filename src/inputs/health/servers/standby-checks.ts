@@ -1,13 +1,13 @@
 /**
  * Checks the standby of a name with `failback: manual` as soon as its takeover waits. The failed primary is answered until the standby has
- * passed a check (`projections/answers/takeover.ts`), and the next scheduled one may be a whole interval away.
+ * passed a check (`projections/decision/takeover.ts`), and the next scheduled one may be a whole interval away.
  */
 
 import type { Engine, Listener } from '../../../engine/engine.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { families } from '../../../projections/answers/address-family.ts';
 import { candidatesWithin } from '../../../projections/answers/answers.ts';
-import { isUsable } from '../../../projections/answers/primary-choice.ts';
+import { isUsable } from '../../../projections/decision/contest.ts';
 import type { State } from '../../../projections/state.ts';
 import { hasOnePrimary } from '../../../projections/traffic-moves/traffic-moves.ts';
 import type { HealthChecker } from '../health-checker.ts';

@@ -18,8 +18,9 @@ import { formatTime } from '../../../base/format-time.ts';
 import { encodeStatus } from '../../../history/encode-answers.ts';
 import type { VantagePoints } from '../../../inputs/health/servers/vantage-points.ts';
 import { type BackendHealth, healthOf } from '../../../projections/health/health.ts';
-import { type EffectiveStatus, effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
+import { effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
 import type { Server } from '../../../projections/servers/registry.ts';
+import type { EffectiveStatus } from '../../../projections/servers/status.ts';
 import type { State } from '../../../projections/state.ts';
 
 /** The original has three statuses. A draining server takes no new clients, so it is reported as unhealthy. */

@@ -18,8 +18,8 @@
 import type { TraefikSettings } from '../../../events/settings/traefik.ts';
 import { containerServersOf, isContainer } from '../../../projections/agents/container-servers.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
-import type { EffectiveStatus } from '../../../projections/servers/effective-status.ts';
 import { serversOf } from '../../../projections/servers/registry.ts';
+import type { EffectiveStatus } from '../../../projections/servers/status.ts';
 import type { State } from '../../../projections/state.ts';
 import { routedDomains } from './document.ts';
 import type { PublishedDocument } from './published-document.ts';

@@ -1,6 +1,6 @@
 /** The answer that IPv4 clients get in a state, in short form. */
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
-import type { Tier } from '../../../../src/projections/answers/candidate-tiers.ts';
+import type { Tier } from '../../../../src/projections/decision/ranks.ts';
 import type { State } from '../../../../src/projections/state.ts';
 import { app } from '../../../support/given.ts';
 

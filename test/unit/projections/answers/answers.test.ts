@@ -11,7 +11,8 @@ import {
   hasServersOf,
   type ServiceAnswer,
 } from '../../../../src/projections/answers/answers.ts';
-import type { Candidate, Tier } from '../../../../src/projections/answers/candidate-tiers.ts';
+import type { Candidate } from '../../../../src/projections/answers/candidate-tiers.ts';
+import type { Tier } from '../../../../src/projections/decision/ranks.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import type { State } from '../../../../src/projections/state.ts';
 import {

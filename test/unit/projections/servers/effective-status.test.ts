@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { andCommandCheckFails, commandCheckFails } from '../../../../src/events/agents/heartbeats.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
-import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../../../../src/projections/servers/effective-status.ts';
+import { effectiveStatusOf, observedStatusOf } from '../../../../src/projections/servers/effective-status.ts';
 import { type Server, serverOf } from '../../../../src/projections/servers/registry.ts';
+import type { EffectiveStatus } from '../../../../src/projections/servers/status.ts';
 import type { State } from '../../../../src/projections/state.ts';
 import {
   a,

@@ -1,0 +1,81 @@
+/**
+ * All that a decision reads of one server. The values are independent of each other, as the health flags of Envoy are: a drained server
+ * can fail, and a failed one can be set up. `servers/condition.ts` derives them from their sources.
+ */
+
+/** What a person or a tool asked for. `self-drained`: the agent drains the server, which each overwatch learns by itself. */
+export const administrativeStates = ['none', 'up', 'down', 'drained', 'self-drained'] as const;
+export type Administrative = (typeof administrativeStates)[number];
+
+/**
+ * What was observed.
+ *
+ *     working       checks pass; without checks, nothing reports a failure
+ *     failing       checks fail, which may be a fault of this overwatch
+ *     self-failed   the server's own agent decides that it fails
+ *     conflicting   another application has the same name
+ *     stale         the source of its status has fallen silent
+ *     unchecked     nothing is known yet
+ */
+export const operationalStates = ['working', 'failing', 'self-failed', 'conflicting', 'stale', 'unchecked'] as const;
+export type Operational = (typeof operationalStates)[number];
+
+export interface FailureReport {
+  /** The agent or the peers that reported the failure, such as `agent web1` or `peers ns2, ns3`. */
+  readonly source: string;
+  /** The position of the event with the report. */
+  readonly position: number;
+}
+
+/** Further evidence about a server that is not known to work. */
+export interface Reports {
+  /** How a failed server still responds: only to this overwatch, or perhaps without the application. */
+  readonly responds: 'inside' | 'empty' | undefined;
+  /** For an empty response: whether a peer reaches another address of the name. */
+  readonly isOtherReached: boolean;
+  readonly failure: FailureReport | undefined;
+  /** Whether the server has never worked, so that its address may be a typo. */
+  readonly isUntried: boolean;
+  /** Whether a failure is certainly that of the server, and not that of its address family. */
+  readonly isFailureConfirmed: boolean;
+}
+
+export interface Condition {
+  readonly administrative: Administrative;
+  readonly operational: Operational;
+  /** What a freeze holds in place of `operational`. */
+  readonly held: Operational | undefined;
+  /** False: the server is a load balancer without a serving endpoint. That is a failure, although its status is `draining`. */
+  readonly isReady: boolean;
+  /** `unproven`: an agent added the server, and no check has passed. `unconfirmed`: another application may have the address by now. */
+  readonly identity: 'proven' | 'unproven' | 'unconfirmed';
+  readonly reports: Reports;
+  /** The weight after all limits and reductions. */
+  readonly weight: number;
+  /** Whether its own weight is 0, before any reduction. */
+  readonly isDisabled: boolean;
+}
+
+export function isDrained(administrative: Administrative): boolean {
+  return administrative === 'drained' || administrative === 'self-drained';
+}
+
+export function isFailure(value: Summary): boolean {
+  return value === 'failing' || value === 'self-failed' || value === 'conflicting';
+}
+
+/** The value with the highest precedence (I4). */
+export type Summary = Operational | 'down' | 'drained' | 'unready';
+
+export function summaryOf({ administrative, isReady, held, operational }: Condition): Summary {
+  if (administrative === 'up') return 'working';
+  if (administrative === 'down') return 'down';
+  if (isDrained(administrative)) return 'drained';
+  return isReady ? (held ?? operational) : 'unready';
+}
+
+/** The summary, or for an unready server what its checks find. */
+export function evidenceOf(condition: Condition): Summary {
+  const summary = summaryOf(condition);
+  return summary === 'unready' ? condition.operational : summary;
+}

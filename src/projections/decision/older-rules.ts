@@ -1,0 +1,55 @@
+/**
+ * The rules of earlier releases. A replay must give the answers that clients received, so each part of a log is computed by the rules of
+ * the release that wrote it. No other projection compares versions.
+ */
+import { isAtLeast, type Release } from '../../base/compatibility/versions.ts';
+
+/** Each rule with the first release that no longer has it. */
+const endedWith = {
+  /** The fallback returns servers that were declared safe to stop. */
+  returnsStopped: '0.3',
+  /** A drain of the last working servers removes them from those that were healthy last. */
+  forgetsLastDrained: '0.4',
+  /** A replacement that has never passed a check ranks like the server that was healthy last. */
+  trustsUntried: '0.4',
+  /** Overflow ends while no server is healthy. */
+  endsOverflowWhenBlind: '0.4',
+  /** A check result that changes only the fallback is published with the next change. */
+  publishesFallbackLate: '0.4',
+  /** Every 404 passes the check of a cluster. */
+  passesEveryNotFound: '0.4',
+  /** A new name of a cluster is answered at once, instead of its wildcard. */
+  answersNewNameAtOnce: '0.4',
+  /** A standby takes over at once from a primary that its cluster has deleted. */
+  replacesDeletedAtOnce: '0.4',
+  /** Any server of the region succeeds the replaced load balancer of a cluster. */
+  ignoresClusterOfSuccessor: '0.4',
+  /** The order in which agents add servers selects the primary, and a standby that was just added takes over at once. */
+  followsArrival: '0.4',
+  /** While IPv4 is out or unchecked, the first healthy IPv6 address selects the region of the primary. */
+  followsFirstIpv6: '0.4',
+  /** A name waits for a new server that has failed all its checks so far. */
+  awaitsFailingNewcomer: '0.4',
+  /** A region below `min_healthy_share` loses the primary before all its servers are checked. */
+  leavesUncheckedRegion: '0.4',
+  /** A chosen primary that fails gets no takeover wait. */
+  skipsWaitOfChoice: '0.4',
+} as const satisfies Record<string, Release>;
+
+/** Whether each older rule applies. */
+export type OlderRules = Readonly<Record<keyof typeof endedWith, boolean>>;
+
+function rulesWhere(applies: (endedWith: Release) => boolean): OlderRules {
+  return Object.fromEntries(Object.entries(endedWith).map(([rule, release]) => [rule, applies(release)])) as OlderRules;
+}
+
+export const noOlderRules = rulesWhere(() => false);
+
+const before03 = rulesWhere(() => true);
+const of03 = rulesWhere((release) => release === '0.4');
+
+/** The current rules also apply to a new state, which has no version until its node has started. */
+export function olderRulesOf({ version }: { readonly version: string | undefined }): OlderRules {
+  if (version === undefined || isAtLeast(version, '0.4')) return noOlderRules;
+  return isAtLeast(version, '0.3') ? of03 : before03;
+}
