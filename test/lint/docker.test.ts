@@ -89,7 +89,7 @@ describe('Dockerfile', () => {
 describe('docker-compose.yml', () => {
   test('mounts files that are there, and starts with them', () => {
     for (const { command, volumes } of Object.values(services)) {
-      const mounted = volumes.filter((volume) => volume.startsWith('../unit/')).map((volume) => volume.split(':') as [string, string]);
+      const mounted = volumes.filter((volume) => volume.startsWith('./')).map((volume) => volume.split(':') as [string, string]);
       assert.equal(mounted.length, 1);
       for (const [file, place] of mounted) assert.ok(existsSync(file) && command.includes(place), `${file} at ${place}`);
     }
@@ -176,7 +176,7 @@ describe('docker-compose.monitors.yml', () => {
 
   test('mounts files that are there, and starts services after those that they need', () => {
     for (const { command, volumes = [], depends_on: needed = {} } of Object.values(all)) {
-      for (const [file = '', place = ''] of volumes.filter((volume) => volume.startsWith('../unit/')).map((volume) => volume.split(':')))
+      for (const [file = '', place = ''] of volumes.filter((volume) => volume.startsWith('./')).map((volume) => volume.split(':')))
         assert.ok(existsSync(file) && command?.includes(place), `${file} at ${place}`);
       for (const name of Object.keys(needed)) assert.ok(name in all, name);
     }

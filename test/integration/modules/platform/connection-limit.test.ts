@@ -12,7 +12,7 @@ import { clientNetwork, limitConnections } from '../../../../src/platform/connec
 const connectionsMax = 8;
 /** Responds to all paths but `/slow`. */
 const answer: RequestListener = ({ url }, response) => void (url !== '/slow' && response.end('ok'));
-const [cert, key] = ['crt', 'key'].map((kind) => readFileSync(new URL(`../../fixtures/tls/valid.${kind}`, import.meta.url)));
+const [cert, key] = ['crt', 'key'].map((kind) => readFileSync(new URL(`../../../fixtures/tls/valid.${kind}`, import.meta.url)));
 
 const protocols = {
   HTTP: { create: () => createServer(answer), wrap: (socket: Socket) => socket },
