@@ -1,7 +1,14 @@
 /** Applies the tables of `compatibility/` to requests and responses. Routes and their schemas know only the current words. */
 
 import type { FastifyRequest } from 'fastify';
-import { compatibilityHeader, guardsHeader, noCompatibility, type OldRelease, secondRelease } from '../../base/compatibility/mode.ts';
+import {
+  compatibilityHeader,
+  guardsHeader,
+  hasOldDefaults,
+  noCompatibility,
+  type OldRelease,
+  secondRelease,
+} from '../../base/compatibility/mode.ts';
 import { unsharedCommands } from '../../base/compatibility/old-behavior.ts';
 import { oldParameters } from '../../base/compatibility/old-inputs.ts';
 import { oldError, oldResponses } from '../../base/compatibility/old-outputs.ts';
@@ -37,7 +44,7 @@ function renameParameters(parameters: unknown, renamed: Readonly<Record<string, 
 
 /** Whether the guards that came after 2026-12-25 are skipped. `release`: the mode of the node. */
 export function skipsLaterGuards(request: FastifyRequest, release: OldRelease | undefined): boolean {
-  return request.headers[guardsHeader] === secondRelease || (release !== undefined && followsMode(request));
+  return request.headers[guardsHeader] === secondRelease || (hasOldDefaults(release) && followsMode(request));
 }
 
 /** Whether peers do not receive the command of this request. `release`: the mode of the node. */

@@ -6,13 +6,15 @@
  *     2026-12-17    old     old                               those of `firstDefaults`
  *     2026-12-25    current old                               those of `secondDefaults`; requests without a key stay on the node
  *     2026-12-26    current those of `thirdBehaviors`         current; `init` and `join` write only the settings of 0.2.0
+ *     2026-12-29    current those of `fourthBehaviors`        current; an overwatch fails over as 0.3.0 did
  *
  * A script of the first release meets the same refusals as one of the second. But 0.2.0 had the first value, and its nodes must answer
- * and share the same after an upgrade, so that value does not get the defaults of the second.
+ * and share the same after an upgrade, so that value does not get the defaults of the second. For the same reason, only the last
+ * value restores the failover of 0.3.0.
  */
 
-export const oldReleases = ['2026-12-17', '2026-12-25', '2026-12-26'] as const;
-export const [firstRelease, secondRelease, thirdRelease] = oldReleases;
+export const oldReleases = ['2026-12-17', '2026-12-25', '2026-12-26', '2026-12-29'] as const;
+export const [firstRelease, secondRelease, thirdRelease, fourthRelease] = oldReleases;
 export type OldRelease = (typeof oldReleases)[number];
 
 /** Turns the mode on in the command line, and in a node like its setting `compatibility`. */
@@ -25,6 +27,16 @@ export function releaseIn(environment: Readonly<Record<string, string | undefine
 
 export function hasOldWords(release: OldRelease | undefined): boolean {
   return release === firstRelease;
+}
+
+/** The modes of the two releases 0.1.0 change defaults and skip guards. Later modes do neither. */
+export function hasOldDefaults(release: OldRelease | undefined): boolean {
+  return release === firstRelease || release === secondRelease;
+}
+
+/** Whether an overwatch fails over as 0.3.0 did. The log stores the mode with the configuration, so a replay gives the same answers. */
+export function hasOldFailover(release: OldRelease | undefined): boolean {
+  return release === fourthRelease;
 }
 
 /** With this header and value, every node treats a client as if the mode were off. */

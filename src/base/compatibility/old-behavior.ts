@@ -3,6 +3,8 @@
  * of that time uses them.
  */
 
+import { firstRelease, fourthRelease, type OldRelease, secondRelease, thirdRelease } from './mode.ts';
+
 const changes = [
   ...['drain', 'overrides set', 'overrides clear', 'servers add', 'servers set', 'servers remove', 'geo set', 'geo remove'],
   ...['domains add', 'domains set', 'domains remove', 'domains reset', 'regions add', 'regions set', 'regions remove', 'regions reset'],
@@ -10,7 +12,7 @@ const changes = [
 ];
 
 /** The commands of the command line that have each behavior in the compatibility modes of the two releases 0.1.0. */
-export const oldBehaviors = {
+const oldBehaviors = {
   /** No `--force` is needed to lock out an agent, or to hide a wildcard. */
   'fewer-guards': ['gossip-key use', 'gossip-key remove', 'domains add', 'domains set', 'domains reset'],
   /** Peers outside the context are not read. */
@@ -32,7 +34,7 @@ export const oldBehaviors = {
 } as const satisfies Record<string, readonly string[]>;
 
 /** The commands that have each behavior in the compatibility mode of 0.2.0. */
-export const thirdBehaviors = {
+const thirdBehaviors = {
   /** The new configuration lacks the guards, the metrics listener and the other settings that later releases write. */
   'fewer-settings': ['init', 'join'],
   /** `--wait` for the end of a drain or cordon ends when all overwatches have the change, also if the servers are not healthy. */
@@ -41,7 +43,29 @@ export const thirdBehaviors = {
   'no-runbooks': ['status'],
 } as const satisfies Record<string, readonly string[]>;
 
-export type OldBehavior = keyof typeof oldBehaviors | keyof typeof thirdBehaviors;
+/** The commands that have each behavior in the compatibility mode of 0.3.0. */
+const fourthBehaviors = {
+  /** The new configuration has the mode, because systemd starts the node without the variable. It lacks the settings of later releases. */
+  'fourth-settings': ['init'],
+  /** A peer that has not confirmed the cancellation is named, but is no failure. */
+  'cancel-succeeds': ['invite cancel'],
+  /** The invitations and changes of the token are not printed, and an incomplete list of them is no failure. */
+  'no-review': ['tokens revoke'],
+  /** Standard error has the beginning of each log, also if it is no terminal. */
+  'log-reach': ['status'],
+  /** Without `--keep`, the demo also ends on a terminal. */
+  'demo-ends': ['demo latency'],
+  'no-runbooks': ['status'],
+} as const satisfies Record<string, readonly string[]>;
+
+export type OldBehavior = keyof typeof oldBehaviors | keyof typeof thirdBehaviors | keyof typeof fourthBehaviors;
+
+export const behaviorsByRelease: Readonly<Record<OldRelease, Partial<Record<OldBehavior, readonly string[]>>>> = {
+  [firstRelease]: oldBehaviors,
+  [secondRelease]: oldBehaviors,
+  [thirdRelease]: thirdBehaviors,
+  [fourthRelease]: fourthBehaviors,
+};
 
 /** The kinds of commands that stayed on their node if the request had no idempotency key. */
 export const unsharedCommands: ReadonlySet<string> = new Set([

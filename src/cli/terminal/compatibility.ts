@@ -1,8 +1,8 @@
 /** Applies the tables of `compatibility/` to the command line: old flags always, old output and exit codes in the compatibility mode. */
 
 import { type Command, Option } from 'commander';
-import { compatibilityVariable, hasOldWords, oldReleases, releaseIn, thirdRelease } from '../../base/compatibility/mode.ts';
-import { type OldBehavior, oldBehaviors, thirdBehaviors } from '../../base/compatibility/old-behavior.ts';
+import { compatibilityVariable, hasOldDefaults, hasOldWords, oldReleases, releaseIn } from '../../base/compatibility/mode.ts';
+import { behaviorsByRelease, type OldBehavior } from '../../base/compatibility/old-behavior.ts';
 import { oldFlagDefaults, oldFlags } from '../../base/compatibility/old-inputs.ts';
 import { oldJson } from '../../base/compatibility/old-outputs.ts';
 import { type Translation, translate } from '../../base/compatibility/translation.ts';
@@ -29,7 +29,7 @@ export function addCompatibility(io: Io, root: Command, commands: readonly Comma
       root.error(`error: ${compatibilityVariable} has the unknown value ${JSON.stringify(written)}. ${remedy}`);
     }
     io.invocation.command = pathOf(command);
-    if (release === thirdRelease) return;
+    if (!hasOldDefaults(release)) return;
     for (const [name, value] of Object.entries(oldFlagDefaults[oldCommand(io) ?? ''] ?? {}))
       if (command.getOptionValueSource(name) === 'default') command.setOptionValue(name, value);
   });
@@ -66,8 +66,8 @@ export function findingExitCode(io: Io, exitCode: number): number {
 
 /** Whether the running command has this behavior of an earlier release. */
 export function restores(io: Io, behavior: OldBehavior): boolean {
-  const behaviors: Partial<Record<OldBehavior, readonly string[]>> = releaseIn(io.env) === thirdRelease ? thirdBehaviors : oldBehaviors;
-  return behaviors[behavior]?.includes(oldCommand(io) ?? '') === true;
+  const release = releaseIn(io.env);
+  return release !== undefined && behaviorsByRelease[release][behavior]?.includes(io.invocation.command ?? '') === true;
 }
 
 /** Lines of standard output that earlier releases did not print. */

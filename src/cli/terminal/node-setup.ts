@@ -133,6 +133,7 @@ export async function newNodeOf(io: Io, mode: Mode, flags: SetupFlags): Promise<
     address: ownAddress,
     listen: flags.listen ?? ownAddress,
     ports: { dns, api, peer, gossip },
+    hasFourthSettings: restores(io, 'fourth-settings'),
     config: io.system.resolve(flags.config ?? defaultConfig(io.env, mode)),
     dataDir: io.system.resolve(flags.dataDir ?? foldersOfUnit(io, mode, flags)[0] ?? hostPath(sharedFolder, io.env)),
   };

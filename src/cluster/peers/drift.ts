@@ -3,6 +3,7 @@
  * intent does not imply equal answers: files differ, and entries can be suspended.
  */
 import { z } from 'zod';
+import { hasOldFailover } from '../../base/compatibility/mode.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { sectionNames } from '../../base/values/vocabulary.ts';
@@ -36,6 +37,15 @@ type Digests = z.output<typeof digestsMessage>;
 
 /** Beside the digests of sections, a message has this count. Earlier releases ignore it, and send none. */
 const localOverrides = 'local-overrides';
+
+/** This flag is 1 in the compatibility mode of 0.3.0. As part of a digest, the mode would differ from a peer that runs 0.3.0 itself. */
+const oldFailover = 'old-failover';
+
+function differIn(section: SectionName, own: Digests, theirs: Digests): boolean {
+  // 0.4.0 changed the failover, and was the first release to send the count.
+  const comparesMode = section === 'configuration' && theirs[localOverrides] !== undefined;
+  return own[section] !== theirs[section] || (comparesMode && own[oldFailover] !== theirs[oldFailover]);
+}
 
 const compare = { path: '/v1/drift', request: digestsMessage, response: digestsMessage, requestBytesMax: 4_096, responseBytesMax: 4_096 };
 
@@ -91,13 +101,14 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
 
   async function ownDigests(): Promise<Digests> {
     const own: Digests = { [localOverrides]: countLocalOverrides(state) };
+    if (hasOldFailover(state.configuration?.configuration.compatibility)) own[oldFailover] = 1;
     for (const section of sectionNames) own[section] = (await digest(section)).digest;
     return own;
   }
 
   function record(peer: Peer, own: Digests, theirs: Digests): void {
     const at = clock.now();
-    const differing = sectionNames.filter((name) => theirs[name] !== undefined && own[name] !== theirs[name]);
+    const differing = sectionNames.filter((name) => theirs[name] !== undefined && differIn(name, own, theirs));
     results.set(peer, { own, theirs, at });
     since.set(peer, new Map(differing.map((name) => [name, since.get(peer)?.get(name) ?? at])));
   }
@@ -156,7 +167,7 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
         const result = view.connection === 'connected' ? results.get(view.peer) : undefined;
         // Another release may have other sections.
         const common = sectionNames.filter((name) => result?.theirs[name] !== undefined);
-        const differs = result && new Map(common.map((name) => [name, result.own[name] !== result.theirs[name]]));
+        const differs = result && new Map(common.map((name) => [name, differIn(name, result.own, result.theirs)]));
         return {
           ...view,
           differs,

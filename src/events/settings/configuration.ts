@@ -31,7 +31,7 @@ const byteSize = z.union(
 export const configuration = z.strictObject({
   /** `overwatch`: answers DNS. `agent`: checks applications. `monitor`: checks URLs at scheduled times. */
   mode: z.enum(['agent', 'overwatch', 'monitor']).default('overwatch'),
-  /** Release whose [words, guards and defaults](compatibility.md) the node uses. Default: the current one. */
+  /** Release whose [words, guards, defaults or failover](compatibility.md) the node uses. Default: the current one. */
   compatibility: z.enum(oldReleases, `expected ${oldReleases.join(' or ')}; later releases need no such setting`).optional(),
   /** Settings of a monitor node. For monitor mode only. */
   monitor: monitor.optional(),

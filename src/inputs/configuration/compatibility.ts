@@ -1,6 +1,13 @@
 /** Applies the tables of `compatibility/` to a configuration: old names of settings always, old defaults in the compatibility mode. */
 
-import { compatibilityVariable, firstRelease, releaseIn, secondRelease, thirdRelease } from '../../base/compatibility/mode.ts';
+import {
+  compatibilityVariable,
+  firstRelease,
+  fourthRelease,
+  releaseIn,
+  secondRelease,
+  thirdRelease,
+} from '../../base/compatibility/mode.ts';
 import { firstDefaults, oldSettings, secondDefaults } from '../../base/compatibility/old-inputs.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { defaultEngineAddress } from '../../base/values/engine-address.ts';
@@ -53,16 +60,19 @@ export function withCompatibility(
   environment: Environment,
 ): CompatibleConfiguration {
   const release = parsed.compatibility ?? releaseIn(environment);
-  if (release === thirdRelease) return withoutMode(parsed);
+  if (release === fourthRelease && parsed.mode === 'overwatch')
+    return { configuration: { ...parsed, compatibility: release }, warnings: [] };
+  if (release === thirdRelease || release === fourthRelease) return withoutMode(parsed);
   if (release === secondRelease) return { configuration: withSecondDefaults(parsed, written), warnings: [] };
   // The first release had no monitor nodes.
   if (release === undefined || parsed.mode === 'monitor') return { configuration: parsed, warnings: [] };
   return withFirstDefaults(parsed, written);
 }
 
-/** The mode of 0.2.0 changes only commands. A node does not store the value, because a `join` of 0.2.0 or 0.3.0 would copy and reject it. */
+/** A node does not store a mode that has no effect on it, because a `join` of 0.2.0 or 0.3.0 would copy and reject it. */
 function withoutMode({ compatibility, ...configuration }: Configuration): CompatibleConfiguration {
-  const warning = `compatibility: ${thirdRelease} has no effect on a node. Set ${compatibilityVariable} for the scripts of that release instead.`;
+  const nodes = compatibility === thirdRelease ? 'a node' : 'an agent or a monitor node';
+  const warning = `compatibility: ${compatibility} has no effect on ${nodes}. Set ${compatibilityVariable} for the scripts of that release instead.`;
   return { configuration, warnings: compatibility === undefined ? [] : [warning] };
 }
 

@@ -1,4 +1,6 @@
 /** Settings that are read only at start. A reload stores new values, and they apply after the next restart. */
+
+import { hasOldDefaults } from '../../base/compatibility/mode.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Logger } from '../../platform/logger.ts';
 
@@ -78,7 +80,9 @@ export const restartRequired = {
 export function changesNeedingRestart(mode: keyof typeof restartRequired, started: Configuration, now: Configuration): string[] {
   const at = (configuration: object, path: string) =>
     JSON.stringify(path.split('.').reduce<unknown>((value, step) => (value as Record<string, unknown> | undefined)?.[step], configuration));
-  return restartRequired[mode].filter((path) => at(started, path) !== at(now, path));
+  const changed = restartRequired[mode].filter((path) => at(started, path) !== at(now, path));
+  // The mode of 0.3.0 is read from the active configuration, so a reload applies it.
+  return changed.filter((path) => path !== 'compatibility' || hasOldDefaults(started.compatibility) || hasOldDefaults(now.compatibility));
 }
 
 /** After a reload: a new value in a file such as `/etc/opengslb/environment` has no effect yet. */

@@ -3,6 +3,7 @@
  * file. Settings of the inviter's host or site stay behind, and each that was written is named in a note.
  */
 
+import { hasOldDefaults } from '../../base/compatibility/mode.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import { hostOf } from '../../base/values/host-port.ts';
@@ -123,7 +124,8 @@ export function sharedSettings(file: Configuration, plaintextOf: (digest: string
       const isDefault = inner === undefined || isSame(inner, byDefault);
       if (ofHost.has(innerPath) && !isDefault && !isAsJoinWrites(file, innerPath)) omitted.push(innerPath);
       // The compatibility mode has other defaults.
-      if (ofHost.has(innerPath) || replaced.has(innerPath) || (isDefault && (inner === undefined || !file.compatibility))) return [];
+      if (ofHost.has(innerPath) || replaced.has(innerPath) || (isDefault && (inner === undefined || !hasOldDefaults(file.compatibility))))
+        return [];
       const copied = copy(inner, innerPath, byDefault);
       return byDefault !== undefined && !Array.isArray(copied) && JSON.stringify(copied) === '{}' ? [] : [[key, copied]];
     });

@@ -26,6 +26,8 @@ export interface NewNode {
   readonly metricsAddress?: string | undefined;
   /** Whether the configuration has only the settings that 0.2.0 wrote, for the compatibility mode. Default: false. */
   readonly hasFewerSettings?: boolean;
+  /** Whether the configuration has only the settings that 0.3.0 wrote, and the compatibility mode of that release. Default: false. */
+  readonly hasFourthSettings?: boolean;
   /** Absolute paths. */
   readonly config: string;
   readonly dataDir: string;

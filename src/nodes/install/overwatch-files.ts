@@ -1,5 +1,6 @@
 /** The configuration, secrets and certificates of a new overwatch: the first one, or one that a peer has admitted. */
 import { join } from 'node:path';
+import { fourthRelease } from '../../base/compatibility/mode.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { generateGossipKey } from '../../cluster/gossip/host/gossip-keys.ts';
 import { makeAuthority, type OwnCertificate } from '../../cluster/identity/certificate.ts';
@@ -28,6 +29,7 @@ const comments = {
   metrics: 'For Prometheus: see docs/metrics.md. Without authentication, so on loopback.',
   'api.tls':
     'The authority of this node, which clients trust. The node issues and renews the certificate that it serves: see docs/remote-api.md.',
+  compatibility: 'This node acts as an earlier release did: see docs/compatibility.md. The same on all overwatches.',
   guards: 'Protections against mistaken changes: see docs/configuration.md.',
   'log.max_downtime': 'A start with a clock that is further ahead expires and deletes nothing until the time is confirmed.',
   'overwatch.nameserver_address': 'Zones without nameservers list this address as nsN.ZONE, beside those of the peers.',
@@ -50,15 +52,21 @@ export function firstOverwatch(
   randomness: Randomness,
   zone: string,
   serverNetworks: readonly string[] | undefined,
-  { hasFewerSettings }: Pick<NewNode, 'hasFewerSettings'> = {},
+  { hasFewerSettings, hasFourthSettings }: Pick<NewNode, 'hasFewerSettings' | 'hasFourthSettings'> = {},
 ): OverwatchSetup {
+  const hasCurrentSettings = !hasFewerSettings && !hasFourthSettings;
   const overwatch = {
     server_networks: serverNetworks,
-    ...(hasFewerSettings ? { validation: fasterDetection } : { validation: initialValidation, latency_learning: { providers: true } }),
+    validation: hasFewerSettings ? fasterDetection : initialValidation,
+    ...(hasCurrentSettings && { latency_learning: { providers: true } }),
     gossip: { encryption_key: `${credentialsReference}gossip.key}` },
     dnssec: { bootstrap: true },
   };
-  const settings = { dns: { zones: [zone], ...(!hasFewerSettings && { return_last_healthy: true, return_drained: false }) }, overwatch };
+  const settings = {
+    dns: { zones: [zone], ...(!hasFewerSettings && { return_last_healthy: true, return_drained: false }) },
+    overwatch,
+    ...(hasFourthSettings && { compatibility: fourthRelease }),
+  };
   return { settings, secrets: { 'gossip.key': generateGossipKey(randomness) }, peers: [], nameserver: 'ns1' };
 }
 

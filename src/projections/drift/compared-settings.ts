@@ -19,7 +19,7 @@ type Treatments<T> = { readonly [Name in keyof T]-?: Treatment | Treatments<NonN
 
 const treatments: Treatments<Configuration> = {
   mode: 'of-node',
-  compatibility: 'no-answers',
+  compatibility: 'elsewhere',
   monitor: 'no-answers',
   postgres: 'no-answers',
   etcd: 'no-answers',

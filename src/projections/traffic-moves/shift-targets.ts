@@ -11,9 +11,11 @@
  *
  * A server has failed if its agent reports that or is stale, or if a check failed since the start of the shift and the failure is confirmed
  * (`family-failures.ts`). An older check may be from before the deployment that another overwatch has seen succeed. For the same reason,
- * a cluster without a serving endpoint, or whose load balancer fails from outside, has failed if that began since the start.
+ * a cluster without a serving endpoint, or whose load balancer fails from outside, has failed if that began since the start. In the
+ * compatibility mode of 0.3.0, a cluster without a serving endpoint counts as drained.
  */
 
+import { hasOldFailover } from '../../base/compatibility/mode.ts';
 import { candidatesWithin, groupsWithin } from '../answers/answers.ts';
 import { stoppedAddresses } from '../answers/fallback.ts';
 import { targetIn } from '../answers/family-groups.ts';
@@ -80,7 +82,7 @@ export function targetFailure(current: State, shift: TrafficShift): string | und
   const stopped = new Set(stoppedTargets(state, shift).map(({ address }) => address));
   const failed = targets.find(({ server, ...effective }) => {
     const { address, port } = server;
-    if (stopped.has(address)) return false;
+    if (stopped.has(address) || (effective.unready && hasOldFailover(state.configuration?.configuration.compatibility))) return false;
     if (effective.unready && effective.since >= startedAt) return true;
     const { status, decidedBy, since } = effective.unready ? observedStatusOf(state, server) : effective;
     if (decidedBy !== 'validation') return status === 'stale' || (status === 'unhealthy' && decidedBy === 'agent-claim');

@@ -13,7 +13,7 @@ import { problemsOfOlderOverwatch } from '../../client/problems/older-node-probl
 import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems/problems.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
-import { guardDifferences, guardNotes } from '../../comparison/guard-differences.ts';
+import { guardDifferences, guardNotes, modeDifferences } from '../../comparison/guard-differences.ts';
 import { selectedAdvice } from '../../contexts/selected-advice.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
@@ -48,8 +48,8 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
   const ofStatus = differencesOfNodes(answered.map(({ status, answers }) => ({ ...status, answers })));
   const known = new Set(ofStatus.map(({ kind, subject }) => `${kind} ${subject}`));
   const ofSections = (await sectionDifferences(described)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
-  const guards = answered.flatMap(({ endpoint, drift }) => (drift === undefined ? [] : { endpoint, guards: drift.guards }));
-  const ofGuards = guardDifferences(guards);
+  const guards = answered.flatMap(({ endpoint, drift }) => (drift === undefined ? [] : { ...drift, endpoint }));
+  const ofGuards = [...guardDifferences(guards), ...modeDifferences(guards)];
   const differences = [...ofStatus, ...ofSections, ...ofGuards];
   const compared = {
     nodes: answered.map(({ client }) => client.endpoint),

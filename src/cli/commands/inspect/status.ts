@@ -25,7 +25,7 @@ import {
 import { selectedAdvice, selectedCommand, selectedSentence } from '../../contexts/selected-advice.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
-import { findingExitCode } from '../../terminal/compatibility.ts';
+import { findingExitCode, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { addressDrainLines, drainLines, freezeLines, shiftLines } from '../../terminal/move-rows.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -118,7 +118,8 @@ async function statusOfNodes(io: Io, clients: readonly NodeClient[], flags: Stat
     const services = await servicesFor(first, withoutDrained(problems, nodes));
     io.stdout.write(statusText(io, nodes, services, problems, clients.length - unavailable.length, clients.length, flags));
     // Scripts of 0.2.0 do not expect these lines on standard output, and cron would mail them from standard error.
-    if (io.stderr.isTTY) for (const line of nodes.flatMap(({ status }) => reachLines(status))) io.stderr.write(`${line}\n`);
+    if (io.stderr.isTTY || restores(io, 'log-reach'))
+      for (const line of nodes.flatMap(({ status }) => reachLines(status))) io.stderr.write(`${line}\n`);
   }
   failIfUnavailable(
     unavailable.length,

@@ -5,6 +5,7 @@ import { listInvitations } from '../../../api/operations/peers/invitations.ts';
 import { tokenActions } from '../../../base/values/token-rule.ts';
 import type { Io } from '../../io.ts';
 import { serviceNames } from '../../terminal/change.ts';
+import { restores } from '../../terminal/compatibility.ts';
 import { confirmationRows, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -101,7 +102,8 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   else {
     const invitations = ended?.length ? ['these unused invitations end with it:', invitationTable(ended)] : [];
     const left = left_behind === undefined ? [] : [leftBehindText(name, left_behind)];
-    io.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...invitations, ...left].join('\n')}\n`);
+    const lists = restores(io, 'no-review') ? [] : [...invitations, ...left];
+    io.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches), ...lists].join('\n')}\n`);
   }
   warnOfEarlierReleases(io, left_behind !== undefined, invited);
   if (listed === undefined) warn(io, `cannot list the tokens; if api.tokens has a token ${name} too, that one stays valid`);
@@ -111,6 +113,7 @@ async function revoke(io: Io, name: string, flags: NodeFlags): Promise<void> {
   const lacking = overwatches.filter(({ status, cause }) => status !== 'applied' && status !== 'replaced' && cause !== 'earlier-release');
   if (lacking.length === 0) {
     requireCurrentReleases(overwatches, '');
+    if (restores(io, 'no-review')) return;
     // Earlier releases have a warning instead, because their revocation exited with 0.
     return requireCompleteList(unconfirmed?.filter((node) => !earlierPeersIn(invited).includes(node)) ?? []);
   }

@@ -5,6 +5,7 @@
  */
 
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
+import { hasOldFailover } from '../../../base/compatibility/mode.ts';
 import { ProgramError } from '../../../base/program-error.ts';
 import { joinHostPort, splitHostPort } from '../../../base/values/host-port.ts';
 import { foreignTokenRemedy, foreignTokenText } from '../../../cluster/identity/rejections.ts';
@@ -34,6 +35,7 @@ import {
 } from '../../../commands/intent/join-rules.ts';
 import { isSelf, joinEntries, removalEntries, type Self } from '../../../commands/intent/member-entries.ts';
 import type { IntentEntry } from '../../../events/intent/intent.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
 import { sharedSettings } from '../../../inputs/configuration/shared-settings.ts';
 import { clusterTermsOf } from '../../../projections/agents/cluster-terms.ts';
@@ -96,8 +98,7 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
     const joiner = newMember(state, members, name, url, fingerprint);
 
     const { configuration: file } = state.configuration.file;
-    // 0.2.0 would reject the setting.
-    const known = canReplace ? file : { ...file, dns: { ...file.dns, return_drained: undefined } };
+    const known = settingsKnownTo(request, file);
     const shared = sharedSettings(containers ? forContainerHost(known) : known, (digest) =>
       digest === file.overwatch.gossip?.encryption_key && gossip ? gossipKey() : (node.secrets.current.get(digest) ?? digest),
     );
@@ -204,4 +205,16 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
       return { error: error.message, remedy: String(error.remedy ?? '') };
     }
   });
+}
+
+/** `join` of an earlier release would reject the other settings. */
+function settingsKnownTo(
+  { canReplace, knowsOldFailover }: Extract<JoinRequest, { role: 'overwatch' }>,
+  file: Configuration,
+): Configuration {
+  return {
+    ...file,
+    ...(!canReplace && { dns: { ...file.dns, return_drained: undefined } }),
+    ...(!knowsOldFailover && hasOldFailover(file.compatibility) && { compatibility: undefined }),
+  };
 }

@@ -136,3 +136,14 @@ test('2026-12-26 changes nothing in a node, and a file with that value gets a wa
   assert.deepEqual(bySetting.configuration, configuration);
   assert.match(bySetting.warnings.join(), /no effect on a node/);
 });
+
+test('an overwatch stores 2026-12-29 without other defaults, and a monitor node ignores it', (t) => {
+  const byVariable = readText(t, valid, { environment: { OPENGSLB_COMPATIBILITY: '2026-12-29' } });
+  assert.deepEqual(byVariable.configuration, { ...readText(t, valid).configuration, compatibility: '2026-12-29' });
+  const monitor = readText(
+    t,
+    'mode: monitor\ncompatibility: 2026-12-29\nmonitor: { datacenter: eu, monitors: [{ id: a, url: "tcp://192.0.2.1:80" }] }',
+  );
+  assert.equal(monitor.configuration.compatibility, undefined);
+  assert.match(monitor.warnings.join(), /no effect on an agent or a monitor node/);
+});

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { oldBehaviors, thirdBehaviors } from '../../../../src/base/compatibility/old-behavior.ts';
+import { behaviorsByRelease } from '../../../../src/base/compatibility/old-behavior.ts';
 import { oldFlags, oldParameters, oldSettings } from '../../../../src/base/compatibility/old-inputs.ts';
 import * as outputs from '../../../../src/base/compatibility/old-outputs.ts';
 import { type Translation, translate } from '../../../../src/base/compatibility/translation.ts';
@@ -59,7 +59,7 @@ test('every command and metric of the tables exists', async () => {
   for (const command of [
     ...Object.keys(oldJson),
     ...Object.keys(oldFlags),
-    ...Object.values({ ...oldBehaviors, ...thirdBehaviors }).flat(),
+    ...Object.values(behaviorsByRelease).flatMap((behaviors) => Object.values(behaviors).flat()),
   ])
     assert(commands.includes(command), command);
   for (const name of Object.keys(oldMetrics)) assert(document('metrics.md').includes(`\`opengslb_${name}\``), name);

@@ -27,9 +27,9 @@ const noEndpoint = 'Service shop/web has no serving endpoint';
 const result = (address, status) => given.checked(address, status < 500 ? 'ok' : 'failed', { ...ofShop, status });
 
 /** With the fallback that `init` writes. `eu` has the address a, `us` has b, and both have passed with `status`. */
-function twoClusters({ settings = {}, dns = {}, status = 200, version = '0.4.0' } = {}) {
+function twoClusters({ rest = {}, settings = {}, dns = {}, status = 200, version = '0.4.0' } = {}) {
   const ofDns = { zones: [{ name: 'example.com' }], return_last_healthy: true, return_drained: false, ...dns };
-  const node = withClusters(withWildcard(settings, [], { overwatch: {}, dns: ofDns }));
+  const node = withClusters(withWildcard(settings, [], { overwatch: {}, dns: ofDns, ...rest }));
   node.record({ type: 'node.started', data: { version, configuration: '0'.repeat(64) } });
   const report = (address, words = {}) => node.report(address === a ? 'eu' : 'us', { addresses: [address], ...words });
   const beat = (agent, words = {}) => {
@@ -164,6 +164,13 @@ describe('an unready cluster is not planned', () => {
     node.unready(b);
     assert.equal(failureOfShift(node), `${b}:443 is draining: ${noEndpoint}`);
     node.unready(a);
+    assert.equal(failureOfShift(node), undefined);
+  });
+
+  it('aborts no shift in the compatibility mode of 0.3.0', () => {
+    const node = twoClusters({ rest: { compatibility: '2026-12-29' } });
+    node.execute(shift('us', { service: shop }));
+    node.unready(b);
     assert.equal(failureOfShift(node), undefined);
   });
 

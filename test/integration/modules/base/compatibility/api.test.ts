@@ -117,6 +117,7 @@ for (const [compatibility, headers, status] of [
   ['2026-12-25', {}, 201],
   ['2026-12-25', current.headers, 409],
   ['2026-12-17', {}, 201],
+  ['2026-12-29', {}, 409],
 ] as const) {
   test(`a name that hides a wildcard gets ${status} in the mode ${compatibility} with ${JSON.stringify(headers)}`, async (context) => {
     const { ask } = await runApi(context, { configuration: { ...configuration, ...(compatibility && { compatibility }) } });
