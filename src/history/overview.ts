@@ -109,7 +109,11 @@ export function lazyOverviewOf(
 }
 
 /** `only`: undefined for all services. */
-function rankingsFor(views: KeptViews, only: string | undefined, reachedNames: ReadonlySet<string>): Omit<Rankings, 'errors'> {
+function rankingsFor(
+  views: KeptViews,
+  only: string | undefined,
+  reachedNames: ReadonlySet<string>,
+): Pick<Rankings, 'impaired' | 'services' | 'templates'> {
   if (only === undefined) {
     const rankings = rankingsOf(views, reachedNames);
     if (rankings.errors.length > 0) throw rankings.errors[0];

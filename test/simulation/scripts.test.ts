@@ -1,4 +1,4 @@
-/** What scripts and cron jobs rely on: the compatibility mode of 0.2.0, exit codes of incomplete results, and a quiet standard error. */
+/** What scripts and cron jobs rely on: the compatibility modes, exit codes of incomplete results, and a quiet standard error. */
 import assert from 'node:assert/strict';
 import { before, describe, test } from 'node:test';
 import { parse } from 'yaml';
@@ -56,6 +56,73 @@ describe('a script of 0.2.0 in its compatibility mode', () => {
       assert.deepEqual(Object.keys(parse(text)), ['dns', 'api', 'overwatch']);
       assert.doesNotMatch(text, /return_|delegation|ds_requires_peers|tls_resumption|providers/);
     }
+  });
+});
+
+describe('a script of 0.3.0 in its compatibility mode', () => {
+  const { hosts, write, filesOf, attempt, fail, untilDig, until, start, edit, world } = createOverwatches(...servers);
+  const setting = 'compatibility: 2026-12-29';
+  async function run(line: string, host: HostName = 'ns1') {
+    const result = await hosts[host].run(wordsOf(line), { env: { OPENGSLB_COMPATIBILITY: '2026-12-29', OPENGSLB_STRICT: 'true' } });
+    assert.equal(result.code, 0, `${line}: ${result.stderr}`);
+    return result;
+  }
+
+  before(async () => {
+    await run(`init --zone ${zone} --address ${addresses.ns1}`);
+    const regions = [{ name: 'eu', servers: servers.map((address, index) => ({ service, address, weight: index })) }];
+    write(
+      'ns1',
+      'names.yaml',
+      JSON.stringify({ regions, domains: [{ name: service, regions: ['eu'], routing_algorithm: 'failover', failback: 'manual' }] }),
+    );
+    await run('apply names.yaml');
+    await world.pass(60_000);
+  });
+
+  test('gets the lines of that release', async () => {
+    const { stdout, stderr } = await run('status');
+    assert.doesNotMatch(stdout, /runbook:|weight 0/);
+    assert.match(stderr, /^log of ns1: events since /);
+    await run('tokens create ci --role viewer');
+    assert.doesNotMatch((await run('tokens revoke ci')).stdout, /behind/);
+  });
+
+  test('gets the mode and the settings of that release from init and join', async () => {
+    await run(`join ${(await run('invite overwatch')).stdout.trim()} --address ${addresses.ns2} --no-start`, 'ns2');
+    for (const host of ['ns1', 'ns2'] as const) {
+      const { compatibility, overwatch, guards, logging } = parse(filesOf(host).readFileSync(configFile, 'utf8'));
+      assert.deepEqual(
+        [compatibility, guards.prove_checks, overwatch.latency_learning, logging],
+        ['2026-12-29', true, undefined, undefined],
+      );
+    }
+  });
+
+  test('cancels invitations while a peer is stopped, and is told about that peer', async () => {
+    assert.match((await run('invite cancel')).stderr, /ns2 may still be valid/);
+    assert.equal((await attempt('ns1', 'invite cancel')).code, 3);
+  });
+
+  test('is told about a peer that leaves the mode by a reload', async () => {
+    await start('ns2');
+    await until('the peers agree', async () => (await attempt('ns1', 'status --all')).code === 0);
+    edit('ns2', configFile, setting, '');
+    await run('config reload', 'ns2');
+    await until('a problem', async () => (await run('status --json')).stdout.includes('peer-differs'));
+    const { code, stdout } = await attempt('ns1', 'status --all');
+    assert.equal(code, 4);
+    assert.match(stdout, /configuration compatibility +2026-12-29/);
+  });
+
+  test('is warned of the standby there, and a weight ends the warning without a failover', async () => {
+    assert.match((await run('status', 'ns2')).stdout, /^warning .*no standby can take over/m);
+    await run(`servers set ${service} ${servers[0]}:80 --weight 100`);
+    await world.pass(120_000);
+    assert.doesNotMatch((await run('status', 'ns2')).stdout, /no standby/);
+    await untilDig('ns2', service, servers[1]);
+    fail(servers[1]);
+    await untilDig('ns2', service, servers[0]);
   });
 });
 

@@ -179,6 +179,12 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: '',
     row: 'The drain of a region moves clients of 1 service',
   },
+  'standby-unusable': {
+    state: () =>
+      healthyWith(oneDomain([a, { address: c, region: 'us', weight: 0 }], { routing_algorithm: 'failover', failback: 'manual' })),
+    line: `${app}: no standby can take over: ${c} has weight 0`,
+    row: `${app} has no standby that can take over`,
+  },
   'health-frozen': {
     state: () => healthyState(frozen()),
     line: 'freeze of all services: frozen until',

@@ -63,6 +63,7 @@ const links: Readonly<Record<string, (subject: string) => Finding['link']>> = {
   'peer-differs': () => overwatches,
   'peer-has-local-override': () => overwatches,
   'peer-clock-wrong': () => overwatches,
+  'standby-unusable': ofService,
   'dns-name-unresolved': ofService,
   'publisher-failing': () => ({ to: { page: 'publishers' }, text: 'Open publishers' }),
   'agent-stale': () => agents,

@@ -17,6 +17,7 @@ export const problemLimits = { listedMax: 100, namedMax: 5 } as const;
 const commonCodes: readonly ProblemCode[] = [
   'service-impaired',
   'service-emptied',
+  'standby-unusable',
   'apply-conflict',
   'region-overloaded',
   'peer-unreachable',

@@ -82,9 +82,10 @@ export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, 
   const emptied = mayHaveEmptiedName(views) ? ((yield* attemptSteps(faults, 'service-emptied', emptiedNames(state))) ?? []) : [];
   yield* attemptSteps([], 'services', views.complete(rankingOf));
   // No more steps: the state may change between two, and the rankings must be those of the answers that are described.
-  const { impaired, services, templates, errors } = rankingsOf(views, causes.reachedNames);
+  const { impaired, unusableStandbys, services, templates, errors } = rankingsOf(views, causes.reachedNames);
   if (errors.length > 0) faults.push({ part: 'services', error: errors[0] });
-  return { ...applyRules({ ...facts, state, causes, impaired, emptied, faults }, faults, limit), services: services - templates, faults };
+  const evidence: Evidence = { ...facts, state, causes, impaired, unusableStandbys, emptied, faults };
+  return { ...applyRules(evidence, faults, limit), services: services - templates, faults };
 }
 
 /** The search for emptied names reads all shared changes, and finds only names without a healthy server. */

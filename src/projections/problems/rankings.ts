@@ -15,6 +15,7 @@ import { clusterNameProblems } from './cluster-name-problems.ts';
 import { failingProblems } from './failing-answers.ts';
 import { answerProblems, moveProblems, type ServiceProblem } from './service-problems.ts';
 import { onlyRepeatDrains, severities } from './severities.ts';
+import { type UnusableStandbys, unusableStandbysOf } from './unusable-standbys.ts';
 
 export interface Ranking {
   readonly name: string;
@@ -25,11 +26,14 @@ export interface Ranking {
   readonly hasNoAddress: boolean;
   /** Of its addresses, which the metrics count; undefined: an address is in none. */
   readonly tiers: readonly (Tier | undefined)[];
+  /** This problem has a code of its own, so it does not count for the rank. */
+  readonly unusableStandbys: UnusableStandbys | undefined;
 }
 
 export interface Rankings {
   /** Of the services that have a problem, the worst first. */
   readonly impaired: readonly Ranking[];
+  readonly unusableStandbys: readonly UnusableStandbys[];
   /** The numbers of the services that have a ranking, and of those among them that only supply settings to clusters. */
   readonly services: number;
   readonly templates: number;
@@ -70,11 +74,12 @@ export function withPeerResults(ranking: Ranking, reachedNames: ReadonlySet<stri
 const rankOf = (problem: ServiceProblem | undefined) => (problem === undefined ? severities.length : severities.indexOf(problem.severity));
 
 function ownRankingsOf(views: KeptViews): Rankings {
-  const own = { impaired: [] as Ranking[], services: 0, templates: 0, errors: [] as unknown[] };
+  const own = { impaired: [] as Ranking[], unusableStandbys: [] as UnusableStandbys[], services: 0, templates: 0, errors: [] as unknown[] };
   for (const name of servicesOf(views.state.configuration)) {
     try {
       const ranking = views.of(rankingOf, name) as Ranking;
       if (ranking.rank < severities.length) own.impaired.push(ranking);
+      if (ranking.unusableStandbys !== undefined) own.unusableStandbys.push(ranking.unusableStandbys);
       if (isOnlyTemplate(views.state, name)) own.templates += 1;
       own.services += 1;
     } catch (error) {
@@ -93,7 +98,14 @@ export function rankingOf(state: State, name: string): Ranking | undefined {
   const isEmpty = () => shownFamilies(answer).every(([, { tier }]) => tier === undefined) || unavailableRegionsOf(answer).length > 0;
   const hasNoAddress = problems.length > 0 && answer.behind === undefined && activeFallbackOf(answer) === undefined && isEmpty();
   const tiers = answer.candidates.map(({ tier }) => tier);
-  return { name, rank: rankOf(problems[0]), isOnlyDrained: onlyRepeatDrains(problems), hasNoAddress, tiers };
+  return {
+    name,
+    rank: rankOf(problems[0]),
+    isOnlyDrained: onlyRepeatDrains(problems),
+    hasNoAddress,
+    tiers,
+    unusableStandbys: unusableStandbysOf(state, name),
+  };
 }
 
 function worstFirst(a: Ranking, b: Ranking): number {

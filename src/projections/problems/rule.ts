@@ -5,6 +5,7 @@ import type { State } from '../state.ts';
 import type { Facts } from './facts.ts';
 import type { Ranking } from './rankings.ts';
 import type { Severity } from './severities.ts';
+import type { UnusableStandbys } from './unusable-standbys.ts';
 
 export interface Rule {
   /** For docs/problems.md. */
@@ -24,6 +25,7 @@ export interface Evidence extends Partial<Facts> {
   readonly causes: Causes;
   /** The services that have a problem. */
   readonly impaired: readonly Ranking[];
+  readonly unusableStandbys: readonly UnusableStandbys[];
   readonly emptied: readonly EmptiedName[];
 }
 

@@ -20,7 +20,9 @@ import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { allProblemsOf, type Ranking } from './rankings.ts';
 import type { Description, DetailedCause, Evidence, Occurrence, Rule } from './rule.ts';
+import { firstThree } from './service-problems.ts';
 import { type Severity, severities } from './severities.ts';
+import type { UnusableStandbys } from './unusable-standbys.ts';
 
 type ServiceCode = 'service-affected' | 'service-drained' | 'service-impaired';
 
@@ -69,6 +71,14 @@ export const serviceRules = {
     runbook: 'runbooks/service-problems.md#service-drained',
     find: (evidence) => serviceOccurrences(evidence, 'service-drained'),
   },
+  'standby-unusable': {
+    meaning: 'All standbys of a name with `failback: manual` have weight 0, so none takes over when the primary fails',
+    severities: ['warning'],
+    remedy:
+      'If the standby may take over, give it a weight above 0, which moves no clients from a healthy primary. Otherwise set it down with an override.',
+    runbook: 'runbooks/service-problems.md#standby-unusable',
+    find: ({ unusableStandbys }) => unusableStandbys.map((standbys) => ({ describe: () => describeStandbys(standbys) })),
+  },
   'health-frozen': {
     meaning: 'A freeze stops health checks from changing answers, so a server that fails keeps its clients',
     severities: ['warning'],
@@ -91,6 +101,17 @@ export const serviceRules = {
       })),
   },
 } satisfies Record<string, Rule>;
+
+function describeStandbys({ service, addresses, allowed }: UnusableStandbys): Description {
+  const clients = allowed === undefined ? '' : ` for clients that may use only ${allowed.join(', ')}`;
+  return {
+    subject: service,
+    title: `${service} has no standby that can take over`,
+    text: `no standby can take over${clients}: ${firstThree(addresses)} ${addresses.length === 1 ? 'has' : 'have'} weight 0 (failback: manual)`,
+    // The command sets no weight, because only a person knows whether the server may receive writes.
+    command: shellCommand`opengslb explain ${service}`,
+  };
+}
 
 function describeFailingChange(failing: FailingChange): Description {
   const { region, change, checks } = failing;
