@@ -29,6 +29,8 @@ function inBoth(configuration = withWildcard(), names = [shop]) {
   const node = withClusters(configuration);
   node.report('eu', ...names.map((name) => ({ name })));
   node.report('us', ...names.map((name) => ({ name, addresses: [b] })));
+  // Names of clusters get their first primary after 3 s.
+  node.wait(3_000);
   return node;
 }
 

@@ -56,12 +56,11 @@ describe('last_healthy, when all servers are unhealthy', () => {
     const together = [at(0, ...given, ...up(a, b, c)), at(1, ...failing(wasDown as string)), ...rounds];
     answers({ tier: 'unhealthy', A: [b, c] }, ...together);
     answers({ tier: 'unhealthy', A: [b] }, ...together, at(20 * minute, overridden(c, 'down')));
-    answers(
-      { tier: 'unhealthy', A: [b, c] },
-      ...together,
-      at(20 * minute, overridden(c, 'down', { until: 21 * minute })),
-      at(22 * minute, checked(a, 'failed')),
-    );
+    // A server that was set down may have been stopped. Only releases before 0.3 returned it without a check.
+    const expired = [at(20 * minute, overridden(c, 'down', { until: 21 * minute })), at(22 * minute, checked(a, 'failed'))];
+    const earlier = at(0, { type: 'node.started', data: { version: '0.2.0', configuration: '0'.repeat(64) } });
+    answers({ tier: 'unhealthy', A: [b] }, ...together, ...expired);
+    answers({ tier: 'unhealthy', A: [b, c] }, earlier, ...together, ...expired);
   });
   it('is separate for each address family', () => {
     const both = configured(oneDomain([a, a6, b6], { when_all_unhealthy: 'last_healthy' }));

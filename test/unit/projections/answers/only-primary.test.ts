@@ -195,14 +195,15 @@ describe('a primary with an agent', () => {
     ...given.joined('two', b),
     given.updated(b, { agent: 'two', region: 'us' }),
   ];
-  const checking = [name(), at(10, ...agents, ...up(a, b))];
+  // Servers of agents get their first primary after 3 s.
+  const checking = [name(), at(10, ...agents, ...up(a, b)), at(3_010)];
   const believing = [name({}, pair, given.unchecked), at(10, ...agents)];
   const left = { type: 'agent.left', data: { ...given.heartbeat(5, { agent: 'one' }) } } as never;
 
   it('stays when the agent restarts', () =>
-    assert.deepEqual(published(checking, at(1_000, left), at(2_000, ...up(b)), at(3_000, ...up(a))), [a]));
+    assert.deepEqual(published(checking, at(4_000, left), at(5_000, ...up(b)), at(6_000, ...up(a))), [a]));
   it('moves with the first failed check after the agent has left', () =>
-    assert.deepEqual(published(checking, at(1_000, left), at(2_000, ...up(b), checked(a, 'failed')), at(2_050, ...up(b))), [a, b]));
+    assert.deepEqual(published(checking, at(4_000, left), at(5_000, ...up(b), checked(a, 'failed')), at(5_050, ...up(b))), [a, b]));
   it('moves at once when its agent alone is silent', () =>
     assert.deepEqual(published(believing, at(25_000, beat('two', 5)), at(31_000, beat('one', 5))), [a, b]));
   it('stays when both agents were silent', () =>
