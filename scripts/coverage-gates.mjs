@@ -3,7 +3,13 @@
  * both figures are required. It counts nothing at all in a file that was never loaded, so such a file fails its folder.
  */
 
-export const gatedFolders = ['src/dns/compiled', 'src/dns/protocol', 'src/projections/answers', 'src/projections/routing'];
+export const gatedFolders = [
+  'src/dns/compiled',
+  'src/dns/protocol',
+  'src/projections/answers',
+  'src/projections/decision',
+  'src/projections/routing',
+];
 export const percentMin = 95;
 
 /**

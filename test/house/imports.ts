@@ -143,6 +143,16 @@ export const theJudgeIsIndependent: Rule = (sources) =>
         .map(({ line, specifier }) => `${source.path}:${line}: the judge may not import ${specifier}`),
     );
 
+/** A decision that read the state would mix the sources of evidence into its rules, and its inputs could not be enumerated. */
+export const decisionsReadNoState: Rule = (sources) =>
+  sources
+    .filter(({ path }) => path.startsWith('src/projections/decision/'))
+    .flatMap((source) =>
+      source.imports
+        .filter((entry) => target(source, entry) === 'src/projections/state.ts')
+        .map(({ line }) => `${source.path}:${line}: a decision may not import the state; add the value to Condition or Contest`),
+    );
+
 export const packagesKeepToTheirRooms: Rule = (sources) => {
   const users = new Map<string, Set<string>>();
   const complaints = sources.flatMap((source) =>

@@ -7,7 +7,15 @@ import { defineEvent, type EventDefinition } from '../../src/events/define-event
 import { catalogue } from '../../src/events/event.ts';
 import { onlyBordersTouchTheMachine } from '../house/borders.ts';
 import { catalogueIsSound, definitionsAreListed } from '../house/catalogue.ts';
-import { bundledRooms, importsPointDown, noCircles, packagesKeepToTheirRooms, rooms, theJudgeIsIndependent } from '../house/imports.ts';
+import {
+  bundledRooms,
+  decisionsReadNoState,
+  importsPointDown,
+  noCircles,
+  packagesKeepToTheirRooms,
+  rooms,
+  theJudgeIsIndependent,
+} from '../house/imports.ts';
 import { modulesKeepNoState } from '../house/module-state.ts';
 import { parse, type Rule, type Source, sourcesOfProject } from '../house/parsed-source.ts';
 import { printedCommandsAreBuiltFromWords } from '../house/printed-commands.ts';
@@ -68,6 +76,11 @@ const house: Readonly<Record<string, House>> = {
     rule: theJudgeIsIndependent,
     violations: [impure("import { b } from '../../projections/b.ts';", /the judge may not import/, 'src/simulation/judge/a.ts')],
     valid: { 'src/simulation/judge/a.ts': "import { b } from '../../events/b.ts';" },
+  },
+  'a decision reads no state': {
+    rule: decisionsReadNoState,
+    violations: [impure("import type { State } from '../state.ts';", /may not import the state/, 'src/projections/decision/a.ts')],
+    valid: { 'src/projections/answers/a.ts': "import type { State } from '../state.ts';" },
   },
   'only borders touch the machine': {
     rule: onlyBordersTouchTheMachine,

@@ -1,0 +1,183 @@
+/** For each older rule, one log that gives another result before and after the release that ended the rule. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { NewEvent } from '../../../../src/events/event.ts';
+import { answerOf } from '../../../../src/projections/answers/answers.ts';
+import { variantsOf } from '../../../../src/projections/answers/client-answers.ts';
+import { noOlderRules, type OlderRules, olderRulesOf } from '../../../../src/projections/decision/older-rules.ts';
+import { evolve } from '../../../../src/projections/evolve.ts';
+import { initialState, type State } from '../../../../src/projections/state.ts';
+import { apps, inviting, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
+import * as given from '../../../support/given.ts';
+import { a, app, at, b, b6, c, checked, deregistered, failing, overridden, registered } from '../../../support/given.ts';
+import { up } from '../../commands/primaries/overwatches.ts';
+
+const startedAs = (version: string): NewEvent => ({ type: 'node.started', data: { version, configuration: '0'.repeat(64) } });
+const inUs = (address: string) => ({ address, region: 'us' });
+const manual = { routing_algorithm: 'failover', failback: 'manual', answers: undefined } as const;
+const lastHealthy = { when_all_unhealthy: 'last_healthy' } as const;
+const d = '192.0.2.4';
+
+function answered(state: State, name = app): string[] {
+  const family = answerOf(state, name)?.families.A;
+  return [...new Set(family ? variantsOf(family).flatMap(({ addresses }) => addresses) : [])].sort();
+}
+
+/** The groups of events are ten seconds apart. */
+const ofFile =
+  (servers, settings, ...groups: NewEvent[][]) =>
+  (start: NewEvent) => {
+    const moments = groups.map((events, index) => at((index + 1) * 10_000, ...events));
+    return answered(given.stateOf(at(0, start, ...given.configured(given.oneDomain(servers, settings))), ...moments));
+  };
+
+const ofClusters = (settings, play) => (start: NewEvent) => {
+  const node = withClusters(withWildcard(settings, [], { overwatch: {} }));
+  const respond = (address: string, status = 200, service = shop) => {
+    node.record(...given.times(3, checked(address, 'ok', { service, port: 443, status })));
+    node.wait(5_000);
+  };
+  const serve = (cluster: string, address: string, name = shop) => {
+    node.report(cluster, { name, addresses: [address] });
+    respond(address, 200, name);
+  };
+  node.record(start);
+  play({ ...node, respond, serve });
+  return answered(node.state, shop);
+};
+
+interface Case {
+  readonly play: (start: NewEvent) => readonly string[];
+  readonly older: readonly string[];
+  readonly current: readonly string[];
+}
+
+const chosen: NewEvent = { type: 'primary.chosen', data: { service: app, primaries: [{ A: a, AAAA: null }], reason: 'as on a peer' } };
+
+const cases: Record<keyof OlderRules, Case> = {
+  returnsStopped: {
+    play: ofFile([a], lastHealthy, up(a), failing(a), [overridden(a, 'drain')]),
+    older: [a],
+    current: [],
+  },
+  forgetsLastDrained: {
+    play: ofFile([a], lastHealthy, up(a), [overridden(a, 'drain')], failing(a)),
+    older: [],
+    current: [a],
+  },
+  trustsUntried: {
+    play: ofFile([a, b], lastHealthy, up(a, b), [...failing(a), ...failing(b)], [registered(c), deregistered(a)]),
+    older: [b, c],
+    current: [b],
+  },
+  endsOverflowWhenBlind: {
+    play: ofFile(
+      [a, c, inUs(b)],
+      { ...lastHealthy, routing_algorithm: 'failover', failover_between: 'regions', overflow: 'proportional' },
+      [...up(a, b), ...failing(c)],
+      [...failing(a), ...failing(b)],
+    ),
+    older: [a],
+    current: [a, b],
+  },
+  publishesFallbackLate: {
+    play(start) {
+      const before = at(0, start, ...given.configured(given.oneDomain([a])), ...failing(a));
+      return evolve(given.stateOf(before), given.events(before, at(1_000, checked(a, 'ok'))).at(-1));
+    },
+    older: [],
+    current: [app],
+  },
+  passesEveryNotFound: {
+    play: ofClusters({}, ({ serve, respond }) => {
+      serve('eu', a);
+      serve('us', b);
+      for (let round = 0; round < 3; round++) {
+        respond(a, 404);
+        respond(b);
+      }
+    }),
+    older: [a, b],
+    current: [b],
+  },
+  answersNewNameAtOnce: {
+    play: ofClusters({}, ({ serve, report, respond }) => {
+      serve('us', b, apps);
+      report('eu', { weight: 0 });
+      respond(a);
+    }),
+    older: [a],
+    current: [b],
+  },
+  replacesDeletedAtOnce: {
+    play: ofClusters(manual, ({ serve, execute }) => {
+      serve('eu', a);
+      serve('us', b);
+      execute(reporting('eu', { removed: [shop] }));
+    }),
+    older: [b],
+    current: [],
+  },
+  ignoresClusterOfSuccessor: {
+    play: ofClusters(manual, ({ serve, execute, record, report, respond }) => {
+      execute(inviting('second', { region: 'eu' }));
+      record(given.pinned('second', { ...pinnedCluster('second').data, region: 'eu' }));
+      serve('eu', a);
+      serve('second', b);
+      report('eu', { addresses: [a, c] });
+      respond(c);
+      report('eu', { addresses: [c] });
+    }),
+    older: [b],
+    current: [c],
+  },
+  followsArrival: {
+    play: ofFile(
+      [],
+      manual,
+      [b, a].flatMap((address) => [registered(address, { source: 'agent' }), ...up(address)]),
+      up(a, b),
+    ),
+    older: [b],
+    current: [a],
+  },
+  followsFirstIpv6: {
+    play: ofFile([a, inUs(b), inUs(b6)], { ...manual, failback: 'delay' }, up(b6, b, a)),
+    older: [b],
+    current: [a],
+  },
+  awaitsFailingNewcomer: {
+    play: ofFile([a, inUs(b)], manual, up(a, b), [registered(c), checked(c, 'failed')], [deregistered(a)]),
+    older: [c],
+    current: [b],
+  },
+  leavesUncheckedRegion: {
+    play: ofFile([a, c, d, inUs(b)], { ...manual, failover_between: 'regions', min_healthy_share: 0.6 }, up(a, b, c, d)),
+    older: [b],
+    current: [a, c, d],
+  },
+  skipsWaitOfChoice: {
+    play: ofFile([a, inUs(b)], manual, [...failing(a), ...failing(b)], up(b), [chosen]),
+    older: [b],
+    current: [a],
+  },
+};
+
+for (const rule of new Set([...Object.keys(noOlderRules), ...Object.keys(cases)])) {
+  const [last, next] = rule === 'returnsStopped' ? ['0.2.0', '0.3.0'] : ['0.3.0', '0.4.0'];
+  it(`applies ${rule} to a log of ${last}, and not to one of ${next}`, () => {
+    const { play, ...expected } = cases[rule];
+    assert.deepEqual({ older: play(startedAs(last)), current: play(startedAs(next)) }, expected);
+  });
+}
+
+const rulesAfter = (...events: NewEvent[]) => olderRulesOf(given.stateOf(at(0, ...events)));
+
+it('applies all older rules after a checkpoint of the first two releases, which has no version and no history', () => {
+  const { version: _version, history: _history, ...data } = given.restated(initialState()).data;
+  assert.deepEqual(new Set(Object.values(rulesAfter({ type: 'log.checkpoint', data }))), new Set([true]));
+  assert.deepEqual(rulesAfter({ type: 'log.checkpoint', data }, given.started()), noOlderRules);
+});
+
+it('applies no older rule to a new state, or after its checkpoint', () =>
+  assert.deepEqual([rulesAfter(), rulesAfter(given.restated(initialState()))], [noOlderRules, noOlderRules]));

@@ -1,0 +1,106 @@
+/** Every combination of a condition and a fallback, against invariants that do not depend on the rows or their order. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { administrativeStates, type Condition, operationalStates, type Reports } from '../../../../src/projections/decision/condition.ts';
+import {
+  type Fallback,
+  rankRules,
+  ranks,
+  type Standing,
+  standingBesideOtherFamily,
+  standingOf,
+} from '../../../../src/projections/decision/ranks.ts';
+import { combinations } from './combinations.ts';
+
+const either = [false, true];
+const fallbacks = combinations<Fallback>({ wasHealthyLast: either, returnsFailed: either, staysOut: either }).filter(
+  // These are two values of one setting.
+  ({ wasHealthyLast, returnsFailed }) => !wasHealthyLast || !returnsFailed,
+);
+const allReports = combinations<Reports>({
+  responds: [undefined, 'inside', 'empty'],
+  isOtherReached: either,
+  failure: [undefined, { source: 'agent web1', position: 1 }],
+  isUntried: either,
+  isFailureConfirmed: either,
+}).filter(({ responds, isOtherReached }) => responds === 'empty' || !isOtherReached);
+const servers = combinations<Omit<Condition, 'reports'>>({
+  administrative: administrativeStates,
+  operational: operationalStates,
+  held: [undefined, ...operationalStates],
+  isReady: either,
+  identity: ['proven', 'unproven', 'unconfirmed'],
+  weight: [0, 100],
+  isDisabled: either,
+}).filter(({ weight, isDisabled }) => weight === 0 || !isDisabled);
+
+const isDrained = ({ administrative }: Condition) => administrative === 'drained' || administrative === 'self-drained';
+const isLeftAlone = ({ administrative, isReady }: Condition) => administrative === 'none' && isReady;
+/** A freeze holds only the status that is shown. */
+const seen = (server: Condition) => (isLeftAlone(server) ? (server.held ?? server.operational) : server.operational);
+const isUp = (server: Condition) => server.administrative === 'up' || (isLeftAlone(server) && seen(server) === 'working');
+const fails = (server: Condition) => !isUp(server) && (seen(server) === 'failing' || seen(server) === 'self-failed');
+
+function brokenAnywhere(server: Condition, { staysOut, wasHealthyLast }: Fallback, { tier, rank }: Standing): string | undefined {
+  if ((tier === undefined) !== (rank === ranks.none)) return 'a server has both a tier and a rank, or neither';
+  if ((tier === 'healthy') !== (rank === ranks.healthy)) return 'the best rank is the tier healthy';
+  if (tier === undefined) return undefined;
+  if (server.administrative === 'down') return 'a server that is set down is never answered';
+  if (server.identity === 'unproven') return 'an unproven server is never answered';
+  if (server.identity === 'unconfirmed' && !isUp(server)) return 'an unconfirmed server is no fallback';
+  if (isDrained(server) && staysOut) return 'a drained server that has left stays out';
+  if (seen(server) === 'conflicting' && !isUp(server) && server.held !== 'working') return 'another application is never answered';
+  if (rank <= ranks.working !== (isUp(server) || seen(server) === 'working')) return 'servers that work precede all others';
+  if (rank === ranks.unready && (server.isReady || isDrained(server) || server.weight === 0)) return 'a spare server cannot take over';
+  if (rank === ranks.healthyLast && (!wasHealthyLast || server.weight === 0 || server.reports.failure || server.reports.isUntried))
+    return 'only a server without a known flaw counts as healthy last';
+  return undefined;
+}
+
+function brokenAlone(server: Condition, fallback: Fallback, { tier, rank }: Standing): string | undefined {
+  if ((tier === 'healthy') !== (isUp(server) && server.weight > 0 && server.identity !== 'unproven'))
+    return 'healthy means working and ready or set up, with a weight';
+  const isOut = server.identity !== 'proven' || server.administrative === 'down' || (isDrained(server) && fallback.staysOut);
+  if (isOut || seen(server) === 'conflicting') return undefined;
+  const isWanted = !fails(server) || fallback.returnsFailed || fallback.wasHealthyLast;
+  if (isWanted && tier === undefined) return 'only a failure without a fallback excludes a server';
+  if (!fails(server) || server.reports.responds !== undefined || server.held === 'working') return undefined;
+  if (tier !== (isWanted ? 'unhealthy' : undefined)) return 'a failed server is answered only as a configured fallback';
+  return fallback.returnsFailed && rank !== ranks.failed ? 'a failed server comes last' : undefined;
+}
+
+function brokenByReport(standing: Standing, unreported: Standing): string | undefined {
+  if (standing.rank < unreported.rank) return 'a report never improves a rank';
+  return standing.tier === unreported.tier ? undefined : 'a report neither adds nor removes a server';
+}
+
+function brokenBeside(server: Condition, beside: Standing, atLostSite: Standing): string | undefined {
+  if (atLostSite.rank < beside.rank) return 'the loss of a site never improves a rank';
+  if (server.reports.responds === 'inside') return undefined;
+  if (atLostSite.tier !== undefined && seen(server) !== 'unchecked') return 'a lost site is not answered in the other family';
+  if (!fails(server) || !isLeftAlone(server) || server.identity !== 'proven') return undefined;
+  const isCertain = server.reports.isFailureConfirmed || seen(server) === 'self-failed';
+  return beside.tier === (isCertain ? undefined : 'unknown') ? undefined : 'only a certain failure withholds a family';
+}
+
+it('keeps the invariants of the ranks in every condition, and reaches every rule', () => {
+  const reached = new Set<string>();
+  for (const own of servers)
+    for (const reports of allReports) {
+      const server = { reports, ...own };
+      const unreported = { reports: { ...reports, failure: undefined, isOtherReached: false }, ...own };
+      for (const fallback of fallbacks) {
+        const alone = standingOf(server, fallback);
+        const beside = standingBesideOtherFamily(server, fallback, false);
+        const broken =
+          brokenAnywhere(server, fallback, alone) ??
+          brokenAnywhere(server, fallback, beside) ??
+          brokenAlone(server, fallback, alone) ??
+          brokenByReport(alone, standingOf(unreported, fallback)) ??
+          brokenBeside(server, beside, standingBesideOtherFamily(server, fallback, true));
+        if (broken !== undefined) assert.fail(`${broken}: ${JSON.stringify({ server, fallback, alone, beside })}`);
+        reached.add(alone.rule).add(beside.rule);
+      }
+    }
+  assert.deepEqual([...reached].sort(), [...rankRules].sort());
+});
