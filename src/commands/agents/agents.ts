@@ -197,7 +197,7 @@ export function agentLeft({ agent, boot, sequence }: AgentLeft, state: State): D
  *     registered by API or configuration        any                                        no: it stays stale
  *     of a frozen service                       any                                        no
  *     up by checks (see `effective-status.ts`)  any                                        no
- *     needed as a fallback (see `fallback.ts`)  any                                        no
+ *     needed as a fallback (see `ranks.ts`)     any                                        no
  *     of a discovered domain                    any: DNS answers with the wildcard         yes, with the domain if it was the last
  *     any other                                 the service loses its last healthy server  no
  *     any other                                 the service has no answer left             no

@@ -1,5 +1,6 @@
 /**
- * With `failback: manual`, clients may fail beside a healthy standby (`only-primary.ts`). History, problems and explanations show that as an outage:
+ * With `failback: manual`, clients may fail beside a healthy standby (`decision/only-primary.ts`).
+ * History, problems and explanations show that as an outage:
  *
  *     clients receive                            the healthy standby                    outage
  *     a healthy or unchecked server              any                                    no
