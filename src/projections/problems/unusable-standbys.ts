@@ -19,9 +19,9 @@ import { groupsWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
 import { serversOf } from '../servers/registry.ts';
+import { isDrainedOrDown } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { hasOnePrimary, isTarget } from '../traffic-moves/traffic-moves.ts';
-import { isDrainedOrDown } from '../waits/findings.ts';
 
 export interface UnusableStandbys {
   readonly service: string;
