@@ -14,7 +14,7 @@ import { root } from './ready.mjs';
 import { withSlashes } from './test-files.mjs';
 
 const tests = [
-  ...['authority', 'compiled', 'protocol', 'publication', 'server', 'zones'].map((name) => `test/unit/dns/${name}/`),
+  ...['authority', 'compiled', 'protocol', 'publication', 'server', 'zones'].map((name) => `/dns/${name}/`),
   'test/unit/projections/',
   'test/unit/commands/primaries/',
   'test/unit/commands/agents/cluster-changes.test.ts',
@@ -25,7 +25,7 @@ const counts = mkdtempSync(join(tmpdir(), 'opengslb-coverage-'));
 process.once('exit', () => rmSync(counts, { recursive: true, force: true }));
 process.chdir(root);
 
-const folders = 'test/unit,test/property';
+const folders = 'test/unit,test/integration/modules,test/property';
 const { ended } = runNode(['scripts/run-tests.mjs', '--folders', folders, '--together', folders, '--complete', ...tests], {
   env: { ...process.env, NODE_V8_COVERAGE: counts, OPENGSLB_PROPERTY_TIMES: '0.2', OPENGSLB_SEED: '1' },
 });

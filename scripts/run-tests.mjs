@@ -3,14 +3,14 @@
  *
  *     node scripts/run-tests.mjs --folders test/unit,test/property [option ...] [text ...]
  *
- *     --together FOLDERS    below these, each folder has one process for all its files. Only for tests without side effects
+ *     --together FOLDERS    the files below each of these share a few processes. Only for tests without side effects
  *     --minutes 10          time limit of the run
  *     --file-minutes 6      time limit of a process, which a test may keep alive with an open connection. The others go on
  *     --property-times 0.2  tries properties a fifth as often as their files say, unless `OPENGSLB_PROPERTY_TIMES` is set
  *     --seeded              only files that generate their inputs from the seed, which is `OPENGSLB_SEED` or 1
  *     --share 3             leaves out the long files of the other shares: see shares.mjs
  *     --repeat-failed       files that failed run once more, alone, and are listed. Both attempts are printed. Never unit tests,
- *                           properties or simulations
+ *                           tests of modules, properties or simulations
  *     --complete            a skipped test fails the run, unless it needs another kind of machine
  *     --report FILE         appends the times of files, the skipped tests and the repeated files
  *     --registry            tests can reach the npm registry, and must start nodes in a network namespace themselves
@@ -135,7 +135,8 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
 
 /** Resolves to whether the process passed. */
 async function runProcess({ module, paths }, results) {
-  const options = [...(nameOf(module).startsWith(join('test', 'simulation')) ? simulationFlags : []), ...nodeOptions];
+  const computes = !paths.includes(module) || nameOf(module).startsWith(join('test', 'simulation'));
+  const options = [...(computes ? simulationFlags : []), ...nodeOptions];
   const { child, ended } = runNode([...options, module], { within, cwd: root, env: environment, stdio: ['ignore', 'pipe', 'inherit'] });
   running.add(child);
   createInterface({ input: child.stdout }).on('line', (line) => {
@@ -143,7 +144,9 @@ async function runProcess({ module, paths }, results) {
   });
   // On Node 24, `--test-timeout` limits each test, and no longer the process of a file.
   const endOverdue = () => {
-    console.log(`✖ ${nameOf(paths[0])}: its process was ended after ${fileMinutes} minutes`);
+    const names = paths.map(nameOf);
+    const name = names.find((each) => results.unfinished.has(each)) ?? names[0];
+    console.log(`✖ ${name} (${fileMinutes} minutes): its process was ended`);
     killGroup(child);
   };
   const overdue = setTimeout(endOverdue, fileMinutes * 60_000 + 10_000);

@@ -1,4 +1,4 @@
-/** The flags of V8 for a process that runs simulations. They change its speed, and none of its results. */
+/** The flags of V8 for a process that runs simulations, or many test files. They change its speed, and none of its results. */
 
 /** A simulation makes much garbage, which is then collected less often. */
 const largeYoungGeneration = '--max-semi-space-size=64';

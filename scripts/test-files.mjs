@@ -31,12 +31,11 @@ const read = (name, next) =>
 `;
 
 /** Writes a module with a suite for each test file, and returns its path. */
-function writeShared(shared, paths, folder) {
+function writeShared(module, paths) {
   const suites = paths.map((path) => {
     const [name, url] = [nameOf(path), pathToFileURL(path).href].map((text) => JSON.stringify(text));
     return `await read(${name}, () => import(${url}));\n`;
   });
-  const module = join(folder, `${nameOf(shared).replaceAll(sep, '.')}.mjs`);
   writeFileSync(module, [oneByOne, ...suites].join(''));
   return module;
 }
@@ -49,21 +48,22 @@ function longestFirst(paths) {
   return [...new Set([...long, ...paths])];
 }
 
+/** Each process loads and optimizes the same modules again, so few processes are faster than many. */
+const sharingFilesMax = 160;
+
+/** Divides files into parts of equal size, whatever the machine. Neighbors stay together, because they run the same code. */
+function partsOf(paths) {
+  const count = Math.ceil(paths.length / sharingFilesMax);
+  const size = Math.ceil(paths.length / count);
+  return Array.from({ length: count }, (_, index) => paths.slice(index * size, (index + 1) * size));
+}
+
 /** Returns the processes in the order of their start, each with its module and its test files. Generates modules in `folder`. */
 export function processesOf(files, together, folder) {
-  const alone = [];
-  const byFolder = new Map();
-  for (const path of files) {
-    const parent = together.find((each) => path.startsWith(each + sep));
-    if (parent === undefined) {
-      alone.push(path);
-      continue;
-    }
-    const [name, ...below] = relative(parent, path).split(sep);
-    const shared = below.length === 0 ? parent : join(parent, name);
-    byFolder.set(shared, [...(byFolder.get(shared) ?? []), path]);
-  }
-  const sharing = Array.from(byFolder, ([shared, paths]) => ({ module: writeShared(shared, paths, folder), paths }));
-  sharing.sort((a, b) => b.paths.length - a.paths.length);
+  const parentOf = (path) => together.find((each) => path.startsWith(each + sep));
+  const sharing = together
+    .flatMap((parent) => partsOf(files.filter((path) => parentOf(path) === parent)))
+    .map((paths, index) => ({ module: writeShared(join(folder, `shared-${index}.mjs`), paths), paths }));
+  const alone = files.filter((path) => parentOf(path) === undefined);
   return [...sharing, ...longestFirst(alone).map((path) => ({ module: path, paths: [path] }))];
 }
