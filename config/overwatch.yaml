@@ -34,6 +34,8 @@ overwatch:
     success_threshold: 2
     # Checks with TLS resume their session, and see the certificate once a minute.
     tls_resumption: true
+    # Peers vote before a standby with `failback: manual` takes over.
+    confirm_takeovers: true
     # Nodes in other datacenters that repeat failed checks: a server that only this node cannot reach stays in DNS.
     # vantage_points:
     #   - { name: va, url: "https://monitor.va.example.com:8443", token: "${PROBE_TOKEN}" }

@@ -77,6 +77,7 @@ export const ownSettings: readonly string[] = [
   'overwatch.validation.retry_interval',
   'overwatch.validation.recheck_region_after',
   'overwatch.validation.tls_resumption',
+  'overwatch.validation.confirm_takeovers',
   'overwatch.validation.failure_threshold',
   'overwatch.validation.success_threshold',
   'overwatch.validation.max_concurrent',

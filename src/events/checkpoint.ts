@@ -40,7 +40,7 @@ import { serverRegistered } from './servers/servers.ts';
 import { configuration } from './settings/configuration.ts';
 import { addressDrained } from './traffic-moves/address-drains.ts';
 import { drainMeasured } from './traffic-moves/drain-decay.ts';
-import { waitingChoice } from './traffic-moves/primaries.ts';
+import { viewTakeovers, waitingChoice } from './traffic-moves/primaries.ts';
 import { abortFields, clockFields, drainFields, shiftFields } from './traffic-moves/traffic-moves.ts';
 
 const position = z.int().positive();
@@ -475,12 +475,14 @@ const version11 = {
   ),
 };
 
+const version12 = { ...version11, takeovers: z.array(viewTakeovers).optional() };
+
 export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,
   meaning: 'The complete state at this time. Replay can start here, so older events can be deleted.',
-  data: z.strictObject(version11),
-  older: [version1, version2, version3, version4, version5, version6, version7, version8, version9, version10].map((fields) => ({
+  data: z.strictObject(version12),
+  older: [version1, version2, version3, version4, version5, version6, version7, version8, version9, version10, version11].map((fields) => ({
     data: z.strictObject(fields),
     upcast: (data: never) => data,
   })),

@@ -57,7 +57,7 @@ import { dnsNameResolved } from './servers/dns-names.ts';
 import { serverDeregistered, serverRegistered, serverUpdated } from './servers/servers.ts';
 import { addressDrained, addressUndrained } from './traffic-moves/address-drains.ts';
 import { drainMeasured } from './traffic-moves/drain-decay.ts';
-import { primaryChosen } from './traffic-moves/primaries.ts';
+import { primaryChosen, takeoversAdopted } from './traffic-moves/primaries.ts';
 import {
   regionDrained,
   regionUndrained,
@@ -183,6 +183,7 @@ export const catalogue = [
   { ...shiftPaused, affects: 'service', isSecurityEvent: false },
   { ...shiftResumed, affects: 'service', isSecurityEvent: false },
   { ...primaryChosen, affects: 'service', isSecurityEvent: true },
+  { ...takeoversAdopted, affects: 'service', isSecurityEvent: false },
   { ...intentChanged, affects: 'nothing', isSecurityEvent: true },
   { ...intentMerged, affects: 'nothing', isSecurityEvent: true },
   { ...intentCompacted, affects: 'nothing', isSecurityEvent: false },

@@ -131,6 +131,10 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
         ),
       ),
   },
+  takeovers: {
+    restate: (names) => [...names.values()].flat(),
+    restore: (views) => new Map(groupBy(views ?? [], ({ service }) => [service])),
+  },
   changedAt: {
     restate: (changedAt) => Array.from(changedAt, ([service, at]) => ({ service, at })),
     restore: (times) => new Map(times.map(({ service, at }) => [service, at])),

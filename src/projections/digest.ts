@@ -30,6 +30,7 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     checkpoint: _place,
     // These affect no answer, and earlier checkpoints lack them.
     emptiedAt: _history,
+    takeovers: _forPeers,
     removedServers: _cached,
     removedRecords: _cachedRecords,
     configuration,

@@ -25,6 +25,7 @@ import {
 } from './agents/evolve-agents.ts';
 import {
   deferFailoverState,
+  evolveAdoptedTakeovers,
   evolveChosenPrimary,
   evolvePeerReports,
   evolvePrimaries,
@@ -192,6 +193,7 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   'shift.paused': evolveShifts,
   'shift.resumed': evolveShifts,
   'primary.chosen': (state, { data }) => evolveChosenPrimary(state, data),
+  'takeovers.adopted': evolveAdoptedTakeovers,
   'freeze.started': evolveFreezes,
   'freeze.ended': evolveFreezes,
   'drain.measured'(state, event) {

@@ -211,6 +211,7 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     executedCommands: new Map(),
     failoverStates: only(state.failoverStates, (failoverState) => failoverState),
     deletedPrimaries: only(state.deletedPrimaries, (primaries) => primaries),
+    takeovers: only(state.takeovers, (views) => views),
     changedAt: new Map(),
     emptiedAt: new Map(),
     removedServers: new Map(),

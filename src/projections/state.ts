@@ -5,7 +5,7 @@
 
 import type { Mutable } from '../base/mutable.ts';
 import type { PendingCheck } from '../events/health/health.ts';
-import type { ViewPrimaries } from '../events/traffic-moves/primaries.ts';
+import type { ViewPrimaries, ViewTakeovers } from '../events/traffic-moves/primaries.ts';
 import type { AgentDrains } from './agents/agent-drains.ts';
 import type { Livenesses, MutableLivenesses } from './agents/agent-status.ts';
 import type { Claims } from './agents/claims.ts';
@@ -183,6 +183,8 @@ export interface State {
   readonly failoverStates: FailoverStates;
   /** By service, also if that has no domain at present. A list is replaced, never changed. */
   readonly deletedPrimaries: ReadonlyMap<string, readonly DeletedPrimary[]>;
+  /** By service. A list is replaced, never changed. */
+  readonly takeovers: ReadonlyMap<string, readonly ViewTakeovers[]>;
   /** When the answer of each service may last have changed. */
   readonly changedAt: ReadonlyMap<string, number>;
   /** When each service without servers lost its last one. One that is missing here has never had any. */
@@ -271,6 +273,7 @@ export function initialState(): MutableState {
     executedCommands: new Map(),
     failoverStates: new Map(),
     deletedPrimaries: new Map(),
+    takeovers: new Map(),
     changedAt: new Map(),
     emptiedAt: new Map(),
     removedServers: new Map(),

@@ -232,6 +232,10 @@ const shiftId = { service: domainName, id: fc.constantFrom('0123456789ab', 'ba98
 const shiftTarget = record({ kind: fc.constantFrom('region' as const, 'agent' as const), name: sentence(20) });
 const shift = record({ ...shiftId, to: shiftTarget, steps: fc.constantFrom([0.5], [1, 10, 100]), everyMs: fc.nat(), ...moveTimes });
 
+const primaries = record({ A: fc.ipV4(), AAAA: fc.constant(null) });
+const takeover = record({ generation: fc.integer({ min: 1 }), from: primaries, to: primaries, isConfirmed: fc.boolean(), at: fc.nat() });
+const viewTakeovers = { service: domainName, after: label, takeovers: fc.array(takeover, { minLength: 1, maxLength: 3 }) };
+
 const checkpoint = record({
   version: label,
   previous: fc.option(record({ position, at: moment })),
@@ -277,6 +281,7 @@ const checkpoint = record({
   latencyGroups: few(record({ ...latencyGroup, networks: fc.array(network, { maxLength: 3 }), at: moment })),
   emptiedAt: few(record({ service: domainName, at: moment })),
   removedServers: few(record({ service: domainName, address, port, region: attributes.region, agent: agentName, until: moment })),
+  takeovers: few(record(viewTakeovers)),
   deletedPrimaries: few(record({ service: domainName, choice: label, awaited: record({ address, region: label, cluster: agentName }) })),
   removedRecords: few(record({ address, until: moment })),
   aliasTargets: few(record({ name: domainName, addresses: few(address), missingSince: moment, position })),
@@ -517,6 +522,7 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'shift.aborted': record({ ...shiftId, to: shiftTarget, node: agentName, percent: fc.constant(10), reason: sentence(100) }),
   'shift.paused': record({ ...shiftId, countedMs: fc.nat(), reason: sentence(100) }),
   'shift.resumed': record({ ...shiftId, countedMs: fc.nat() }),
+  'takeovers.adopted': record({ ...viewTakeovers, peer: agentName, primaries }),
   'primary.chosen': record({
     service: domainName,
     primaries: fc.array(record({ allowed: few(agentName), A: fc.option(fc.ipV4()), AAAA: fc.constant(null) }), {

@@ -8,6 +8,7 @@ import type { State } from '../../src/projections/state.ts';
 import { configurationWith, overwatchesWith, settingText } from './applied-files.ts';
 import { frozen } from './freezes.ts';
 import * as given from './given.ts';
+import { database, failingWithVotes } from './takeovers.ts';
 import { overwatchState, regionDrained, shiftAborted, shifted } from './traffic-moves.ts';
 
 const { a, app, b, c, at, checked, configured, failing, oneDomain, settingOverride, stateOf } = given;
@@ -289,6 +290,17 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     severity: 'critical',
     line: `${app}: its primary is ${a} on fra, ${b} on ams`,
     row: `Overwatches have different primaries for ${app}`,
+  },
+  'primary-disputed': {
+    state: () => healthyWith(database(), ...failingWithVotes(a, '++')),
+    line: `${app}: its primary ${a} fails here (status 500), and stays by the majority: works from ns2, ns3`,
+    row: `Overwatches disagree about the primary of ${app}`,
+  },
+  'takeovers-unconfirmed': {
+    state: () => healthyWith(database({})),
+    severity: 'notice',
+    line: `confirm_takeovers: one bad network path can split the clients of ${app}`,
+    row: 'Peers do not confirm takeovers',
   },
   'node-copied': {
     facts: { identityProblem: 'a copy runs at 127.0.0.2' },

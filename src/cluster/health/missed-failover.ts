@@ -11,10 +11,11 @@
  *
  * The report of an agent alone moves no primary. It cannot show that the standby works from outside, nor that the peers select the same one.
  */
+
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import { families } from '../../projections/answers/address-family.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
-import { arePrimariesApart, leadingAddress, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
+import { arePrimariesApart, disputedAddresses, primariesOfService, type RecordedPrimary } from '../../projections/answers/primaries.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
 import { mayBeUsable } from '../../projections/decision/contest.ts';
 import { chosenPrimaryEntry } from '../../projections/intent/primary-entries.ts';
@@ -54,13 +55,6 @@ export function missedFailovers(state: State, { service, nodes, toleratedMs }: P
 
 function viewOn({ primaries }: NodePrimaries, { allowed }: ViewPrimaries): ViewPrimaries | undefined {
   return primaries.find((view) => viewKey(view.allowed) === viewKey(allowed));
-}
-
-/** Both must have a primary. */
-function disputedAddresses(own: ViewPrimaries, theirs: ViewPrimaries): readonly [string, string] {
-  const family = families.find((each) => own[each] !== null && theirs[each] !== null && own[each] !== theirs[each]);
-  const addressOf = (view: ViewPrimaries): string => (family === undefined ? leadingAddress(view) : view[family]) as string;
-  return [addressOf(own), addressOf(theirs)];
 }
 
 function isHealthyOn({ status }: NodePrimaries, address: string): boolean {

@@ -11,6 +11,7 @@ import { Agent, type AgentOptions, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, createSecureContext, type TLSSocket } from 'node:tls';
 import { getOrCreate } from '../../base/maps.ts';
+import { errorCode } from '../../platform/error-code.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../../platform/http-request.ts';
@@ -108,9 +109,17 @@ export function connectPeer(host: Host, member: Member, identity: OwnIdentity, o
   let located: Promise<void> | undefined;
   let current = certificatesOf(member).at(-1) as string;
   let rejections = 0;
+  let heardAt = host.time.monotonic();
+  let isRefusing = false;
   agent.expected = [member];
 
+  function heard(): void {
+    heardAt = host.time.monotonic();
+    isRefusing = false;
+  }
+
   function seen(fingerprint: string): void {
+    heard();
     if (fingerprint === current || certificatesOf(member).includes(fingerprint)) return;
     current = fingerprint;
     agent.expected = [member, { url: member.url, fingerprint }];
@@ -173,10 +182,12 @@ export function connectPeer(host: Host, member: Member, identity: OwnIdentity, o
       return url;
     },
     currentFingerprint: () => current,
+    contact: () => ({ silentMs: host.time.monotonic() - heardAt, isRefusing }),
     seen,
     async request(operation, message, timeoutMs) {
       const { status, bytes, json } = await inTurn(operation.path, timeoutMs, (leftMs) => send(operation, message, leftMs)).catch(
         (cause) => {
+          isRefusing ||= errorCode(cause) === 'ECONNREFUSED';
           if (cause instanceof PeerError) throw cause;
           if (isTimeout(cause)) throw new PeerError(`no response within ${timeoutMs} ms`, { cause });
           throw new PeerError(`request failed: ${cause instanceof Error ? cause.message || cause.name : String(cause)}`, { cause });
@@ -185,6 +196,7 @@ export function connectPeer(host: Host, member: Member, identity: OwnIdentity, o
       if (bytes === undefined) throw new TooLongError('response too long', { status });
       if (status === 403 && Object(json()).removed === true) throw new RemovedError(removedMessage, { status });
       if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });
+      heard();
       if (status === 503) throw decodeFailure(json());
       if (status !== 200) throw new PeerError(`unexpected status ${status}`, { status });
       const response = operation.response.safeParse(json());

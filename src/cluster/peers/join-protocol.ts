@@ -44,8 +44,6 @@ const request = z.discriminatedUnion('role', [
     canReplace: z.literal(true).optional(),
     /** Of its program. Releases up to 0.3.0 send none, and ignore it. */
     version: z.string().max(64).optional(),
-    /** Omitted by releases up to 0.4.0, which would reject the compatibility mode of 0.3.0. */
-    knowsOldFailover: z.literal(true).optional(),
   }),
   z.object({
     role: z.literal('agent'),

@@ -71,6 +71,8 @@ export interface Peer {
   readonly fingerprint: string;
   /** That of its current certificate, which may have been renewed since. */
   currentFingerprint(): string;
+  /** The time since its last request or response, and whether its host has refused a connection since. */
+  contact(): { readonly silentMs: number; readonly isRefusing: boolean };
   /** Rejects with a `PeerError`. */
   request<Request, Response>(operation: Operation<Request, Response>, message: Request, timeoutMs: number): Promise<Response>;
 }

@@ -83,7 +83,14 @@ export const validationRecorded = defineEvent({
   }),
 });
 
-/** The result of the check of one vantage point. */
+/** Values of `error` when a peer abstains from a vote. Must never change. */
+export const abstentions = {
+  blind: 'it reaches no server of the name',
+  ownHost: 'its check passes on the host of the server',
+  bypass: 'its check bypasses the load balancer',
+} as const;
+
+/** The result of the check of one vantage point or peer. */
 const vote = z.strictObject({
   /** `name` of the vantage point. */
   site: z.string().min(1).max(100),
@@ -97,7 +104,7 @@ export type Vote = z.output<typeof vote>;
 export const voteRecorded = defineEvent({
   type: 'vote.recorded',
   code: 21,
-  meaning: 'The vantage points repeated a failed health check of a server. One vote of each.',
+  meaning: 'The vantage points, or the peers, repeated a failed health check of a server. One vote of each.',
   data: z.strictObject({ service: serviceName, address, port, votes: z.array(vote).max(vantagePointsMax) }),
 });
 

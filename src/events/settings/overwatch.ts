@@ -163,6 +163,11 @@ export const overwatch = z.strictObject({
        * certificate once a minute. Default false; `init` writes true.
        */
       tls_resumption: z.boolean().optional(),
+      /**
+       * Whether [peers vote](reference/failover.md#peers-confirm-a-takeover) on the failed checks of names with `failback: manual`, so that
+       * one bad network path moves no primary. With `vantage_points`, those vote instead. Default false; `init` writes true.
+       */
+      confirm_takeovers: z.boolean().optional(),
       /** Timeout of a check, at most `check_interval`. Default `5s`, or the interval of the check if that is shorter. */
       check_timeout: duration(10).optional(),
       /** Failures until a healthy server is unhealthy; they accumulate until `success_threshold` successes in a row. Default `3`. */

@@ -58,6 +58,7 @@ export function policyOf(settings: Settings, base?: OtherPolicy): OtherPolicy {
   return {
     name: [...(base === undefined ? [] : [base.name]), ...entries.map(([path, value]) => `${path}=${textOf(value)}`)].join(' '),
     check,
+    mayAddManual: base?.mayAddManual || entries.some(([, value]) => /\b(manual|failover)\b/.test(textOf(value))),
     configurationFor: (recorded) => {
       const replaced = base?.configurationFor(recorded) ?? recorded;
       const changed = structuredClone(replaced);

@@ -102,6 +102,8 @@ function* limitsOfVotes(was: Configuration, is: Configuration): Iterable<string>
   const sitesOf = ({ overwatch }: Configuration) => (overwatch.validation.vantage_points ?? []).map(({ name }) => name);
   const missing = sitesOf(is).filter((site) => !sitesOf(was).includes(site));
   if (missing.length > 0) yield `There are no recorded votes of the vantage points ${missing.join(', ')}. Each counts as no vote.`;
+  if (is.overwatch.validation.confirm_takeovers === false)
+    yield 'Takeovers are shown without confirm_takeovers. Peers have voted only where that setting and failback: manual were active.';
 }
 
 /** The rules by which agents add and lose servers. */

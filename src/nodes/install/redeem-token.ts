@@ -39,7 +39,7 @@ export async function redeemToken(
   const request: JoinRequest =
     role === 'agent'
       ? { role, secret, region, name: node.name }
-      : { role, secret, name: node.name, url, containers, canReplace: true, version, knowsOldFailover: true };
+      : { role, secret, name: node.name, url, containers, canReplace: true, version };
   const admission = await requestAdmission(host, token, request, certificate);
   if (admission.role === 'cluster') throw new TokenRejected('the token is for a Kubernetes cluster', 'use it unchanged');
   return { admission, certificate };

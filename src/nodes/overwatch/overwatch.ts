@@ -32,7 +32,7 @@ import { unreadyReasons } from '../features/node/routes.ts';
 import { setupNotifications } from '../features/notifications/setup.ts';
 import { setupClusterReports, setupPeerReports } from '../features/peer-reports/setup.ts';
 import { setupPeers } from '../features/peers/setup.ts';
-import { setupPrimaries } from '../features/primaries/setup.ts';
+import { setupPeerVotes, setupPrimaries } from '../features/primaries/setup.ts';
 import { type OverwatchFacts, setupProblems } from '../features/problems/setup.ts';
 import { openTraefik, setupPublishers, setupTraefik } from '../features/publishers/setup.ts';
 import { setupReadiness } from '../features/readiness/setup.ts';
@@ -64,6 +64,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const changes = prepareChanges();
     const data = { folder, nodeId, firstNeeded: exports.firstNeeded, beforeDeletion: changes.beforeDeletion };
     const { node, readiness, configure, serve, reportReady } = await runner.open(data);
+    const stoppedAt = node.engine.state.livedAt;
     const views = setupViews(node);
     const recovery = setupRecovery(node);
     const isUnconfirmed = (): boolean => needsConfirmation(recovery.status());
@@ -88,7 +89,8 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const leases = setupLeases(node);
     const drift = setupDrift(node, peers);
     setupTrafficMoves(node, peers);
-    const primaryFacts = setupPrimaries(node, peers, isUnconfirmed);
+    const { facts: primaryFacts, takeTakeovers } = setupPrimaries(node, peers, isUnconfirmed, stoppedAt);
+    setupPeerVotes(node, peers, checks, agents);
     const reportFacts = setupPeerReports(node, peers, agents);
     const takeClusterReports = setupClusterReports(node, peers);
     const causes = followCauses(node, views, peers.channel);
@@ -108,6 +110,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     recovery.start({ fetchKeys, answersLike, adoptPrimaries, isChecked: checks.isReady, isPublished: answers.publisher.isCurrent });
     await peers.open(answers.publisher.isCurrent);
     await takeClusterReports();
+    await takeTakeovers();
     const dnsPort = await setupDns(node, answers, workers, updates);
     const publishers = setupPublishers(node, {
       answerOf: answers.readers.writer.answerOf,

@@ -19,12 +19,14 @@ import { type Server, serversOf, sizeOf } from '../servers/registry.ts';
 import { nextStepAt, rampMsOf } from '../servers/slow-start.ts';
 import { takeoverMsMin, takeoverMsOf } from '../servers/takeover-evidence.ts';
 import type { FailoverMemory, FailoverState, MutableState, State, StoppedAddress } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { candidatesWithin } from './answers.ts';
 import { type Candidate, failoverMemoryOf, type View } from './candidate-tiers.ts';
 import { stepsOf } from './contest.ts';
 import { endDeletedPrimaries, settleDeletedPrimary } from './deleted-primary.ts';
 import { answeredPart, lastHealthyPart, returnsDrained, returnsLastHealthy, stoppedAddresses } from './fallback.ts';
 import { awaitsCheck, delaysFailback, leadingAddress, type RecordedPrimary } from './primaries.ts';
+import { lastChoiceOf, noteTakeover, storeTakeovers } from './takeovers.ts';
 
 /**
  * Updates the failover state of a service to the current time of the state. Must be called after every change that may
@@ -32,6 +34,7 @@ import { awaitsCheck, delaysFailback, leadingAddress, type RecordedPrimary } fro
  */
 export function updateFailoverState(state: MutableState, service: string): void {
   const domain = state.configuration?.domains.get(service);
+  if (domain === undefined) state.takeovers.delete(service);
   if (domain === undefined || !needsFailoverState(state, domain)) {
     if (state.failoverStates.delete(service)) setDeadline(state.deadlines, 'answer-due', service, null);
     return;
@@ -88,15 +91,17 @@ function updateView(
   };
 }
 
-function updatePrimaries(state: State, view: View, before: PrimaryMemory | undefined): Update<PrimaryMemory> {
+function updatePrimaries(state: MutableState, view: View, before: PrimaryMemory | undefined): Update<PrimaryMemory> {
   if (!delaysFailback(view.domain)) return { memory: noMemory, dueAt: null, waiting: undefined };
   const pending = before && state.failoverStates.get(view.domain.name)?.choice;
   const isPending = pending !== undefined && pending.until > state.at;
   const chosen = isPending ? pending.primaries.find(({ allowed }) => viewKey(allowed) === viewKey(view.allowed)) : undefined;
   const { A, AAAA } = stepsOf(state, view, before, chosen);
   const rest = chosen && { ...chosen, A: A.endsChoice ? null : chosen.A, AAAA: AAAA.endsChoice ? null : chosen.AAAA };
+  const memory = memoryOf({ A: A.primaries.A, AAAA: AAAA.primaries.AAAA });
+  noteTakeover(state, view, { A: A.predecessors.A, AAAA: AAAA.predecessors.AAAA }, memory.primary);
   return {
-    memory: memoryOf({ A: A.primaries.A, AAAA: AAAA.primaries.AAAA }),
+    memory,
     dueAt: earliest([A.primaries.A.dueAt, AAAA.primaries.AAAA.dueAt]),
     waiting: leadingAddress(rest) === null ? undefined : rest,
   };
@@ -177,6 +182,15 @@ export function evolvePrimaries(
     failoverStates.set(service, { ...(allowed === undefined ? replaced(known) : known), ...(views !== undefined && { views }) });
   }
   return [...changed];
+}
+
+export function evolveAdoptedTakeovers(state: MutableState, { data }: EventOf<'takeovers.adopted'>): readonly string[] {
+  const { peer: _peer, primaries, ...view } = data;
+  const { service, allowed, after } = view;
+  if (!hasOnePrimary(state.configuration?.domains.get(service)) || after !== lastChoiceOf(state, service)) return [];
+  storeTakeovers(state, view);
+  if (primaries !== undefined) evolvePrimaries(state, [{ service, allowed, ...primaries }]);
+  return [service];
 }
 
 export function evolvePeerReports({ failoverStates }: MutableState, event: EventOf<'peers.reported'>): readonly string[] {

@@ -61,6 +61,13 @@ export function arePrimariesApart(state: State, service: string, one: ViewPrimar
   return first !== null && second !== null && regionOf(state, service, first) !== regionOf(state, service, second);
 }
 
+/** The addresses in which two primaries differ. Both views must have a primary. */
+export function disputedAddresses(own: ViewPrimaries, theirs: ViewPrimaries): readonly [string, string] {
+  const family = families.find((each) => own[each] !== null && theirs[each] !== null && own[each] !== theirs[each]);
+  const addressOf = (view: ViewPrimaries): string => (family === undefined ? leadingAddress(view) : view[family]) as string;
+  return [addressOf(own), addressOf(theirs)];
+}
+
 /** The argument of `opengslb failover --to` that makes the address the primary: its region, unless that has a choice of servers. */
 export function failoverTarget(state: State, service: string, address: string): string {
   const region = regionOf(state, service, address);

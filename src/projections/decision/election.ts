@@ -89,6 +89,7 @@ function electOne(primary: Contender | undefined, waitsSince: number | null, con
   const since = waitsSince ?? now;
   const dueAt = since + (expected ?? first).waitMs;
   if (dueAt > now) return { kind: 'waiting', address, since, dueAt };
+  if (primary?.failure.awaitsVotes) return { kind: 'waiting', address, since, dueAt: null };
   return heldBy(first.address, contest);
 }
 

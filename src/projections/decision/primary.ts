@@ -22,6 +22,8 @@ export const noMemory: PrimaryMemory = { primary: { A: null, AAAA: null }, takeo
 export interface Step {
   /** Only the families of the contest count. */
   readonly primaries: ByFamily<Primary>;
+  /** The primaries after the choice. Any further difference is a takeover. */
+  readonly predecessors: PrimaryMemory['primary'];
   /** Whether the choice has had its effect. Otherwise the next step needs it again. */
   readonly endsChoice: boolean;
 }
@@ -31,7 +33,7 @@ export function next(before: PrimaryMemory, contest: Contest, choice?: PrimaryMe
   const { memory, endsChoice } = applyChoice(before, contest, choice);
   const primaries = contest.failback === 'manual' ? nextManual(memory, contest) : elect(memory, contest);
   for (const family of contest.families) assertInvariants(family, primaries[family], memory, contest);
-  return { primaries, endsChoice };
+  return { primaries, predecessors: memory.primary, endsChoice };
 }
 
 export function memoryOf({ A, AAAA }: ByFamily<Primary>): PrimaryMemory {

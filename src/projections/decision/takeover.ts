@@ -17,6 +17,8 @@ export interface Failure {
   /** Set if the network of this overwatch cannot be the cause. */
   readonly isCertain?: boolean;
   readonly isUnready?: boolean;
+  /** Set if peers must confirm the failure, and have not. The wait then lasts until they do. */
+  readonly awaitsVotes?: boolean;
   /** The position of the first failed check, and the time of the last success or else of the registration. */
   readonly checks?: { readonly position: number; readonly workedAt: number } | undefined;
   /** When the first missing heartbeat was overdue. */

@@ -80,6 +80,7 @@ const treatments: Treatments<Configuration> = {
       tls_resumption: 'of-node',
       send_secrets_to: 'compared',
       wait_for_first_check: 'compared',
+      confirm_takeovers: 'compared',
       vantage_points: 'of-node',
     },
     latency_learning: 'compared',

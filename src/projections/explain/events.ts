@@ -164,6 +164,11 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   'shift.aborted': describeMove,
   'shift.paused': describeMove,
   'shift.resumed': describeMove,
+  'takeovers.adopted'({ data: { service, peer, primaries, takeovers } }) {
+    if (primaries === undefined) return `${peer} has the same primary of ${service}, after takeovers that this overwatch missed`;
+    const cause = takeovers.at(-1)?.isConfirmed ? 'by a vote of the peers' : 'while this overwatch was away';
+    return `${leadingAddress(primaries)} took over as primary of ${service} on ${peer}, ${cause}`;
+  },
   'primary.chosen': ({ data }, by) => `${leadingAddress(data.primaries[0])} chosen as primary of ${data.service}${by}: ${data.reason}`,
   'freeze.started': ({ data }, by) => `${scopeText(data.service)} frozen until ${formatTime(data.until)}${by}: ${data.reason}`,
   'freeze.ended': ({ data }, by) => `freeze of ${scopeText(data.service)} ended${by}${data.reason === null ? '' : `: ${data.reason}`}`,

@@ -19,9 +19,10 @@ import { thresholdsOf } from './check-settings.ts';
 import { evolveFamilyChecks } from './family-failures.ts';
 import { evolveHealth, healthOf, type MutableBackendHealth } from './health.ts';
 import { countedResultOf, failsOnlyByNotFound, updateWatch } from './not-found.ts';
+import { hasPeerVotes } from './peer-votes.ts';
 import { failureReportOf } from './reports.ts';
 import { evolveServerLatencies, latencySettingsOf } from './server-latencies.ts';
-import { evolveVotes, hasVantagePoints } from './votes.ts';
+import { evolveVotes, needsVotes } from './votes.ts';
 
 const none: readonly string[] = [];
 
@@ -41,7 +42,7 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
   const isAwaited = awaitsCheck(state, service) && lacksCheckInWait(state, server);
   const changesFallback = (admits || isAwaited) && !olderRulesOf(state).publishesFallbackLate;
   // Vantage points repeat only checks that were recorded as failed.
-  const isRepeated = !recorded.data.ok && hasVantagePoints(state.configuration);
+  const isRepeated = !recorded.data.ok && needsVotes(state, service);
   const flips = evolveHealth(state.health, event, thresholdsOf(state.configuration, server), isRepeated);
   if (counted !== undefined) updateWatch(healthOf(state.health, service, address, port) as MutableBackendHealth, counted);
   const confirms = evolveFamilyChecks(state, event);
@@ -67,7 +68,10 @@ function changesWait(state: MutableState, { service, address, port, ok }: DataOf
   return !isSame(before, memory());
 }
 
-function checkedServerOf(state: State, { service, address, port }: Pick<Server, 'service' | 'address' | 'port'>): Server | undefined {
+export function checkedServerOf(
+  state: State,
+  { service, address, port }: Pick<Server, 'service' | 'address' | 'port'>,
+): Server | undefined {
   const isSameServer = (each: Server) => each.address === address && each.port === port;
   return serverOf(state.registry, service, address, port) ?? replacedPrimariesOf(state, service).find(isSameServer);
 }
@@ -77,8 +81,9 @@ export function evolveCheckVotes(state: MutableState, event: EventOf<'vote.recor
   const server = checkedServerOf(state, event.data);
   if (server === undefined) return none;
   const before = standingWithoutAgent(state, server);
-  const flips = evolveVotes(state.health, event, state.configuration, thresholdsOf(state.configuration, server));
-  return flips || standingWithoutAgent(state, server) !== before ? [service] : none;
+  const flips = evolveVotes(state, event, thresholdsOf(state.configuration, server));
+  const mayEndWait = awaitsCheck(state, service) && hasPeerVotes(state, service);
+  return flips || mayEndWait || standingWithoutAgent(state, server) !== before ? [service] : none;
 }
 
 /** The first success admits a server to the fallback, although the status may need more. */

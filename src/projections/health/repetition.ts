@@ -18,7 +18,7 @@ import type { State, StoppedAddress } from '../state.ts';
 import { healthOf } from './health.ts';
 import { concernsWatch } from './not-found.ts';
 import { latencySettingsOf } from './server-latencies.ts';
-import { hasVantagePoints } from './votes.ts';
+import { needsVotes } from './votes.ts';
 
 const noneStopped: readonly StoppedAddress[] = [];
 
@@ -27,7 +27,7 @@ export function isRepetition(state: State, { type, data }: NewEvent): boolean {
   const known = healthOf(state.health, data.service, data.address, data.port);
   if (known === undefined || known.last.ok !== data.ok || known.against.length > 0) return false;
   // The first failure after vantage points were configured or removed changes what later ones count as.
-  if (!data.ok && hasVantagePoints(state.configuration) !== (known.repeated !== undefined)) return false;
+  if (!data.ok && needsVotes(state, data.service) !== (known.repeated !== undefined)) return false;
   const domain = state.configuration?.domains.get(data.service);
   if (domain !== undefined && delaysFailback(domain)) return false;
   if (latencySettingsOf(state.configuration, data.service) !== undefined) return false;

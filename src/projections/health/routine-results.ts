@@ -27,7 +27,7 @@ import { evolveReply, hasReply } from './family-failures.ts';
 import { healthOf, type MutableBackendHealth, setLastResult } from './health.ts';
 import { concernsWatch } from './not-found.ts';
 import { latencySettingsOf } from './server-latencies.ts';
-import { hasVantagePoints } from './votes.ts';
+import { needsVotes } from './votes.ts';
 
 type Outcome = Pick<DataOf<'validation.recorded'>, 'service' | 'address' | 'port' | 'ok' | 'status'>;
 
@@ -40,7 +40,7 @@ export function healthIfRoutine(state: MutableState, outcome: Outcome): MutableB
   const server = serverOf(state.registry, service, address, port);
   if (server === undefined || latencySettingsOf(state.configuration, service) !== undefined) return undefined;
   if (concernsWatch(server, health, outcome)) return undefined;
-  if (!ok) return health.confirmed && server.agent === undefined && !hasVantagePoints(state.configuration) ? health : undefined;
+  if (!ok) return health.confirmed && server.agent === undefined && !needsVotes(state, service) ? health : undefined;
   if (server.agent !== undefined && staleSinceOf(state.liveness, server.agent) !== null) return undefined;
   const awaitsHold = state.holds.has(service) && holdOn(state, server) === undefined;
   return awaitsHold || awaitsCheck(state, service) ? undefined : health;

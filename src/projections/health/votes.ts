@@ -8,20 +8,25 @@
  *     half or less           less          nothing, so that the status stays; after a minute a failure
  *
  * In a tie success wins, because a fault of the network can fail a check, but not make one succeed. The thresholds of
- * `hysteresis.ts` then apply to the decisions, as they apply to results without vantage points.
+ * `hysteresis.ts` then apply to the decisions, as they apply to results without vantage points. The votes of peers
+ * (`peer-votes.ts`) are recorded only when they are decided.
  */
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf, Vote } from '../../events/event.ts';
-import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { type BackendHealth, healthOf, type MutableHealth, type VotedCheck } from './health.ts';
+import { verdictOf } from '../decision/majority.ts';
+import type { MutableState, State } from '../state.ts';
+import { hasReply } from './family-failures.ts';
+import { type BackendHealth, healthOf, type VotedCheck } from './health.ts';
 import { applyThresholds, type Thresholds } from './hysteresis.ts';
+import { hasPeerVotes, tallyOf } from './peer-votes.ts';
 
 /** How long checks without a majority count as nothing. Then this overwatch decides alone. */
 export const undecidedMsMax = 60_000;
 
-export function hasVantagePoints(active: ActiveConfiguration | undefined): boolean {
-  return active?.configuration.overwatch.validation.vantage_points !== undefined;
+/** Whether a failed check of the service counts only by its votes. */
+export function needsVotes(state: State, service: string): boolean {
+  return state.configuration?.configuration.overwatch.validation.vantage_points !== undefined || hasPeerVotes(state, service);
 }
 
 /** Whether the server works; undefined: there is no majority. Votes of sites that are not configured are ignored. */
@@ -35,17 +40,13 @@ export function majorityOf(sites: readonly string[], votes: readonly Vote[]): bo
 }
 
 /** Returns whether the status of the server changed. Votes that arrive after a successful check of this overwatch are obsolete. */
-export function evolveVotes(
-  health: MutableHealth,
-  { data, at, position }: EventOf<'vote.recorded'>,
-  active: ActiveConfiguration | undefined,
-  thresholds: Thresholds,
-): boolean {
-  const sites = (active?.configuration.overwatch.validation.vantage_points ?? []).map(({ name }) => name);
-  const backend = healthOf(health, data.service, data.address, data.port);
-  if (backend?.repeated === undefined || sites.length === 0) return false;
+export function evolveVotes(state: MutableState, { data, at, position }: EventOf<'vote.recorded'>, thresholds: Thresholds): boolean {
+  const sites = (state.configuration?.configuration.overwatch.validation.vantage_points ?? []).map(({ name }) => name);
+  const backend = healthOf(state.health, data.service, data.address, data.port);
+  const isOfPeers = hasPeerVotes(state, data.service);
+  if (backend?.repeated === undefined || (sites.length === 0 && !isOfPeers)) return false;
   const { repeated: before } = backend;
-  const majority = majorityOf(sites, data.votes);
+  const majority = isOfPeers ? verdictOf(tallyOf(state, backend, data.votes)) !== 'fails' : majorityOf(sites, data.votes);
   const undecidedSince = majority === undefined ? (before.undecidedSince ?? at) : null;
   const isUndecided = undecidedSince !== null && at - undecidedSince < undecidedMsMax;
   const ok = isUndecided ? before.ok : (majority ?? false);
@@ -60,7 +61,7 @@ export function evolveVotes(
   );
   if (!isChanged) return false;
   // Others see the failure too, so its cause is not the network of this overwatch; see `family-failures.ts`.
-  backend.confirmed = majority === false;
+  backend.confirmed = majority === false && (data.votes.some((vote) => vote.ok === false) || hasReply(backend.last));
   return true;
 }
 

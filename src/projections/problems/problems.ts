@@ -20,6 +20,7 @@ import { rankingOf, rankingsOf } from './rankings.ts';
 import type { Description, Evidence, Rule } from './rule.ts';
 import { serviceRules } from './service-rules.ts';
 import { type Severity, severities } from './severities.ts';
+import { takeoverRules } from './takeover-rules.ts';
 
 /** The faults come last, when the other rules have run. */
 const table = {
@@ -27,6 +28,7 @@ const table = {
   ...serviceRules,
   ...proxyRules,
   ...peerRules,
+  ...takeoverRules,
   ...dependencyRules,
   ...expiryRules,
   ...clusterRules,

@@ -151,6 +151,7 @@ function answerWithout(state: State, service: string, lost: readonly Server[]): 
     holds: new Map(),
     failoverStates: new Map(failoverState && [[service, failoverState]]),
     deletedPrimaries: new Map(deleted && [[service, deleted]]),
+    takeovers: new Map(),
     serverLatencies: new Map(latencies && [[service, new Map(latencies)]]),
     deadlines: noDeadlines(),
   };

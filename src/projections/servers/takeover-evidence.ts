@@ -1,9 +1,11 @@
 /** Reduces checks, heartbeats and reports to the values that `decision/takeover.ts` compares. */
+
 import { type Condition, evidenceOf, summaryOf } from '../decision/condition.ts';
 import type { Failure, Proof } from '../decision/takeover.ts';
 import { checkIntervalMsOf, thresholdsOf } from '../health/check-settings.ts';
 import { type BackendHealth, healthOf } from '../health/health.ts';
 import { outsideFailureOf } from '../health/outside-checks.ts';
+import { hasPeerVotes } from '../health/peer-votes.ts';
 import { isPassing } from '../health/votes.ts';
 import type { State } from '../state.ts';
 import { observedStatusOf } from './effective-status.ts';
@@ -31,6 +33,7 @@ export function failureOf(state: State, { server, condition }: Port, health: Bac
   if (evidence !== 'failing' || condition.reports.responds === 'empty') return { isCertain: true };
   const outside = outsideFailureOf(state, server);
   if (outside !== undefined) return { isUnready, checks: { position: outside.position, workedAt: outside.at } };
+  if (health !== undefined && isPassing(health) && hasPeerVotes(state, server.service)) return { isUnready, awaitsVotes: true };
   if (health === undefined || health.last.ok) return { isUnready };
   return { isUnready, checks: { position: health.decidedBy[0] ?? 0, workedAt: health.lastOkAt ?? server.registeredAt } };
 }

@@ -15,7 +15,7 @@ import type { State } from '../../../projections/state.ts';
 import type { ActiveSecrets } from '../../configuration/reload/reload.ts';
 import type { Probes } from '../../probes.ts';
 import type { Check } from '../check.ts';
-import { forAllTypes } from '../checks/check-kinds.ts';
+import { type Checks, forAllTypes } from '../checks/check-kinds.ts';
 import { createTlsContexts } from '../connection/tls-contexts.ts';
 import { createHealthChecker, type HealthChecker } from '../health-checker.ts';
 import { countDiscardedResults } from '../scheduling/discarded-results.ts';
@@ -29,6 +29,8 @@ export interface Checking {
   readonly checker: HealthChecker;
   /** Runs a single check in the threads of the scheduled ones. */
   readonly check: Check;
+  /** The code of the scheduled checks. */
+  readonly checks: Checks;
   readonly vantagePoints: VantagePoints;
   /** The checks of the last assignment, so that a probe of readiness lists no servers. Before the first, those for the current state. */
   readonly targets: () => readonly ScheduledCheck[];
@@ -67,9 +69,10 @@ export function prepareChecks(
     record: ([first, ...others]) => first && engine.observe(first, ...others),
   });
   const threads = probes.threadedChecks({ tlsContexts, logger });
+  const checks = forAllTypes(resumingSessions(threads.check, tlsContexts, world.clock));
   const checker = createHealthChecker({
     clock: world.clock,
-    checks: forAllTypes(resumingSessions(threads.check, tlsContexts, world.clock)),
+    checks,
     maxConcurrent,
     record([first, ...others], target) {
       // At most half an interval, so that the times of results stay comparable (`failover-state.ts`) and current (`outdatedIntervals`).
@@ -89,6 +92,7 @@ export function prepareChecks(
   return {
     checker,
     check: threads.check,
+    checks,
     vantagePoints,
     targets: () => scheduled ?? targets(),
     assign() {

@@ -2,7 +2,7 @@
 
 import type { Check } from '../../../inputs/health/check.ts';
 import { createCapacityWarning, loadOfScheduled } from '../../../inputs/health/scheduling/capacity.ts';
-import { afterServersChanged, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
+import { afterServersChanged, type Checking, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
 import { standbyChecks } from '../../../inputs/health/servers/standby-checks.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
 import type { KeptViews } from '../../../projections/kept-views.ts';
@@ -15,7 +15,7 @@ import { overrideMetrics } from './override-metrics.ts';
 import { healthRoutes } from './routes.ts';
 import { serverHealthMetrics } from './status-metrics.ts';
 
-export interface ServerChecks {
+export interface ServerChecks extends Pick<Checking, 'checks' | 'targets'> {
   /** Whether answers depend on current results. */
   readonly isReady: () => boolean;
   /** Runs a single check in the threads of the scheduled ones. */
@@ -28,7 +28,7 @@ export function setupChecks(node: Node, views: KeptViews): ServerChecks {
   const configured = node.configuration.overwatch.validation.max_concurrent;
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
   const warnOfCapacity = createCapacityWarning(node.configuration, node.host.system.openFilesLimit(), logger);
-  const { checker, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check } = prepareChecks(node.host, node, {
+  const { checker, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks } = prepareChecks(node.host, node, {
     probes: node.host.probes,
     maxConcurrent,
     secrets,
@@ -57,5 +57,5 @@ export function setupChecks(node: Node, views: KeptViews): ServerChecks {
     configured,
     maxConcurrent,
   });
-  return { isReady, check, facts: { ...late, vantagePoints: vantagePoints.status } };
+  return { isReady, check, checks, targets, facts: { ...late, vantagePoints: vantagePoints.status } };
 }

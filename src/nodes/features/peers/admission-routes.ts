@@ -6,6 +6,7 @@
 
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
 import { hasOldFailover } from '../../../base/compatibility/mode.ts';
+import { isAtLeast } from '../../../base/compatibility/versions.ts';
 import { ProgramError } from '../../../base/program-error.ts';
 import { joinHostPort, splitHostPort } from '../../../base/values/host-port.ts';
 import { foreignTokenRemedy, foreignTokenText } from '../../../cluster/identity/rejections.ts';
@@ -208,13 +209,12 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
 }
 
 /** `join` of an earlier release would reject the other settings. */
-function settingsKnownTo(
-  { canReplace, knowsOldFailover }: Extract<JoinRequest, { role: 'overwatch' }>,
-  file: Configuration,
-): Configuration {
+function settingsKnownTo({ canReplace, version }: Extract<JoinRequest, { role: 'overwatch' }>, file: Configuration): Configuration {
+  if (isAtLeast(version, '0.5')) return file;
   return {
     ...file,
+    overwatch: { ...file.overwatch, validation: { ...file.overwatch.validation, confirm_takeovers: undefined } },
     ...(!canReplace && { dns: { ...file.dns, return_drained: undefined } }),
-    ...(!knowsOldFailover && hasOldFailover(file.compatibility) && { compatibility: undefined }),
+    ...(hasOldFailover(file.compatibility) && { compatibility: undefined }),
   };
 }

@@ -57,7 +57,7 @@ export const leaderOf = ({ memory }: World): string | null => memory.primary.A ?
 /** Undefined: the event cannot happen in this world. */
 type Event = (world: World) => World | undefined;
 
-function becoming(setup: Setup, status: Address['status'], among: readonly string[]): Event {
+export function becoming(setup: Setup, status: Address['status'], among: readonly string[]): Event {
   const changes = (each: Address) =>
     among.includes(each.address) && each.status !== status && (each.status === 'removed') === (status === 'unchecked');
   return (world) => {
@@ -203,18 +203,22 @@ export function answerable(setup: Setup, world: World): readonly string[] {
   return (answered ?? contest.contenders.filter(({ answers }) => answers)).map(({ address }) => address);
 }
 
-function keyOf({ addresses, drained, memory: { primary, takeoverSince }, choice, deleted }: World): string {
+export function keyOf({ addresses, drained, memory: { primary, takeoverSince }, choice, deleted }: World): string {
   let key = `${drained} ${primary.A} ${primary.AAAA} ${takeoverSince.A} ${takeoverSince.AAAA} ${choice?.primary.A} ${choice?.until} ${deleted}`;
   for (const { status, since, doubted } of addresses) key += status + since + doubted;
   return key;
 }
 
-/** Visits each distinct step of the histories of up to `length` events, shortest first, after a first start and after a quiet time. */
-export function enumerate(setup: Setup, length: number, visit: (transition: Transition, history: string) => void): void {
+export function beginningsOf(setup: Setup) {
   const addresses = setup.addresses.map((address): Address => ({ address, status: 'unchecked', since: 0, doubted: [] }));
   const first: World = { addresses, drained: [], memory: noMemory, choice: undefined, deleted: undefined };
   const passed = decide(setup, becoming(setup, 'working', setup.addresses)(first)).after;
-  let ends = Object.entries({ 'first start': first, 'all work': decide(setup, later(passed, waitMs)).after });
+  return { 'first start': first, 'all work': decide(setup, later(passed, waitMs)).after };
+}
+
+/** Visits each distinct step of the histories of up to `length` events, shortest first, after a first start and after a quiet time. */
+export function enumerate(setup: Setup, length: number, visit: (transition: Transition, history: string) => void): void {
+  let ends = Object.entries(beginningsOf(setup));
   const [events, decided, reached] = [eventsOf(setup), new Set<string>(), new Set<string>()];
   const isNew = (known: Set<string>, world: World) => known.size < known.add(keyOf(world)).size;
   for (let step = 1; step <= length; step++) {

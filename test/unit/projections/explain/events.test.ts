@@ -201,6 +201,19 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
   [shiftAborted('us'), 'shift to region us aborted at 10 % by overwatch fra: timeout'],
   [frozen({ service: app }), `${app} frozen until 1970-01-01T01:00:00.000Z: new firewall`],
   [
+    {
+      type: 'takeovers.adopted',
+      data: {
+        service: app,
+        after: '',
+        peer: 'ns2',
+        primaries: { A: a, AAAA: null },
+        takeovers: [{ generation: 1, from: { A: '192.0.2.2', AAAA: null }, to: { A: a, AAAA: null }, isConfirmed: false, at: 0 }],
+      },
+    },
+    `${a} took over as primary of ${app} on ns2, while this overwatch was away`,
+  ],
+  [
     { type: 'primary.chosen', data: { service: app, primaries: [{ A: a, AAAA: null }], reason: 'promoted' } },
     `${a} chosen as primary of ${app}: promoted`,
   ],

@@ -1,0 +1,49 @@
+/**
+ * With `confirm_takeovers`, peers are the vantage points of names with `failback: manual`: a failed check counts as their majority finds
+ * (`decision/majority.ts`). They vote on standbys too, so that all overwatches select the same one.
+ */
+import type { Vote } from '../../events/event.ts';
+import { abstentions } from '../../events/health/health.ts';
+import { familyOf } from '../answers/address-family.ts';
+import type { Tally } from '../decision/majority.ts';
+import { membersOf } from '../intent/peers.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
+import { hasReply } from './family-failures.ts';
+import { type BackendHealth, healthOf } from './health.ts';
+
+export type VotedServer = Pick<Server, 'service' | 'address' | 'port'>;
+
+/** Where vantage points are configured, they decide instead. */
+export function hasPeerVotes(state: State, service: string): boolean {
+  const validation = state.configuration?.configuration.overwatch.validation;
+  if (validation?.confirm_takeovers !== true || validation.vantage_points !== undefined) return false;
+  return hasOnePrimary(state.configuration?.domains.get(service)) && membersOf(state).length > 0;
+}
+
+/** Another server of the name and the address family that has passed its last check. Without one, the fault may be this overwatch's. */
+export function reachedSiblingOf({ registry, health }: State, { service, address }: VotedServer): VotedServer | undefined {
+  for (const other of serversOf(registry, service)) {
+    const isSibling = other.address !== address && familyOf(other.address) === familyOf(address);
+    if (isSibling && healthOf(health, service, other.address, other.port)?.last.ok) return other;
+  }
+  return undefined;
+}
+
+/** Whether the failed check of this overwatch is a vote. An overwatch that reaches no server of the name abstains. */
+export function hasOwnVote(state: State, { last }: BackendHealth): boolean {
+  return hasReply(last) || reachedSiblingOf(state, last) !== undefined;
+}
+
+export function tallyOf(state: State, health: BackendHealth, votes: readonly Vote[]): Tally {
+  const count = (wanted: boolean): number => votes.filter(({ ok }) => ok === wanted).length;
+  return { works: count(true), fails: count(false) + Number(hasOwnVote(state, health)) };
+}
+
+/** Whether the server has failed by a vote in which a peer took part, if only by abstaining. */
+export function isConfirmedByPeers(state: State, { service, address, port }: VotedServer): boolean {
+  const repeated = hasPeerVotes(state, service) ? healthOf(state.health, service, address, port)?.repeated : undefined;
+  const tookPart = ({ ok, error }: Vote): boolean => ok !== null || Object.values<string | null>(abstentions).includes(error);
+  return repeated?.ok === false && repeated.votes.some(tookPart);
+}

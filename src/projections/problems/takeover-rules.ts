@@ -1,0 +1,83 @@
+/** Problems of the votes by which peers confirm a takeover (`health/peer-votes.ts`). */
+import { shellCommand } from '../../base/shell-command.ts';
+import { familyOf } from '../answers/address-family.ts';
+import { candidatesWithin } from '../answers/answers.ts';
+import { isLeaving } from '../answers/candidate-tiers.ts';
+import { failoverTarget } from '../answers/primaries.ts';
+import { isUsable } from '../decision/contest.ts';
+import { verdictOf } from '../decision/majority.ts';
+import { thresholdsOf } from '../health/check-settings.ts';
+import { type BackendHealth, healthOf } from '../health/health.ts';
+import { hasPeerVotes, tallyOf } from '../health/peer-votes.ts';
+import { votesText } from '../health/votes.ts';
+import { membersOf } from '../intent/peers.ts';
+import { serverOf } from '../servers/registry.ts';
+import { isManualPrimary } from '../servers/replaced-servers.ts';
+import type { State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
+import type { Description, Occurrence, Rule } from './rule.ts';
+import { counted } from './words.ts';
+
+export const takeoverRules = {
+  'primary-disputed': {
+    meaning: 'The primary of a name fails the checks of this overwatch, and the votes of its peers keep it. Critical after a tie',
+    severities: ['warning', 'critical'],
+    remedy: 'Repair the network between this overwatch and the primary. Switch to the standby only if clients fail too.',
+    runbook: 'runbooks/peer-problems.md#primary-disputed',
+    find: ({ state }) => manualNames(state).flatMap((service) => disputesOf(state, service)),
+  },
+  'takeovers-unconfirmed': {
+    meaning: 'Each overwatch replaces a primary with `failback: manual` by itself, so one bad network path can split the clients',
+    severities: ['notice'],
+    remedy: 'Set overwatch.validation.confirm_takeovers to true on all overwatches, or to false to end this notice.',
+    runbook: 'runbooks/peer-problems.md#takeovers-unconfirmed',
+    find({ state }) {
+      const { enabled, confirm_takeovers: confirms, vantage_points: sites } = state.configuration?.configuration.overwatch.validation ?? {};
+      const names = enabled && confirms === undefined && sites === undefined && membersOf(state).length > 0 ? manualNames(state) : [];
+      if (names.length === 0) return [];
+      const text = `one bad network path can split the clients of ${names.length === 1 ? names[0] : counted(names.length, 'name')} (failback: manual)`;
+      return [{ subject: 'confirm_takeovers', title: 'Peers do not confirm takeovers', text }];
+    },
+  },
+} satisfies Record<string, Rule>;
+
+function manualNames({ failoverStates, configuration }: State): readonly string[] {
+  return [...failoverStates.keys()].filter((service) => hasOnePrimary(configuration?.domains.get(service)));
+}
+
+/** At most one: a tie, or else any other dispute. */
+function disputesOf(state: State, service: string): readonly Occurrence[] {
+  const disputed = [...(state.health.get(service)?.values() ?? [])].filter((health) => isDisputedPrimary(state, health));
+  const tied = disputed.find((health) => verdictOf(tallyOf(state, health, health.repeated?.votes ?? [])) === 'tie');
+  const health = tied ?? disputed[0];
+  return health === undefined
+    ? []
+    : [{ severity: tied ? 'critical' : 'warning', describe: () => describeDispute(state, health, health === tied) }];
+}
+
+function isDisputedPrimary(state: State, { repeated, run, last: { service, address, port } }: BackendHealth): boolean {
+  if (!repeated?.ok || repeated.votes.length === 0 || !hasPeerVotes(state, service)) return false;
+  const server = serverOf(state.registry, service, address, port);
+  return server !== undefined && run >= thresholdsOf(state.configuration, server).failure && isManualPrimary(state, server);
+}
+
+function describeDispute(state: State, { last: { service, address, error }, repeated }: BackendHealth, isTie: boolean): Description {
+  const target = standbyOf(state, service, address);
+  return {
+    subject: service,
+    title: `Overwatches disagree about the primary of ${service}`,
+    text: `its primary ${address} fails here (${error}), and stays by ${isTie ? 'a tie' : 'the majority'}: ${votesText(repeated?.votes ?? [], error)}`,
+    command:
+      target === undefined ? shellCommand`opengslb explain ${service} --all` : shellCommand`opengslb failover ${service} --to ${target}`,
+  };
+}
+
+/** The argument of `failover --to` for the first standby that passes the checks of this overwatch. */
+function standbyOf(state: State, service: string, primary: string): string | undefined {
+  const passing = candidatesWithin(state, service, undefined).filter((each) => {
+    const passes = each.servers.every(({ server }) => healthOf(state.health, service, server.address, server.port)?.last.ok);
+    return passes && each.family === familyOf(primary) && isUsable(each) && !isLeaving(each);
+  });
+  const present = failoverTarget(state, service, primary);
+  return passing.map(({ address }) => failoverTarget(state, service, address)).find((target) => target !== present);
+}
