@@ -4,7 +4,7 @@ import { changedAnswerText, shownAnswerText } from '../cli/terminal/answer-text.
 import { style } from '../cli/terminal/colours.ts';
 import { columns, plain, seconds } from '../cli/terminal/table.ts';
 import type { ClientExperience } from './clients.ts';
-import { guarantees, laws, type Violation } from './judge/laws.ts';
+import { guarantees, type Judgements, laws, type Violation } from './judge/laws.ts';
 import type { SimulationReport, StepEntry } from './simulation.ts';
 import { type MergedChange, mergeTimeline } from './timeline.ts';
 
@@ -31,10 +31,24 @@ export function reportText(report: SimulationReport, repeat: string): string {
       clients.map((one) => clientRow(one, from)),
     ),
     '',
+    ...excusedLines(report.judgements),
     ...violations.map((violation) => violationText(violation, from)),
     violations.length === 0 ? style.good(`all ${guaranteeCount} guarantees hold`) : repeatText(repeat),
     '',
   ].join('\n');
+}
+
+/** A table of the share that each exception has excused, and an empty line. Nothing if no judgement was excused. */
+export function excusedLines(judgements: Judgements): readonly string[] {
+  const rows = Object.entries(judgements).flatMap(([guarantee, { checked = 0, ...excused }]) => {
+    const total = Object.values(excused).reduce((sum, count) => sum + count, checked);
+    return Object.entries(excused).map(([exception, count]) => [exception, guarantee, String(total), shareText(count, total)]);
+  });
+  return rows.length === 0 ? [] : [columns(['exception', 'guarantee', 'judgements', 'excused'], rows.sort()), ''];
+}
+
+function shareText(count: number, total: number): string {
+  return count === 0 ? '0' : `${count} (${((100 * count) / total).toFixed(1)} %)`;
 }
 
 /** Hours, minutes, seconds and milliseconds since the beginning. */
@@ -55,7 +69,7 @@ function clientRow(
   { service, requests, failed, unresolved, firstFailure, lastFailure }: ClientExperience,
   from: number,
 ): readonly string[] {
-  const share = (count: number) => (count === 0 ? '0' : `${count} (${((100 * count) / requests).toFixed(1)} %)`);
+  const share = (count: number) => shareText(count, requests);
   const time = (at: number | null) => (at === null ? '' : clockText(at - from));
   return [plain(service), String(requests), share(failed), share(unresolved), time(firstFailure), time(lastFailure)];
 }

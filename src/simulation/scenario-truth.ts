@@ -57,6 +57,7 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
     hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.hasFullDisk()),
     mayLackDatabases: (overwatch) => scene.databases.mayBeMissing(nodeOf(overwatch)),
     hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
+    isClockAhead: (overwatch) => nodeOf(overwatch).machine.clockOffsetMs() > 0,
     conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),
     roundTripTo: (node, server) => network.roundTripTo(node, server, 'checks'),
     dnsOf: (overwatch) => nodeOf(overwatch).machine.dns(),

@@ -18,7 +18,7 @@ import type { AnswerChange } from './followed-answers.ts';
 import { startIdentityProvider } from './identity-provider.ts';
 import { startInstallation } from './installation.ts';
 import { createJudge } from './judge/judge.ts';
-import { createFindings, type Findings, type Reached, type Violation } from './judge/laws.ts';
+import { createFindings, type Findings, type Judgements, type Reached, type Violation } from './judge/laws.ts';
 import { createLeavers } from './leavers.ts';
 import { createLocationDatabases } from './location-databases.ts';
 import { createMover } from './moving/mover.ts';
@@ -64,6 +64,7 @@ export interface SimulationReport {
   /** The first of each guarantee, overwatch and service. */
   readonly violations: readonly Violation[];
   readonly reached: ReadonlySet<Reached>;
+  readonly judgements: Judgements;
   /** One for each overwatch. */
   readonly logs: readonly EventLog[];
 }
@@ -141,7 +142,8 @@ export async function simulate({ scenario, configuration, onSecond = () => {}, .
   leavers.finish();
   mover?.finish();
   const logs = await finishOverwatches(world, overwatches, findings);
-  return { from, to, timeline, clients: clients.experiences, violations: findings.violations(), reached: findings.reached, logs };
+  const { reached, judgements } = findings;
+  return { from, to, timeline, clients: clients.experiences, violations: findings.violations(), reached, judgements, logs };
 }
 
 async function settled(world: World, work: Promise<void>, moveTo: (time: number, isDone: () => boolean) => Promise<void>): Promise<void> {

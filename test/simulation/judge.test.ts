@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { runCommandLine } from '../../src/cli/command-line.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { dataFolder } from '../../src/simulation/node-configurations.ts';
+import { reportText } from '../../src/simulation/report-text.ts';
 import { scenario as schema } from '../../src/simulation/scenario.ts';
 import type { ScenarioOverwatch } from '../../src/simulation/scenario-overwatch.ts';
 import { simulate } from '../../src/simulation/simulation.ts';
@@ -77,6 +78,7 @@ const down = { at: '10s', for: '30s', down: '10.0.0.1' };
 
 const cases: readonly (readonly [guarantee: string, scenario: object, atSeconds: number, sabotage: Sabotage])[] = [
   ['answer-while-available', {}, 30, withRcode(2)],
+  ['answer-while-available', { steps: [run('25s', 'freeze --for 10m --reason test')] }, 30, withRcode(2)],
   ['working-server-returns', { steps: [down] }, 30, freeze],
   ['servers-return', { agents, steps: [{ ...down, down: '10.0.0.3' }] }, 30, freeze],
   ['failed-server-leaves', { steps: [down] }, 5, freeze],
@@ -127,6 +129,55 @@ for (const [guarantee, written, atSeconds, sabotage] of cases) {
     );
   });
 }
+
+function withPrimary(settings: object, steps: readonly object[]) {
+  const serversAt = (...addresses: string[]) => addresses.map((address) => ({ service, address }));
+  const regions = [
+    { name: 'eu', servers: serversAt('10.0.0.1', '10.0.0.3') },
+    { name: 'us', servers: serversAt('10.0.0.2', '10.0.0.4') },
+  ];
+  const domain = { name: service, regions: ['eu', 'us'], routing_algorithm: 'failover', failback: 'manual', failover_between: 'regions' };
+  return {
+    scenario: schema.parse({ overwatches: 1, duration: '220s', steps }),
+    configuration: configurationSchema.parse({ ...configuration, regions, domains: [{ ...domain, ...settings }] }),
+    seed: 1,
+    commandLine: runCommandLine,
+  };
+}
+
+async function violatedByLateForgery(options): Promise<readonly string[]> {
+  const { violations } = await simulate({ ...options, onSecond: (afterMs, [first]) => afterMs === 210_000 && withForgedAddress(first) });
+  assert(
+    violations.every(({ at }) => at >= Date.UTC(2026, 0, 1) + 210_000),
+    JSON.stringify(violations),
+  );
+  return violations.map(({ guarantee }) => guarantee);
+}
+
+for (const [excuse, settings] of Object.entries({
+  'min-healthy-share': { min_healthy_share: 0.6 },
+  overflow: { overflow: 'proportional' },
+}))
+  test(`${excuse} excuses a move only while the region of the primary is weakened`, async () => {
+    assert((await violatedByLateForgery(withPrimary(settings, []))).includes('primary-stays'));
+    const report = await simulate(withPrimary(settings, [{ at: '110s', down: '10.0.0.3' }]));
+    assert.deepEqual(report.violations, []);
+    const { checked, [excuse]: excused } = report.judgements['primary-stays'];
+    const percent = ((100 * excused) / (checked + excused)).toFixed(1);
+    assert.match(reportText(report, ''), new RegExp(`${excuse} +primary-stays +${checked + excused} +${excused} \\(${percent} %`));
+  });
+
+test('a freeze excuses no move of a working primary', async () => {
+  assert((await violatedByLateForgery(withPrimary({}, [run('100s', 'freeze --for 10m --reason test')]))).includes('primary-stays'));
+});
+
+test('with `return_drained`, a server that was safe to stop may return only when the others fail', async () => {
+  const drain = run('20s', 'drain 10.0.0.2 --reason test --wait');
+  const own = { ...configuration, dns: { ...configuration.dns, return_drained: true } };
+  assert((await violatedByLateForgery({ ...withPrimary({}, [drain]), configuration: own })).includes('safe-to-stop-is-true'));
+  const { violations, judgements } = await simulate({ ...withPrimary({}, [drain, { ...down, at: '150s' }]), configuration: own });
+  assert.deepEqual([violations, judgements['safe-to-stop-is-true']['drained-fallback']], [[], 1]);
+});
 
 test('a lossy uplink fails checks and delays a change, which breaks no law', async () => {
   const steps = [

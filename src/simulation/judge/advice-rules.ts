@@ -1,5 +1,6 @@
 /** Law 8: "safe to stop" is true, and the command that a problem prints does no harm. */
 import { hostOf } from '../../base/values/host-port.ts';
+import { answerFor } from './answer-rules.ts';
 import type { CommandLine } from './commands.ts';
 import type { Findings } from './laws.ts';
 import { addressIn, type SeenName, settlesMs, type View } from './names.ts';
@@ -19,6 +20,7 @@ interface Claim {
   readonly overwatch: string;
   readonly target: string;
   readonly at: number;
+  isNew: boolean;
 }
 
 interface Followed {
@@ -47,6 +49,17 @@ export function createAdvice(truth: Truth, findings: Findings): Advice {
   const addressesOf = (name: SeenName, target: string) =>
     name.addresses.filter(({ address, agent, balancer, regions }) => [address, agent, balancer?.cluster, ...regions].includes(target));
 
+  /** Whether some client may have no other server, so that DNS may return a drained one. */
+  function isExcused({ overwatch, target }: Claim, names: readonly SeenName[]): boolean {
+    const results = findings.resultsOf(overwatch, null);
+    const lacksOther = (name: SeenName, view: View): boolean => {
+      const families = answerFor(name, view, results).usable.flatMap(({ family, weight }) => (weight > 0 ? family : []));
+      return addressesOf(name, target).some((each) => view.possible.includes(each) && !families.includes(each.family));
+    };
+    const mayReturn = names.some((name) => name.views.some((view) => lacksOther(name, view)));
+    return results.excuses('safe-to-stop-is-true', mayReturn && 'drained-fallback');
+  }
+
   function checkClaim({ overwatch, target, at }: Claim, names: readonly SeenName[]): void {
     const results = findings.resultsOf(overwatch, null);
     for (const name of names) {
@@ -73,7 +86,7 @@ export function createAdvice(truth: Truth, findings: Findings): Advice {
           hasRemedy ||= /what to do|opengslb /.test(text);
           const isLasting = line.options.service === undefined && line.options['expires-in'] === undefined;
           if (text.startsWith('safe to stop') && isLasting)
-            claims.push({ overwatch, target: hostOf(line.words[0] ?? ''), at: truth.now() });
+            claims.push({ overwatch, target: hostOf(line.words[0] ?? ''), at: truth.now(), isNew: true });
         },
         end(exitCode) {
           const isDeadEnd = exitCode === 2 || (exitCode === 1 && !hasRemedy && line.name !== 'status');
@@ -88,9 +101,12 @@ export function createAdvice(truth: Truth, findings: Findings): Advice {
       for (const { responses } of names.flatMap(({ views }) => views))
         for (const { data, ttlSeconds = 0 } of [responses.A, responses.AAAA])
           for (const address of data) cachedUntil.set(address, Math.max(cachedUntil.get(address) ?? 0, now + 1_000 * ttlSeconds));
-      for (const claim of claims) checkClaim(claim, names);
-      // Without this setting the claim comes with the warning that the server may be answered again.
-      if (truth.configuration.dns.return_drained !== false) claims = [];
+      // Without this setting the claim comes with the warning that the server may be answered again. It must still be true at first.
+      if (truth.configuration.dns.return_drained !== false) claims = claims.filter((claim) => claim.isNew || !isExcused(claim, names));
+      for (const claim of claims) {
+        checkClaim(claim, names);
+        claim.isNew = false;
+      }
       if (followed === undefined || now > followed.until) return;
       for (const name of names) {
         const harmed = name.views.find((view) => followed?.served.has(clientKey(name, view)) && !isServed(name, view));

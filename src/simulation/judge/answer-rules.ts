@@ -1,6 +1,7 @@
 /** The laws that one answer must keep at one moment: 1, 2 and 5, and 6 for overrides, drains and domains. */
 import type { Address } from './addresses.ts';
 import { mayBeWithheld } from './containers.ts';
+import type { ExcuseOfLaw } from './exceptions.ts';
 import { regionOfNeighbours } from './latencies.ts';
 import type { Results } from './laws.ts';
 import { addressIn, clientText, mayWaitForPrimary, type SeenName, secondsText, settingOf, takeoverMs, type View } from './names.ts';
@@ -12,19 +13,25 @@ export interface Answer {
   readonly usable: readonly Address[];
   /** The same, and those of clusters that lack pods for a part of the name. */
   readonly serving: readonly Address[];
+  /** The same, and those that a freeze or the takeover wait may hold back. */
+  readonly working: readonly Address[];
   /** The answered addresses that the judge knows. */
   readonly answered: readonly Address[];
   readonly results: Results;
 }
 
+const waitMsOf = (name: SeenName): number => (mayWaitForPrimary(name) ? takeoverMs(name) : 0);
+
+/** With weight 0, a person has kept a standby from becoming the primary. */
+const canServe = (name: SeenName, { servingMs, weight }: Address): boolean => servingMs >= 0 && (weight > 0 || !mayWaitForPrimary(name));
+
 export function answerFor(name: SeenName, view: View, results: Results): Answer {
-  const waitMs = mayWaitForPrimary(name) ? takeoverMs(name) : 0;
+  const waitMs = waitMsOf(name);
+  const working = view.allowed.filter((each) => canServe(name, each));
   // A freeze holds a server out that was out when it began.
-  const passing = name.mayBeFrozen ? [] : view.allowed.filter(({ servingMs }) => servingMs >= waitMs);
-  // With weight 0, a person has kept a standby from becoming the primary.
-  const serving = mayWaitForPrimary(name) ? passing.filter(({ weight }) => weight > 0) : passing;
+  const serving = name.mayBeFrozen ? [] : working.filter(({ servingMs }) => servingMs >= waitMs);
   const usable = serving.filter(({ usableMs }) => usableMs >= waitMs);
-  return { name, view, usable, serving, answered: view.answered.flatMap((text) => addressIn(name, text) ?? []), results };
+  return { name, view, usable, serving, working, answered: view.answered.flatMap((text) => addressIn(name, text) ?? []), results };
 }
 
 export function checkAnswer(answer: Answer, defaultTtl: number): void {
@@ -40,26 +47,40 @@ export function checkAnswer(answer: Answer, defaultTtl: number): void {
 
 const workedText = ({ address, passingMs }: Address): string => `${address} has passed its checks for ${secondsText(passingMs)}`;
 
-function checkAvailability({ name, view, serving: [working], results }: Answer): void {
+function excuseForNoAddress({ name, view, working }: Answer): ExcuseOfLaw<1> | undefined {
+  if (view.mayBeUnlocated) return 'missing-database';
+  const longestMs = Math.max(...working.map(({ servingMs }) => servingMs));
+  if (longestMs < waitMsOf(name)) return 'takeover-wait';
+  if (longestMs < waitMsOf(name) + name.now - name.unfrozenAt) return 'freeze';
+  if (!mayWaitForPrimary(name)) return undefined;
   // A primary is answered until its standby takes over, unless it is an unconfirmed container, or its cluster has deleted it.
   const mayBeAwaited = ({ balancer, usableMs, settledMs }: Address): boolean =>
     balancer !== undefined && usableMs < 0 && settledMs <= takeoverMs(name);
+  if (view.possible.some(mayBeAwaited)) return 'deleted-primary';
   const leavesGap = (each: Address): boolean =>
-    mayBeAwaited(each) || (mayBeWithheld(each) && (each.container?.steadyMs ?? 0) <= takeoverMs(name));
-  if (working === undefined || (mayWaitForPrimary(name) && view.possible.some(leavesGap))) return;
+    mayBeWithheld(each) && (name.mayBeFrozen || (each.container?.steadyMs ?? 0) <= takeoverMs(name));
+  return view.possible.some(leavesGap) ? 'unconfirmed-container' : undefined;
+}
+
+function checkAvailability(answer: Answer): void {
+  const { name, view, serving, results } = answer;
+  const working = serving[0] ?? (view.mayBeUnlocated ? view.possible : view.allowed).find((each) => canServe(name, each));
+  if (working === undefined || results.excuses('answer-while-available', excuseForNoAddress(answer))) return;
   const reason = `no address${clientText(view)} (${view.responses.A.rcode}), although ${workedText(working)}`;
   results.check('answer-while-available', view.answered.length === 0 && reason);
 }
 
 /** With the other algorithms, a healthy server need not be answered. */
-function checkReturns({ name, view, usable, answered, results }: Answer): void {
+function checkReturns({ name, view, usable, working, answered, results }: Answer): void {
   if (name.mayBeShifted || settingOf(name, ({ slow_start: ramp }) => ramp) !== '0s') return;
   const algorithm = settingOf(name, (domain) => (domain.overflow === 'proportional' ? 'overflow' : domain.routing_algorithm));
   const report = (missing: Address | undefined): void => {
     const reason = missing && `${missing.address} is not answered${clientText(view)}, although ${workedText(missing)}`;
     results.check(missing?.agent === undefined ? 'working-server-returns' : 'servers-return', reason);
   };
+  const excuse = working.length > 0 && name.mayBeFrozen && 'freeze';
   if (algorithm === 'round-robin' || algorithm === 'weighted') {
+    if (results.excuses('working-server-returns', excuse)) return;
     const total = name.addresses.reduce((sum, { weight }) => sum + Math.max(weight, 100), 0);
     const hasRegionWeights = [...name.used.keys()].some(({ kind, values }) => kind === 'region' && values.some(hasWeight));
     const expected = hasRegionWeights ? [] : usable.filter(({ weight }) => weight * view.selections >= 3 * total);
@@ -68,6 +89,7 @@ function checkReturns({ name, view, usable, answered, results }: Answer): void {
   }
   const order = settingOf(name, ({ regions, min_healthy_share: share = 0 }) => (share > 0 ? undefined : regions.join(' ')))?.split(' ');
   if (algorithm !== 'failover' || settingOf(name, ({ failback }) => failback) !== 'auto' || order === undefined) return;
+  if (results.excuses('working-server-returns', excuse)) return;
   const rankOf = ({ regions }: Address): number => order.indexOf(regions[0] as string);
   const isPreferred = (one: Address): boolean =>
     one.family === 'A' && one.weight > 0 && answered.some((other) => other.isListed && rankOf(other) > rankOf(one) && other.family === 'A');
@@ -76,26 +98,27 @@ function checkReturns({ name, view, usable, answered, results }: Answer): void {
 
 const hasWeight = (region: unknown): boolean => Object(region).weight !== undefined;
 
-/** An address of another family may only be out of reach from here, so it is compared within its family. */
-function checkFailures({ name, view, serving, answered, results }: Answer): void {
+export const heldBy = (name: SeenName, { mayBeUp }: Address): ExcuseOfLaw<2> | false =>
+  mayBeUp ? 'up-override' : name.mayBeFrozen && 'freeze';
+
+/** A standby takes over both families, after the wait that begins when IPv4 of the primary fails. */
+function awaitsTakeover(name: SeenName, { family, regions }: Address): boolean {
+  const hasJustFailed = ({ failingMs, leavesMs }: Address): boolean => failingMs >= 0 && failingMs <= leavesMs + takeoverMs(name);
+  const isOwnIpv4 = (each: Address): boolean => each.family === 'A' && regions.includes(each.regions[0] as string);
+  return family === 'AAAA' && mayWaitForPrimary(name) && name.addresses.some((each) => isOwnIpv4(each) && hasJustFailed(each));
+}
+
+function excuseForFailed({ name, serving }: Answer, failed: Address, better: Address): ExcuseOfLaw<2> | false {
+  if (better.family !== failed.family) return 'separate-families';
+  return heldBy(name, failed) || ((!serving.includes(better) || awaitsTakeover(name, failed)) && 'takeover-wait');
+}
+
+function checkFailures(answer: Answer): void {
+  const { name, view, serving, working, answered, results } = answer;
   const confirmsMs = ({ intervalMs, timeoutMs }: Address): number => (mayWaitForPrimary(name) ? intervalMs + timeoutMs : 0);
-  // A standby takes over both families, after the wait that begins when IPv4 of the primary fails.
-  const awaitsTakeover = ({ family, regions }: Address): boolean =>
-    family === 'AAAA' &&
-    mayWaitForPrimary(name) &&
-    name.addresses.some(
-      (each) =>
-        each.family === 'A' &&
-        regions.includes(each.regions[0] as string) &&
-        each.failingMs >= 0 &&
-        each.failingMs <= each.leavesMs + takeoverMs(name),
-    );
-  const failed = view.possible.filter(
-    (each) => !each.mayBeUp && each.failingMs > each.leavesMs + confirmsMs(each) && !awaitsTakeover(each),
-  );
-  for (const address of failed) {
-    const better = serving.find(({ family }) => family === address.family);
-    if (better === undefined) continue;
+  for (const address of view.possible.filter((each) => each.failingMs > each.leavesMs + confirmsMs(each))) {
+    const better = [...serving, ...working].find(({ family }) => family === address.family) ?? working[0];
+    if (better === undefined || results.excuses('failed-server-leaves', excuseForFailed(answer, address, better))) continue;
     if (address.balancer?.isEmpty) results.reach('empty cluster passes its checks');
     const reason = `${address.address} is answered${clientText(view)}, although it has failed for ${secondsText(address.failingMs)} and ${workedText(better)}`;
     results.check('failed-server-leaves', answered.includes(address) && reason);
@@ -118,9 +141,9 @@ function checkExclusions({ name, view, usable, answered, results }: Answer): voi
 /** Another container may have the address by now, so no fallback may answer it. */
 function checkContainers({ name, view, usable, answered, results }: Answer): void {
   if (usable.some(({ container }) => container?.hasEngine === false)) results.reach('container outlives its engine');
-  for (const address of name.mayBeFrozen ? [] : view.possible) {
-    const why = address.mayBeUp ? undefined : address.container?.staysOut;
-    if (why === undefined) continue;
+  for (const address of view.possible) {
+    const why = address.container?.staysOut;
+    if (why === undefined || results.excuses('failed-server-leaves', heldBy(name, address))) continue;
     if (why === 'unconfirmed' && address.sight === 'works') results.reach('unconfirmed container passes its checks');
     const reason = `${address.address} is answered${clientText(view)}, although its container is ${why}`;
     results.check('failed-server-leaves', answered.includes(address) && reason);

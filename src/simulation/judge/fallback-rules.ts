@@ -4,8 +4,9 @@
  */
 import { durationMs } from '../../base/values/duration.ts';
 import type { Address } from './addresses.ts';
-import type { Answer } from './answer-rules.ts';
+import { type Answer, heldBy } from './answer-rules.ts';
 import { mayBeWithheld } from './containers.ts';
+import type { ExcuseOfLaw } from './exceptions.ts';
 import { addressIn, clientText, type SeenName, secondsText, settingOf, settlesMs } from './names.ts';
 import { agentReconnectsMs, type Lasting, type Links, reaches, type Truth } from './truth.ts';
 
@@ -37,13 +38,13 @@ export function checkFallback(answer: Answer, memory: FallbackMemory, witnesses:
   const policy = settingOf(name, (domain) => policyOf(witnesses.truth, domain));
   const isLastHealthy = policy === 'last_healthy';
   const listed = view.possible.filter(({ mayBeListed }) => mayBeListed);
+  const haveAllFailed = listed.length > 0 && listed.every(({ failingMs, leavesMs }) => failingMs > leavesMs);
   // A cluster that only responds with 404 is answered under every policy, because the application may have changed.
-  const hasFailed = ({ failingMs, leavesMs, mayBeUp, balancer }: Address): boolean =>
-    failingMs > leavesMs && !mayBeUp && !balancer?.isEmpty;
-  const hasNoneLeft = listed.length > 0 && listed.every(hasFailed);
+  const hasNoneLeft = haveAllFailed && !listed.some(({ mayBeUp, balancer }) => mayBeUp || balancer?.isEmpty);
   const isKnown = memory.servedAt > name.changedAt;
   if (isKnown && (isLastHealthy || name.isFrozen)) checkBlindness(answer, memory, hasNoneLeft, witnesses.truth);
-  if (hasNoneLeft && (policy === 'servfail' || policy === 'nodata') && !name.mayBeFrozen) checkNothingIsLeft(answer);
+  else if (isKnown && policy !== undefined) answer.results.excuses('blindness-keeps-answers', 'fallback-setting');
+  if (haveAllFailed && (policy === 'servfail' || policy === 'nodata')) checkNothingIsLeft(answer, listed);
   if (!isLastHealthy || name.mayBeFrozen) return;
   checkNewServers(answer, memory, witnesses);
   for (const address of view.possible) {
@@ -84,23 +85,32 @@ function remember({ name, view, answered, usable }: Answer, memory: FallbackMemo
   const follows = ({ family, regions }: Address): boolean => family === 'AAAA' && regions.some((region) => left.has(region));
   // With `sticky`, the first address of a client selects its further ones, unless all are answered.
   const isSelected = settingOf(name, (domain) => domain.routing_algorithm === 'sticky' && domain.answers !== 'all') === true;
-  // With overflow, a reported failure takes capacity, which changes the shares of the other servers.
-  const isReassigned = (isSelected || overflows(name)) && disputed.size > 0;
+  // With overflow, a reported failure takes capacity, which changes the shares of the other servers. A freeze ignores the report.
+  const isReassigned = (isSelected || (overflows(name) && !name.isFrozen)) && disputed.size > 0;
   memory.kept = kept.filter((each) => !isReassigned && !disputed.has(each) && !follows(each)).map(({ address }) => address);
 }
 
-function checkNothingIsLeft({ view, answered, results }: Answer): void {
+function checkNothingIsLeft({ name, view, answered, results }: Answer, listed: readonly Address[]): void {
+  const excuse = listed.map((each) => heldBy(name, each) || (each.balancer?.isEmpty && 'cluster-404')).find(Boolean);
+  if (results.excuses('failed-server-leaves', excuse)) return;
   const failed = answered.find(({ mayBeListed }) => mayBeListed);
   const reason = failed && `${failed.address} is answered${clientText(view)}, although it has failed for ${secondsText(failed.failingMs)}`;
   results.check('failed-server-leaves', reason);
 }
 
 /** `latency`, `min_healthy_share` and shifts select by health itself, so their answers only must not become empty. */
-function checkBlindness({ name, view, results }: Answer, { kept, servedAt }: FallbackMemory, hasNoneLeft: boolean, truth: Truth): void {
-  const isEmpty = view.answered.length === 0 && !view.possible.some((each) => mayBeWithheld(each, name.now - servedAt));
-  results.check('blindness-keeps-answers', isEmpty && `no address${clientText(view)} (${view.responses.A.rcode}) after the checks failed`);
+function checkBlindness(answer: Answer, { kept, servedAt }: FallbackMemory, hasNoneLeft: boolean, truth: Truth): void {
+  const { name, view, results } = answer;
+  const isEmpty = view.answered.length === 0;
+  const isWithheld = isEmpty && view.possible.some((each) => mayBeWithheld(each, name.now - servedAt));
+  if (!results.excuses('blindness-keeps-answers', isWithheld && 'unconfirmed-container'))
+    results.check(
+      'blindness-keeps-answers',
+      isEmpty && `no address${clientText(view)} (${view.responses.A.rcode}) after the checks failed`,
+    );
   const selectsByHealth = settingOf(name, (domain) => domain.routing_algorithm === 'latency' || (domain.min_healthy_share ?? 0) > 0);
-  if (!hasNoneLeft || kept.length === 0 || name.mayBeShifted || selectsByHealth !== false) return;
+  if (!hasNoneLeft || kept.length === 0 || selectsByHealth === undefined) return;
+  if (results.excuses('blindness-keeps-answers', (selectsByHealth || name.mayBeShifted) && 'selection-by-health')) return;
   const blindMs = Math.min(...kept.map((text) => (addressIn(name, text) as Address).failingMs));
   const hasAgent = kept.some((text) => addressIn(name, text)?.agent !== undefined);
   const removeAfterMs = durationMs(truth.configuration.overwatch.stale.remove_after);
@@ -108,15 +118,21 @@ function checkBlindness({ name, view, results }: Answer, { kept, servedAt }: Fal
   if (name.isFrozen) results.reach('blind under a freeze');
   // The judge observes once a second, so the failures count from just after a start.
   if (name.now - (truth.runningSince(name.overwatch) ?? 0) <= blindMs + 1_000) results.reach('restart while blind');
+  const missing = kept.filter((text) => !view.answered.includes(text));
+  const lost = missing.find((text) => excuseForLost(answer, kept, text) === undefined) ?? missing[0];
+  if (lost !== undefined && results.excuses('blindness-keeps-answers', excuseForLost(answer, kept, lost))) return;
+  const reason = `${lost} works, and is no longer answered${clientText(view)} after ${secondsText(blindMs)} in which no server passed a check`;
+  results.check('blindness-keeps-answers', lost !== undefined && reason);
+}
+
+function excuseForLost({ name, view }: Answer, kept: readonly string[], lost: string): ExcuseOfLaw<3> | undefined {
+  if (mayBeWithheld(addressIn(name, lost) as Address)) return 'unconfirmed-container';
   const endsOverflow = overflows(name) && !name.isFrozen && settingOf(name, (domain) => domain.failback) === 'manual';
-  const required = endsOverflow ? withoutOverflow(kept, name, view) : kept;
-  const lost = required.find((text) => !view.answered.includes(text) && !mayBeWithheld(addressIn(name, text) as Address));
+  if (endsOverflow && !withoutOverflow(kept, name, view).includes(lost)) return 'blind-overflow';
   // With both families, `sticky` gives a client the addresses of one region, and the fallback can return a family.
   const isInOneRegion =
     settingOf(name, (domain) => domain.routing_algorithm) === 'sticky' && name.addresses.some(({ family }) => family === 'AAAA');
-  if (isInOneRegion && kept.some((text) => view.answered.includes(text))) return;
-  const reason = `${lost} works, and is no longer answered${clientText(view)} after ${secondsText(blindMs)} in which no server passed a check`;
-  results.check('blindness-keeps-answers', lost !== undefined && reason);
+  return isInOneRegion && kept.some((text) => view.answered.includes(text)) ? 'sticky-region' : undefined;
 }
 
 function overflows(name: SeenName): boolean {

@@ -130,7 +130,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       const mayLackData = isRecovering(overwatch, ask);
       const hasStarted = runningSince !== own.runningSince;
       own.runningSince = runningSince;
-      isTimeLost ||= hasStarted && !truth.hasRightClock(overwatch);
+      isTimeLost ||= hasStarted && truth.isClockAhead(overwatch);
       running.set(overwatch, ask);
       if (!mayLackData) serving.set(overwatch, ask);
       for (const service of services()) {

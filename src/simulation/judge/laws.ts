@@ -2,6 +2,7 @@
  * The eight laws of `docs/guarantees.md`, and the guarantees by which the judge checks each. The names of guarantees are part of the output
  * of `opengslb simulate`, so none may change.
  */
+import type { Excuse, ExcuseOfLaw } from './exceptions.ts';
 
 export const laws = [
   'Available',
@@ -114,25 +115,48 @@ export interface Violation {
 export interface Results {
   /** The guarantee applies now. `breach`: what is wrong; undefined or false: it holds. */
   check(guarantee: GuaranteeId, breach: string | undefined | false): void;
+  /** Call it before `check`, once the premise holds. Returns whether there is an excuse, and then counts an excused judgement. */
+  excuses<Id extends GuaranteeId>(guarantee: Id, excuse: ExcuseOfLaw<(typeof guarantees)[Id]> | undefined | false): boolean;
   reach(state: Reached): void;
+}
+
+/** How often the premise of each guarantee held, by whether the judge then checked it, or which exception excused it. */
+export type Judgements = Partial<Record<GuaranteeId, Partial<Record<Excuse | 'checked', number>>>>;
+
+function countJudgements(all: Judgements, guarantee: GuaranteeId, outcome: Excuse | 'checked', count: number): void {
+  const own = (all[guarantee] ??= {});
+  own[outcome] = (own[outcome] ?? 0) + count;
+}
+
+export function addJudgements(sum: Judgements, more: Judgements): void {
+  for (const [guarantee, counts] of Object.entries(more))
+    for (const [outcome, count] of Object.entries(counts)) countJudgements(sum, guarantee as GuaranteeId, outcome as Excuse, count);
 }
 
 export interface Findings {
   /** The first of each guarantee, overwatch and service. */
   readonly violations: () => readonly Violation[];
   readonly reached: ReadonlySet<Reached>;
+  readonly judgements: Judgements;
   resultsOf(overwatch: string, service: string | null): Results;
 }
 
 export function createFindings(now: () => number): Findings {
   const violations = new Map<string, Violation>();
   const reached = new Set<Reached>();
+  const judgements: Judgements = {};
   return {
     violations: () => [...violations.values()],
     reached,
+    judgements,
     resultsOf: (overwatch, service) => ({
       reach: (state) => void reached.add(state),
+      excuses(guarantee, excuse) {
+        if (excuse) countJudgements(judgements, guarantee, excuse, 1);
+        return Boolean(excuse);
+      },
       check(guarantee, reason) {
+        countJudgements(judgements, guarantee, 'checked', 1);
         reached.add(guarantee);
         if (reason === undefined || reason === false) return;
         const key = `${guarantee} ${overwatch} ${service}`;

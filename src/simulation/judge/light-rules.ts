@@ -7,10 +7,11 @@ import { durationMs } from '../../base/values/duration.ts';
 import { mistypedPath } from '../world/servers.ts';
 import type { Address } from './addresses.ts';
 import { mayBeWithheld } from './containers.ts';
+import type { Excuse } from './exceptions.ts';
 import type { Findings, GuaranteeId } from './laws.ts';
 import type { Ledger } from './ledger.ts';
 import { addressIn, clientText, type SeenName, settlesMs, takeoverMs, type View } from './names.ts';
-import { answeredPlace, hasManualFailback } from './primary-rules.ts';
+import { answeredPlace, hasManualFailback, isOverflowing } from './primary-rules.ts';
 import type { Links, Truth } from './truth.ts';
 
 const problem = z.object({ code: z.string(), severity: z.string(), subject: z.string(), text: z.string(), command: z.string().nullish() });
@@ -33,6 +34,8 @@ export interface Expectation {
   readonly guarantee: GuaranteeId;
   readonly overwatch: string;
   readonly service: string | null;
+  /** With an excuse, the judge only counts the situation. */
+  readonly excuse?: Excuse | false;
   /** Returns what is wrong. */
   breach(problems: readonly ShownProblem[]): string | undefined | false;
 }
@@ -89,7 +92,7 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   function* expectations(names: readonly SeenName[], commands: number): Generator<Expectation> {
     for (const source of sources) yield* source.expectations();
     for (const name of names) {
-      for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, lacksAlert);
+      for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, lacksAlert, findings);
       yield* differingPrimaries(name, names, links);
     }
     for (const overwatch of new Set(names.map((name) => name.overwatch))) {
@@ -101,7 +104,8 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
     }
   }
 
-  async function ask({ key, guarantee, overwatch, service, breach }: Expectation): Promise<void> {
+  async function ask({ key, guarantee, overwatch, service, excuse, breach }: Expectation): Promise<void> {
+    if (findings.resultsOf(overwatch, service).excuses(guarantee, excuse)) return;
     const situation = situations.get(key);
     const before = interruptions;
     const { stdout, stderr } = await truth.status(overwatch);
@@ -190,10 +194,10 @@ function isHarmless(name: SeenName, names: readonly SeenName[], links: Links): b
   return isSound(name) || (name.addresses.every(works) && name.views.every(isServed) && (isAnnounced || names.some(isWitness)));
 }
 
-/** No server can serve the client, and this overwatch can know it. Under a freeze, failing checks prove nothing. */
+/** No server can serve the client, and this overwatch can know it. */
 function isOutage(name: SeenName, { possible }: View): boolean {
   const isLost = ({ mayBeListed, outBy, brokenMs }: Address): boolean => !mayBeListed || outBy === 'down' || brokenMs >= 0;
-  return name.exists && !name.mayBeFrozen && possible.every(isLost);
+  return name.exists && possible.every(isLost);
 }
 
 function notifiedWithinMs({ configuration: { overwatch }, overwatches }: Truth): number {
@@ -201,11 +205,12 @@ function notifiedWithinMs({ configuration: { overwatch }, overwatches }: Truth):
   return 3 * groupWaitMs + overwatches.length * durationMs(overwatch.notifications?.peer_wait ?? '10s') + 15_000;
 }
 
-function outageOf(truth: Truth, name: SeenName, view: View, lacksAlert: () => boolean): Expectation {
+function outageOf(truth: Truth, name: SeenName, view: View, lacksAlert: () => boolean, findings: Findings): Expectation {
   const { overwatch, service } = name;
   const outage = `no server works${clientText(view)}`;
   return {
-    key: `outage ${overwatch} ${service} ${view.client} ${truth.runningSince(overwatch)}`,
+    key: `outage ${overwatch} ${service} ${view.client} ${truth.runningSince(overwatch)} ${name.mayBeFrozen}`,
+    excuse: name.mayBeFrozen && 'freeze',
     afterMs: settlesMs(name) + notifiedWithinMs(truth),
     guarantee: 'outage-is-reported',
     overwatch,
@@ -213,7 +218,8 @@ function outageOf(truth: Truth, name: SeenName, view: View, lacksAlert: () => bo
     breach(problems) {
       if (!problems.some(({ severity }) => severity === 'critical')) return `${outage}, but status shows no critical problem`;
       // Only a webhook with problems learns of a failed server that a person has set up.
-      if (view.possible.some(({ mayBeUp }) => mayBeUp) && !truth.configuration.webhooks.some((each) => each.problems)) return false;
+      const isUntold = view.possible.some(({ mayBeUp }) => mayBeUp) && !truth.configuration.webhooks.some((each) => each.problems);
+      if (findings.resultsOf(overwatch, service).excuses('outage-is-reported', isUntold && 'up-override')) return false;
       return lacksAlert() && `${outage}, but no webhook has received a critical message`;
     },
   };
@@ -225,15 +231,18 @@ function* differingPrimaries(name: SeenName, names: readonly SeenName[], links: 
   const workingPlace = (each: SeenName): string | undefined => {
     const view = each.views[0] as View;
     const isWorking = answeredIn(each, view).every((address) => address !== undefined && address.usableMs >= 0);
-    return hasManualFailback(each) && !each.mayBeShifted && isWorking ? answeredPlace(each, view) : undefined;
+    return hasManualFailback(each) && isWorking ? answeredPlace(each, view) : undefined;
   };
   const own = workingPlace(name);
   for (const other of own === undefined ? [] : names) {
     const theirs = other.service === service && links(other.overwatch, overwatch) >= 0 ? workingPlace(other) : undefined;
     if (theirs === undefined || theirs === own) continue;
     const reason = `it answers ${own} and ${other.overwatch} answers ${theirs}, but status shows no critical problem`;
+    const overflows = [name, other].some((each) => isOverflowing(each, each.views[0] as View));
+    const excuse = name.mayBeShifted || other.mayBeShifted ? 'shift' : overflows && 'overflow';
     yield {
-      key: `primaries ${overwatch} ${other.overwatch} ${service} ${own} ${theirs}`,
+      key: `primaries ${overwatch} ${other.overwatch} ${service} ${own} ${theirs} ${excuse}`,
+      excuse,
       afterMs: takeoverMs(name) + settlesMs(name),
       guarantee: 'primaries-agree',
       overwatch,

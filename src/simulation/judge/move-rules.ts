@@ -112,7 +112,8 @@ export function watchMove(truth: Truth, move: TrueMove, lasting: Lasting, findin
     overwatch,
     service: move.zone,
     breach(problems) {
-      const alarm = problems.find(({ code, subject }) => code === delegationDiffers && subject === move.zone && !mayLookLost);
+      const alarm = problems.find(({ code, subject }) => code === delegationDiffers && subject === move.zone);
+      if (results.excuses('no-false-alarm', mayLookLost && 'unannounced-move')) return false;
       return alarm && `the zone moves by the printed steps, but after ${secondsText(calmMs)} without a fault status shows: ${alarm.text}`;
     },
   });
@@ -138,10 +139,12 @@ export function watchMove(truth: Truth, move: TrueMove, lasting: Lasting, findin
       const providerTtl = own.length === 0 ? 0 : Math.min(...own.map(({ ttl }) => ttl));
       for (const copy of move.providerCopies()) if (copy !== undefined) cacheAnswers('provider', copy, providerTtl);
       for (const ask of running.values()) noteStage(ask);
-      if (isTimeLost) return;
+      const excuse = isTimeLost && 'move-waits';
       const hasZone = { provider: move.providerCopies().some(Boolean), overwatches: !move.isRemovedHere, nowhere: false };
       const lame = [...referred.held(), ...confirmed.held()].find((side) => !hasZone[side]);
-      results.check('moving-zone-is-served', lame && `resolvers may ask ${sideTexts[lame]}, where the zone is not served`);
+      if (!results.excuses('moving-zone-is-served', excuse))
+        results.check('moving-zone-is-served', lame && `resolvers may ask ${sideTexts[lame]}, where the zone is not served`);
+      if (results.excuses('moving-zone-validates', excuse)) return;
       const bogus = bogusCombination(caches);
       results.check('moving-zone-validates', bogus && `a validating resolver may hold ${bogus}`);
     },

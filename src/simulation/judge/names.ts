@@ -19,6 +19,8 @@ export interface SeenName {
   readonly addresses: readonly Address[];
   readonly mayBeFrozen: boolean;
   readonly isFrozen: boolean;
+  /** The last moment at which it certainly had no freeze. */
+  readonly unfrozenAt: number;
   /** Whether each client had a healthy server at the last moment without a freeze. A freeze also holds an outage. */
   readonly wasServedUnfrozen: boolean;
   readonly mayBeShifted: boolean;
@@ -41,6 +43,8 @@ export interface View extends ClientPlace {
   /** The `allowed_regions` that it may have. */
   readonly restrictions: readonly (readonly string[] | undefined)[];
   readonly isRestricted: boolean;
+  /** Whether the overwatch may be unable to locate it. Then `allowed` is empty. */
+  readonly mayBeUnlocated: boolean;
   /** Those of `addresses` that it may certainly receive. */
   readonly allowed: readonly Address[];
   /** Those that it may perhaps receive. */
@@ -95,6 +99,7 @@ export function observeName(context: Context, ask: Ask, before: SeenName | undef
     addresses,
     mayBeFrozen,
     isFrozen: freezes.some((values) => values.every(Boolean)),
+    unfrozenAt: mayBeFrozen ? (before?.unfrozenAt ?? 0) : now,
     wasServedUnfrozen: mayBeFrozen ? before?.wasServedUnfrozen === true : views.every(hasUsable),
     mayBeShifted,
     latencies,
@@ -142,14 +147,14 @@ function viewOf(context: Context, ask: Ask, addresses: readonly Address[], clien
   const count = Math.min(selections.max, Math.max(selections.min, selections.perAddress * addresses.length));
   const name = askedName(context.service);
   const responses = { A: ask(name, 'A', client, count), AAAA: ask(name, 'AAAA', client, count) };
+  const mayBeUnlocated = mayBeUndetermined(context, place);
   return {
     client,
     ...place,
     restrictions,
     isRestricted: restrictions.some(Boolean),
-    allowed: mayBeUndetermined(context, place)
-      ? []
-      : addresses.filter((address) => restrictions.every((allowed) => isAllowed(address, allowed))),
+    mayBeUnlocated,
+    allowed: mayBeUnlocated ? [] : addresses.filter((address) => restrictions.every((allowed) => isAllowed(address, allowed))),
     possible: addresses.filter((address) => address.regions.length > 1 || restrictions.some((allowed) => isAllowed(address, allowed))),
     responses,
     answered: [...responses.A.data, ...responses.AAAA.data],

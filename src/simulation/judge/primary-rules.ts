@@ -2,6 +2,7 @@
 import type { Address } from './addresses.ts';
 import type { Answer } from './answer-rules.ts';
 import { mayBeWithheld } from './containers.ts';
+import type { ExcuseOfLaw } from './exceptions.ts';
 import { clientText, type SeenName, secondsText, settingOf, settlesMs, takeoverMs, type View } from './names.ts';
 
 export interface PrimaryMemory {
@@ -9,18 +10,22 @@ export interface PrimaryMemory {
   last: { readonly place: string; readonly addresses: readonly string[] } | undefined;
   /** When these addresses last failed a check, or may have. */
   doubtedAt: number;
+  /** The last exception that allowed clients to leave them. */
+  excused: { readonly by: ExcuseOfLaw<4>; readonly at: number } | undefined;
   /** Whether the overwatch has answered the name since it lost its log. */
   hasAnswered: boolean;
 }
 
-export const newPrimaryMemory = (): PrimaryMemory => ({ last: undefined, doubtedAt: 0, hasAnswered: false });
+export const newPrimaryMemory = (): PrimaryMemory => ({ last: undefined, doubtedAt: 0, excused: undefined, hasAnswered: false });
 
-/** With `overflow: proportional`, a person has asked for clients in several regions. */
 export const hasManualFailback = (name: SeenName): boolean =>
-  settingOf(
-    name,
-    (domain) => domain.routing_algorithm === 'failover' && domain.failback === 'manual' && domain.overflow !== 'proportional',
-  ) === true;
+  settingOf(name, (domain) => domain.routing_algorithm === 'failover' && domain.failback === 'manual') === true;
+
+const mayOverflow = ({ domains }: SeenName): boolean => domains.some((domain) => domain?.overflow === 'proportional');
+const areInSeveralRegions = (addresses: readonly Address[]): boolean => new Set(addresses.flatMap(({ regions }) => regions)).size > 1;
+
+export const isOverflowing = (name: SeenName, view: View): boolean =>
+  mayOverflow(name) && areInSeveralRegions(leadingAddresses(name, view));
 
 /** IPv4 leads, if the client receives it. */
 function leadingAddresses(name: SeenName, { responses: { A, AAAA } }: View): readonly Address[] {
@@ -49,7 +54,7 @@ function withIpv4({ addresses }: SeenName, answered: readonly Address[]): readon
 
 function mayLoseRole(each: Address): boolean {
   const isTemporary = each.isInherited || each.balancer?.mayBeReplaced === true;
-  return each.sight !== 'works' || each.weight === 0 || each.mayBeOut || mayBeWithheld(each) || isTemporary;
+  return each.sight !== 'works' || each.weight === 0 || each.mayBeOut || isTemporary;
 }
 
 /** While no cluster has an Ingress for the name, its primary has not failed, and no standby can take over. */
@@ -58,27 +63,59 @@ function isDeleted({ addresses }: SeenName, primaries: readonly Address[]): bool
   return hasNoStandby && primaries.length > 0 && primaries.every((each) => each.balancer?.isUp && each.isReached && !each.mayBeOut);
 }
 
-export function checkPrimary({ name, view, results }: Answer, memory: PrimaryMemory): void {
-  const dependsOnOthers = settingOf(name, ({ min_healthy_share: share = 0 }) => share > 0) !== false;
-  if (!hasManualFailback(name) || name.mayBeShifted || dependsOnOthers) return void (memory.last = undefined);
+/** The exception by which clients may leave these addresses now, even if they work. */
+function excuseForMove(name: SeenName, primaries: readonly Address[]): ExcuseOfLaw<4> | undefined {
+  const regions = primaries.flatMap((each) => each.regions);
+  const unhealthy = name.addresses.filter((each) => each.mayBeListed && (each.usableMs < 0 || mayLoseRole(each)));
+  const isWeakened = unhealthy.some((each) => each.regions.some((region) => regions.includes(region)));
+  // Clients also make way for restricted clients of other regions, and any change may be one of the capacity.
+  const mayLackRoom = (unhealthy.length > 0 && name.views.some(({ isRestricted }) => isRestricted)) || name.changedAt === name.now;
+  if (mayOverflow(name) && (isWeakened || mayLackRoom || areInSeveralRegions(primaries))) return 'overflow';
+  if (isWeakened && name.domains.some((domain) => (domain?.min_healthy_share ?? 0) > 0)) return 'min-healthy-share';
+  const withBothFamilies = withIpv4(name, primaries);
+  if (withBothFamilies.some((each) => mayBeWithheld(each))) return 'unconfirmed-container';
+  return withBothFamilies.some((each) => !primaries.includes(each) && mayLoseRole(each)) ? 'ipv4-leads' : undefined;
+}
+
+/** Whether a takeover that began then may still move clients. */
+const isRecent = (name: SeenName, at: number): boolean => name.now - at <= takeoverMs(name) + settlesMs(name);
+const recentExcuse = (name: SeenName, { excused }: PrimaryMemory): ExcuseOfLaw<4> | undefined =>
+  excused !== undefined && isRecent(name, excused.at) ? excused.by : undefined;
+
+/** A freeze is no reason for a move, but it may hold a failure that has ended. */
+function noteReasonsToMove({ name, results }: Answer, memory: PrimaryMemory, primaries: readonly Address[]): void {
+  const isAbsent = isDeleted(name, primaries);
+  if (isAbsent) results.reach('Ingress of a primary returns');
+  if ((!isAbsent && primaries.some(mayLoseRole)) || (name.mayBeFrozen && isRecent(name, memory.doubtedAt))) memory.doubtedAt = name.now;
+  const by = (!isAbsent && excuseForMove(name, primaries)) || (name.mayBeFrozen && recentExcuse(name, memory));
+  if (by) memory.excused = { by, at: name.now };
+}
+
+export function checkPrimary(answer: Answer, memory: PrimaryMemory): void {
+  const { name, view, results } = answer;
+  if (!hasManualFailback(name) || results.excuses('primary-stays', name.mayBeShifted && 'shift')) return void (memory.last = undefined);
   const { last } = memory;
   const lastAddresses = name.addresses.filter(({ address }) => last?.addresses.includes(address));
-  const isAbsent = isDeleted(name, lastAddresses);
-  if (isAbsent) results.reach('Ingress of a primary returns');
-  if ((!isAbsent && withIpv4(name, lastAddresses).some(mayLoseRole)) || name.mayBeFrozen) memory.doubtedAt = name.now;
+  noteReasonsToMove(answer, memory, lastAddresses);
   const place = answeredPlace(name, view);
   if (place === undefined || name.isCommandPending) return;
   const addresses = leadingAddresses(name, view);
   const [first, ...standbys] = name.addresses;
   if (first?.sight === 'fails' && addresses.includes(first) && standbys.some(({ usableMs }) => usableMs >= 0))
     results.reach('standby returns before the primary');
-  if (last !== undefined && name.now - Math.max(memory.doubtedAt, name.commandedAt) > takeoverMs(name) + settlesMs(name)) {
+  const isCertain = last !== undefined && !isRecent(name, Math.max(memory.doubtedAt, name.commandedAt));
+  if (isCertain && !results.excuses('primary-stays', recentExcuse(name, memory))) {
     const workedMs = Math.min(...lastAddresses.map(({ workingMs }) => workingMs));
     const reason = `clients${clientText(view)} move from ${last.place} to ${place} without a command, although ${last.place} has worked for ${secondsText(workedMs)}`;
     results.check('primary-stays', place !== last.place && !isOtherFamily(addresses, lastAddresses) && reason);
   }
-  // An address that has passed for less than an interval may be answered as the fallback, and is no primary yet.
-  if (place !== last?.place) memory.doubtedAt = addresses.every(({ passingMs, intervalMs }) => passingMs >= intervalMs) ? 0 : name.now;
+  if (place !== last?.place) {
+    // An address that has passed for less than an interval, or that a freeze holds, may be answered as the fallback, and is no primary yet.
+    const isPrimary = !name.mayBeFrozen && addresses.every(({ passingMs, intervalMs }) => passingMs >= intervalMs);
+    memory.doubtedAt = isPrimary ? 0 : name.now;
+    // Overflow moves clients without a new primary, so they may return.
+    if (memory.excused?.by !== 'overflow') memory.excused = undefined;
+  }
   memory.last = { place, addresses: addresses.map(({ address }) => address) };
 }
 
@@ -99,6 +136,7 @@ export function checkRecoveredPrimary(answer: Answer, memory: PrimaryMemory, pee
     const places = new Set(peers.map((peer) => peer.last?.place));
     memory.last = places.size === 1 ? peers[0]?.last : undefined;
     memory.doubtedAt = Math.max(memory.doubtedAt, ...peers.map((peer) => peer.doubtedAt));
+    for (const { excused } of peers) if (excused !== undefined && excused.at > (memory.excused?.at ?? 0)) memory.excused = excused;
     // The agent of the primary may report later than that of a standby.
     if (name.addresses.some(({ address, isListed }) => !isListed && memory.last?.addresses.includes(address))) memory.last = undefined;
   }

@@ -35,18 +35,20 @@ export function createSignatureCheck(truth: Truth, links: Links, lasting: Lastin
   }
 
   return ({ overwatch, service, views }, ask, results) => {
-    if (mayLackTime(overwatch)) return;
+    const excuse = mayLackTime(overwatch) && 'confirmed-wrong-time';
     const zone = zones.find((name) => `.${service}`.endsWith(`.${name}`));
     const keys = zone === undefined ? undefined : ask(zone, 'DNSKEY', '198.19.0.1', 1);
     if (zone === undefined || keys === undefined || keys.data.length === 0) return;
+    if (results.excuses('answer-validates', excuse)) return;
     const known = getOrCreate(verified, `${zone} ${keys.data.join()}`, () => new Set());
     const all = [keys, ...views.flatMap(({ responses }) => [responses.A, responses.AAAA])];
+    let fault: string | undefined;
     for (const packet of all.flatMap(({ rcode, packets }) => (rcode === 'NOERROR' || rcode === 'NXDOMAIN' ? packets : []))) {
       if (known.has(packet)) continue;
-      const fault = faultOf(packet, new Map([[zone, keysIn(keys)]]), now());
+      fault ??= faultOf(packet, new Map([[zone, keysIn(keys)]]), now());
       if (fault === undefined) known.add(packet);
-      results.check('answer-validates', fault && `a validating resolver rejects its response: ${fault}`);
     }
+    results.check('answer-validates', fault && `a validating resolver rejects its response: ${fault}`);
   };
 }
 

@@ -146,9 +146,10 @@ function checkOutsideTarget(observed: Observed, truth: Truth, isTimeLost: boolea
   const settleMs = isAlias ? settlesMs.alias : settlesMs.server;
   if (now - memory.disturbedAt <= settleMs) return [];
   const missingSince = history.find((each) => each.addresses.length === 0 && !each.isFailure)?.since ?? now;
-  const mayHaveExpired = isAlias && (isTimeLost || now - missingSince >= missingMsMax);
+  const mayHaveExpired = isAlias && now - missingSince >= missingMsMax;
+  const excuse = isAlias && isTimeLost && missingSince < now && 'early-expiry';
   // A power cut can lose the last moment of lookups.
-  if (now - memory.answeredSince > 2_000 && !mayHaveExpired) {
+  if (now - memory.answeredSince > 2_000 && !mayHaveExpired && !results.excuses('last-addresses-stay', excuse)) {
     if (addresses.length === 0 && now - runningSince < now - since) results.reach('restart while a target has no address');
     results.check('last-addresses-stay', answered.length === 0 && `${answerText}, although it had the addresses of ${target}`);
   }

@@ -38,6 +38,7 @@ export interface Truth {
   hasFullDisk(overwatch: string): boolean;
   mayLackDatabases(overwatch: string): boolean;
   hasRightClock(node: string): boolean;
+  isClockAhead(overwatch: string): boolean;
   /** For each observer that reaches the server. */
   conditionOf(server: Endpoint, timeoutMs: number): Condition;
   /** What the network does to the checks of the node. Undefined: none gets through. */

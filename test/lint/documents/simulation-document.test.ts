@@ -1,6 +1,8 @@
 /** The documents about laws and simulations agree with the code. */
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
+import { excuses, premiseExceptions } from '../../../src/simulation/judge/exceptions.ts';
 import { guarantees, laws } from '../../../src/simulation/judge/laws.ts';
 import { shippedScenarios } from '../../../src/simulation/read-scenario.ts';
 import { actionNames } from '../../../src/simulation/scenario.ts';
@@ -14,6 +16,23 @@ test('guarantees.md lists the laws', () => {
     listed,
     laws.map((name, index) => `${index + 1} ${name}`),
   );
+});
+
+test('guarantees.md lists the exceptions of the judge, each with its laws', () => {
+  const listed = rowsOf('docs/guarantees.md').flatMap(([id = '', numbers]) =>
+    /^(law|identifier|\d [A-Z].*)$/.test(id) ? [] : `${id} ${numbers}`,
+  );
+  const known = [...Object.entries(excuses), ...Object.entries(premiseExceptions).map(([id, each]) => [id, each.laws])];
+  assert.deepEqual(listed.sort(), known.map(([id, numbers]) => `\`${id}\` ${numbers.join(', ')}`).sort());
+});
+
+test('a rule cites each excuse, and the judge has the function of each other exception', () => {
+  const files = readdirSync('src/simulation/judge');
+  const sourceOf = (ending: string) => files.flatMap((file) => (file.endsWith(ending) ? read(`src/simulation/judge/${file}`) : [])).join();
+  const [rules, all] = [sourceOf('-rules.ts'), sourceOf('.ts')];
+  const unused = Object.keys(excuses).filter((id) => !rules.includes(`'${id}'`));
+  const missing = Object.values(premiseExceptions).filter((each) => !all.includes(`${each.in}(`));
+  assert.deepEqual([...unused, ...missing], []);
 });
 
 test('failures.md lists every guarantee with its law, and every scenario', () => {

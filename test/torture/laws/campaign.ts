@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { simulationFlags } from '../../../scripts/simulation-flags.mjs';
-import { guarantees, rareStates } from '../../../src/simulation/judge/laws.ts';
+import { addJudgements, guarantees, type Judgements, rareStates } from '../../../src/simulation/judge/laws.ts';
+import { excusedLines } from '../../../src/simulation/report-text.ts';
 import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
 import { selectsClusters } from '../../../src/simulation/search/random-clusters.ts';
 import { selectsMove } from '../../../src/simulation/search/random-moves.ts';
@@ -14,8 +15,15 @@ const longRunSeeds = 500;
 /** A process keeps a few megabytes of each simulation, and would reach the limit of its heap in a long run. */
 const seedsPerProcess = 100;
 
+interface SeedResult {
+  violations: string[];
+  reached: string[];
+  rows: Record<string, boolean>;
+  judgements?: Judgements;
+}
+
 /** A node that throws or breaks an invariant ends its process, which counts as a failure of the seed. */
-function nextResult(worker: ChildProcess): Promise<{ violations: string[]; reached: string[]; rows: Record<string, boolean> }> {
+function nextResult(worker: ChildProcess): Promise<SeedResult> {
   return new Promise((resolve) => {
     const ended = (code: number) => resolve({ violations: [`the simulation ended with the exit code ${code}`], reached: [], rows: {} });
     worker.once('exit', ended).once('message', (result) => {
@@ -37,6 +45,7 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   const counts = Object.fromEntries([...rareStates, ...Object.keys(guarantees)].map((state) => [state, 0]));
   const failed: number[] = [];
   const rows = new Map<string, boolean>();
+  const allJudgements: Judgements = {};
   let played = 0;
   let nextSeed = firstSeed;
 
@@ -54,7 +63,8 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
       played += 1;
       if (played % 100 === 0) onStep(`${played} seeds, of which ${failed.length} failed; not reached yet: ${JSON.stringify(missed())}`);
       worker.send(seed);
-      const { violations, reached, rows: ownRows } = await nextResult(worker);
+      const { violations, reached, rows: ownRows, judgements = {} } = await nextResult(worker);
+      addJudgements(allJudgements, judgements);
       for (const state of reached) counts[state] += 1;
       for (const [row, hasRun] of Object.entries(ownRows)) rows.set(row, rows.get(row) || hasRun);
       if (violations.length > 0) failed.push(seed);
@@ -70,6 +80,7 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   await Promise.all(Array.from({ length: availableParallelism() }, work));
   onStep(`seeds that reached each state, of ${played}: ${JSON.stringify(counts)}`);
   onStep([`${[...rows.values()].filter(Boolean).length} of ${rows.size} rows of truth tables were reached`, ...missed()].join('\n  not: '));
+  onStep(['judgements that the exceptions of docs/guarantees.md excused:', ...excusedLines(allJudgements)].join('\n'));
   assert.deepEqual(failed, [], 'seeds that break a law');
   if (played >= longRunSeeds && !isFiltered) assert.deepEqual(missed(), [], 'states and rows that no seed has reached');
   return { seeds: played };

@@ -11,7 +11,15 @@ const { simulate } = await import('../../../dist/simulation/simulation.js');
 const { scenario } = readScenario('random');
 
 process.on('message', async (seed: number) => {
-  const { violations, from, reached } = await simulate({ ...randomScenario(scenario, undefined, seed), commandLine: runCommandLine });
-  process.send?.({ violations: violations.map((violation) => violationText(violation, from)), reached: [...reached], rows: listRows() });
+  const { violations, from, reached, judgements } = await simulate({
+    ...randomScenario(scenario, undefined, seed),
+    commandLine: runCommandLine,
+  });
+  process.send?.({
+    violations: violations.map((violation) => violationText(violation, from)),
+    reached: [...reached],
+    judgements,
+    rows: listRows(),
+  });
 });
 process.send?.('ready');

@@ -184,7 +184,7 @@ function repeatingCommand({ scenario, config, seed }: SimulateOptions): string {
 }
 
 function asJson(report: SimulationReport, { seed }: SimulateOptions, repeat: string) {
-  const { from, to, timeline, clients, violations, logs } = report;
+  const { from, to, timeline, clients, violations, judgements, logs } = report;
   const events = Object.fromEntries(logs.map(({ node, end }) => [node, end.position]));
-  return { seed, from, to, events, timeline: mergeTimeline(timeline), clients, violations, repeat };
+  return { seed, from, to, events, timeline: mergeTimeline(timeline), clients, violations, judgements, repeat };
 }
