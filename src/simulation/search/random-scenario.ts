@@ -15,6 +15,7 @@ import { randomInstallation } from './random-installation.ts';
 import { selectsIssuer, withProviderTokens } from './random-issuers.ts';
 import { randomLatencies, withLatencyLearning } from './random-latencies.ts';
 import { randomLeavers, selectsLeavers } from './random-leavers.ts';
+import { randomLinks } from './random-links.ts';
 import { randomMoves, selectsMove, withoutFalseCommands, withRandomDelegation } from './random-moves.ts';
 import { firstConnections, selectsProviders, withRandomProviders } from './random-providers.ts';
 import { quietMs, randomSteps } from './random-steps.ts';
@@ -71,7 +72,8 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
     ...(given === undefined && selectsLeavers(seed) ? randomLeavers(choicesFor('leavers'), scenario, scenario.duration - quietMs) : []),
   ];
   const withTokens = selectsIssuer(seed) ? withProviderTokens(choicesFor('issuer'), scenario, withStaticTokens) : withStaticTokens;
-  const drawn = withTokens.toSorted((one, other) => one.at - other.at);
+  const links = given === undefined ? randomLinks(choicesFor('links'), scenario, configuration, theme) : [];
+  const drawn = [...withTokens, ...links].sort((one, other) => one.at - other.at);
   const steps = [...scenario.steps, ...(scenario.delegation === undefined ? drawn : withoutFalseCommands(drawn))];
   return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
 }

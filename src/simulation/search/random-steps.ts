@@ -61,8 +61,7 @@ export function randomSteps(
   if (theme.hasPlaces) kinds.push(...some(providerKinds, oneOf([0, 1])));
   // Few installations allow these kinds, so each that does needs them.
   kinds.push(...[faultKinds['a writer of published records is delayed'], faultKinds['IPv4 is lost']].filter(isPossible));
-  const latest = Math.max(marginMs + second, scenario.duration - quietMs);
-  const span = randomSpan(choices, latest);
+  const span = randomSpans(choices, scenario);
   // With fewer steps, each has more time to show its effect.
   const groups = Array.from({ length: count - upTo(count / 2) }, (_, index) => {
     const { from, forMs } = span();
@@ -122,7 +121,8 @@ function templatesOf({ domains }: Configuration, { clusters }: Scenario): Readon
 }
 
 /** The first step is often long, and half of the others begin during it: most faults need one step to meet the lasting effect of another. */
-function randomSpan({ chance, oneOf, upTo }: Choices, latest: number): () => Span {
+export function randomSpans({ chance, oneOf, upTo }: Choices, scenario: Scenario): () => Span {
+  const latest = Math.max(marginMs + second, scenario.duration - quietMs);
   let first: Span | undefined;
   const within = (from: number, to: number, lengths: readonly number[]) => {
     const at = from + second * upTo(Math.max(0, to - from) / second);

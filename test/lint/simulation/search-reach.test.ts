@@ -99,7 +99,7 @@ test('the search uses every action but those that the command line replaces', ()
   const used = new Set(steps.map(actionOf));
   assert.deepEqual(
     actionNames.filter((name) => !used.has(name)),
-    ['lossy_link', 'slow_link', 'mistyped_check', 'override', 'apply'],
+    ['mistyped_check', 'override', 'apply'],
   );
 });
 
@@ -138,6 +138,13 @@ test('most other seeds with `learned_latency` enter latencies, also for restrict
   const isRestricted = ({ regions, overwatch }) =>
     regions.some(({ name, allowed_regions: allowed }) => allowed && name === overwatch.geolocation.default_region);
   assert(found.some((trial) => isRestricted(trial.configuration)));
+});
+
+test('lossy and slow links lead to a server, to a peer and to all others', () => {
+  for (const action of ['lossy_link', 'slow_link']) {
+    const ends = steps.flatMap((step) => step[action] ?? []).map(({ to }) => to && (to[0].startsWith('ow-') ? 'peer' : 'server'));
+    assert.deepEqual(new Set(ends), new Set(['server', 'peer', undefined]));
+  }
 });
 
 test('every random configuration is valid', () => {
