@@ -57,6 +57,10 @@ test('a check sends the configured request on its own connection', async (contex
   ]);
 });
 
+test('accepts a response that arrives before the request is sent', async (context) => {
+  assert.equal((await check(context, (socket) => socket.end(ok))).error, null);
+});
+
 test('a success is measured from the connection to the first byte, not to the end of the header', async (context) => {
   const startedAt = performance.now();
   const result = await check(context, (socket) => {

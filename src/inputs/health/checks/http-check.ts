@@ -52,6 +52,7 @@ function sendRequest(exchange: Exchange, socket: Socket, forwarding: Forwarding 
   const body = target.monitor?.body;
   // Node adds it only for methods that usually have a body.
   const length = body === undefined ? {} : { 'Content-Length': Buffer.byteLength(body) };
+  acceptEarlyResponse(socket);
   const httpRequest = request({
     createConnection: () => socket,
     method: target.method,
@@ -80,6 +81,15 @@ function sendRequest(exchange: Exchange, socket: Socket, forwarding: Forwarding 
     socket.end();
   });
   httpRequest.end(body);
+}
+
+/**
+ * A script behind inetd may respond before it has read the request. Node 24 drops a socket with unread bytes, because on a reused
+ * connection they belong to another request, and has no option for this. The connection of a check is always new.
+ */
+function acceptEarlyResponse(socket: Socket): void {
+  const { _handle: handle } = socket as Socket & { readonly _handle?: { hasPendingRead?: () => boolean } | null };
+  if (handle?.hasPendingRead !== undefined) handle.hasPendingRead = () => false;
 }
 
 /**
