@@ -24,6 +24,7 @@ const leftOut = Object.values({
   'needs a server with a DNS name': ['decision/election.js electOne: if (awaitsAddress'],
   'needs a name of a cluster whose standbys have only IPv6': ['decision/only-primary.js answeredWhileDeleted: if (!isWaiting && ofFamily'],
   'needs a name of a cluster that outlives its configured wildcard': ['answers/wildcard-answer.js servingWildcardOf: return undefined'],
+  'needs containers of two Compose projects with one name': ['rank conflicting'],
   'needs two ports at one address': ['answers/candidate-tiers.js isWorse'],
   'needs an overwatch without checks': ['answers/fallback.js hasWorkedAfter: return status'],
 }).flat();
