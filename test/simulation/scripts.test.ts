@@ -115,6 +115,20 @@ describe('a script of 0.3.0 in its compatibility mode', () => {
     assert.match(stdout, /configuration compatibility +2026-12-29/);
   });
 
+  test('gets the standby of weight 0 only from the overwatch in the mode, whose replay needs no variable', async () => {
+    const recover = fail(servers[1]);
+    await untilDig('ns1', service, servers[0]);
+    await world.pass(120_000);
+    await untilDig('ns2', service, servers[1]);
+    recover();
+    await untilDig('ns1', service, servers[1]);
+    await world.pass(120_000);
+    await run('bundle --output node.bundle');
+    const { code, stdout, stderr } = await attempt('ns1', 'replay node.bundle --json');
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(JSON.parse(stdout).recomputed, []);
+  });
+
   test('is warned of the standby there, and a weight ends the warning without a failover', async () => {
     assert.match((await run('status', 'ns2')).stdout, /^warning .*no standby can take over/m);
     await run(`servers set ${service} ${servers[0]}:80 --weight 100`);

@@ -2,6 +2,7 @@
 
 import { fallbackPolicyOf } from '../configuration/configuration.ts';
 import { isUsable } from '../decision/contest.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { answeredIn } from '../decision/only-primary.ts';
 import { ranks } from '../decision/ranks.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
@@ -15,7 +16,7 @@ type Groups = readonly FamilyGroup<Candidate>[];
 
 export function withOnlyPrimary({ state, active, domain }: ServiceContext, groups: Groups, allowed: readonly string[] | undefined): Groups {
   const memory = hasOnePrimary(domain) ? failoverMemoryOf(state, domain.name, allowed) : undefined;
-  if (memory === undefined) return groups;
+  if (memory === undefined || olderRulesOf(state).answersStandbys) return groups;
   const awaited = awaitedPrimaryOf(state, domain.name, allowed);
   const primaries = groups.flatMap(({ candidates }) => candidates.filter(({ address, family }) => address === memory.primary[family]));
   if (awaited === undefined && primaries.every(isUsable) && families.every((family) => memory.takeoverSince[family] === null))

@@ -1,7 +1,9 @@
 /**
  * The rules of earlier releases. A replay must give the answers that clients received, so each part of a log is computed by the rules of
- * the release that wrote it. No other projection compares versions.
+ * the release that wrote it. No other projection compares versions. The compatibility mode of 0.3.0 restores some rules for a running node.
  */
+
+import { hasOldFailover, type OldRelease } from '../../base/compatibility/mode.ts';
 import { isAtLeast, type Release } from '../../base/compatibility/versions.ts';
 
 /** Each rule with the first release that no longer has it. */
@@ -36,8 +38,17 @@ const endedWith = {
   skipsWaitOfChoice: '0.4',
 } as const satisfies Record<string, Release>;
 
+/** The rules of the compatibility mode of 0.3.0. No version selects those that the table above lacks. */
+const restoredByMode = {
+  replacesDeletedAtOnce: true,
+  /** While a manual primary is not healthy, the ranks decide. So DNS returns a standby that has weight 0, is drained, or still waits. */
+  answersStandbys: true,
+  /** A cluster without a serving endpoint pauses a shift, instead of aborting it. */
+  keepsShiftToUnready: true,
+} as const;
+
 /** Whether each older rule applies. */
-export type OlderRules = Readonly<Record<keyof typeof endedWith, boolean>>;
+export type OlderRules = Readonly<Record<keyof typeof endedWith, boolean> & Partial<Record<keyof typeof restoredByMode, boolean>>>;
 
 function rulesWhere(applies: (endedWith: Release) => boolean): OlderRules {
   return Object.fromEntries(Object.entries(endedWith).map(([rule, release]) => [rule, applies(release)])) as OlderRules;
@@ -47,9 +58,17 @@ export const noOlderRules = rulesWhere(() => false);
 
 const before03 = rulesWhere(() => true);
 const of03 = rulesWhere((release) => release === '0.4');
+const inMode: OlderRules = { ...noOlderRules, ...restoredByMode };
+
+/** These parts of the state select the rules. */
+interface RuleSelection {
+  readonly version: string | undefined;
+  readonly configuration: { readonly configuration: { readonly compatibility?: OldRelease | undefined } } | undefined;
+}
 
 /** The current rules also apply to a new state, which has no version until its node has started. */
-export function olderRulesOf({ version }: { readonly version: string | undefined }): OlderRules {
-  if (version === undefined || isAtLeast(version, '0.4')) return noOlderRules;
+export function olderRulesOf({ version, configuration: active }: RuleSelection): OlderRules {
+  if (version === undefined || isAtLeast(version, '0.4'))
+    return hasOldFailover(active?.configuration.compatibility) ? inMode : noOlderRules;
   return isAtLeast(version, '0.3') ? of03 : before03;
 }

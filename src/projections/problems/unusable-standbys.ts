@@ -12,12 +12,12 @@
  * of the other family in its region. The compatibility mode of 0.3.0 answers a standby of weight 0, so it has no such problem.
  */
 
-import { hasOldFailover } from '../../base/compatibility/mode.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { isOfCluster } from '../agents/cluster-names.ts';
 import { groupsWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { serversOf } from '../servers/registry.ts';
 import { isDrainedOrDown } from '../servers/status.ts';
 import type { State } from '../state.ts';
@@ -35,7 +35,7 @@ export function unusableStandbysOf(state: State, service: string): UnusableStand
   const active = state.configuration;
   const domain = active?.domains.get(service);
   if (active === undefined || domain === undefined || !hasOnePrimary(domain)) return undefined;
-  if (hasOldFailover(active.configuration.compatibility)) return undefined;
+  if (olderRulesOf(state).answersStandbys) return undefined;
   if ([...serversOf(state.registry, service)].every(({ weight }) => weight > 0)) return undefined;
   for (const { allowed } of clientViewsOf(active, domain)) {
     const unusable = groupsWithin(state, service, allowed).flatMap(({ candidates }) => unusableAmong(state, domain, candidates));

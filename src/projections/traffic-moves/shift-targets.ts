@@ -15,10 +15,10 @@
  * compatibility mode of 0.3.0, a cluster without a serving endpoint counts as drained.
  */
 
-import { hasOldFailover } from '../../base/compatibility/mode.ts';
 import { candidatesWithin, groupsWithin } from '../answers/answers.ts';
 import { stoppedAddresses } from '../answers/fallback.ts';
 import { targetIn } from '../answers/family-groups.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { withoutHolds } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
 import { isWeak } from '../routing/region-health.ts';
@@ -82,7 +82,7 @@ export function targetFailure(current: State, shift: TrafficShift): string | und
   const stopped = new Set(stoppedTargets(state, shift).map(({ address }) => address));
   const failed = targets.find(({ server, ...effective }) => {
     const { address, port } = server;
-    if (stopped.has(address) || (effective.unready && hasOldFailover(state.configuration?.configuration.compatibility))) return false;
+    if (stopped.has(address) || (effective.unready && olderRulesOf(state).keepsShiftToUnready)) return false;
     if (effective.unready && effective.since >= startedAt) return true;
     const { status, decidedBy, since } = effective.unready ? observedStatusOf(state, server) : effective;
     if (decidedBy !== 'validation') return status === 'stale' || (status === 'unhealthy' && decidedBy === 'agent-claim');

@@ -26,25 +26,27 @@ function answered(state: State, name = app): string[] {
 /** The groups of events are ten seconds apart. */
 const ofFile =
   (servers, settings, ...groups: NewEvent[][]) =>
-  (start: NewEvent) => {
+  (start: NewEvent, rest = {}) => {
     const moments = groups.map((events, index) => at((index + 1) * 10_000, ...events));
-    return answered(given.stateOf(at(0, start, ...given.configured(given.oneDomain(servers, settings))), ...moments));
+    return answered(given.stateOf(at(0, start, ...given.configured(given.oneDomain(servers, settings, rest))), ...moments));
   };
 
-const ofClusters = (settings, play) => (start: NewEvent) => {
-  const node = withClusters(withWildcard(settings, [], { overwatch: {} }));
-  const respond = (address: string, status = 200, service = shop) => {
-    node.record(...given.times(3, checked(address, 'ok', { service, port: 443, status })));
-    node.wait(5_000);
+const ofClusters =
+  (settings, play) =>
+  (start: NewEvent, rest = {}) => {
+    const node = withClusters(withWildcard(settings, [], { overwatch: {}, ...rest }));
+    const respond = (address: string, status = 200, service = shop) => {
+      node.record(...given.times(3, checked(address, 'ok', { service, port: 443, status })));
+      node.wait(5_000);
+    };
+    const serve = (cluster: string, address: string, name = shop) => {
+      node.report(cluster, { name, addresses: [address] });
+      respond(address, 200, name);
+    };
+    node.record(start);
+    play({ ...node, respond, serve });
+    return answered(node.state, shop);
   };
-  const serve = (cluster: string, address: string, name = shop) => {
-    node.report(cluster, { name, addresses: [address] });
-    respond(address, 200, name);
-  };
-  node.record(start);
-  play({ ...node, respond, serve });
-  return answered(node.state, shop);
-};
 
 interface Case {
   readonly play: (start: NewEvent) => readonly string[];
@@ -168,6 +170,22 @@ for (const rule of new Set([...Object.keys(noOlderRules), ...Object.keys(cases)]
   it(`applies ${rule} to a log of ${last}, and not to one of ${next}`, () => {
     const { play, ...expected } = cases[rule];
     assert.deepEqual({ older: play(startedAs(last)), current: play(startedAs(next)) }, expected);
+  });
+}
+
+const withSpare = [a, { ...inUs(b), weight: 0 }];
+
+for (const [what, play, inMode, otherwise] of [
+  ['a standby of weight 0', ofFile(withSpare, { ...manual, ...lastHealthy }, up(a, b), failing(a)), [b], [a]],
+  ['the recovered primary again', ofFile(withSpare, manual, up(a, b), failing(a), up(b), up(a)), [a], [a]],
+  ['a drained standby', ofFile([a, inUs(b)], manual, up(a, b), [overridden(b, 'drain')], failing(a)), [b], []],
+  ['a standby that waits', ofFile([a, inUs(b)], manual, up(a, b), [...failing(a), ...failing(b)], up(b)), [b], [a]],
+  ['the standby of a deleted primary', cases.replacesDeletedAtOnce.play, [b], []],
+]) {
+  it(`answers ${what} in the mode of 0.3.0, and as 0.4.0 in other modes`, () => {
+    assert.deepEqual(play(given.started(), { compatibility: '2026-12-29' }), inMode);
+    for (const compatibility of [undefined, '2026-12-17', '2026-12-25'])
+      assert.deepEqual(play(given.started(), { compatibility }), otherwise);
   });
 }
 
