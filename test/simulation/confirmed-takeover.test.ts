@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { addresses, service, zone } from './installation.ts';
-import { configFile, createOperator } from './operator.ts';
+import { configFile, createOperator, dataFolder } from './operator.ts';
 
 const { web1, web3: standby } = addresses;
 const quick = { interval: '1s', timeout: '900ms' };
@@ -107,11 +107,12 @@ describe('a primary that works', () => {
   });
 
   it('is left by all if the majority cannot reach it', async () => {
-    const { world, block, answers, run } = await database();
+    const { world, block, answers, run, stop } = await database();
     block(['ns2', 'ns3']);
     await world.pass(7_000);
     assert.deepEqual(await answers(), [standby]);
-    assert.match(await run('ns1', 'timeline'), /took over as primary of \S+ on ns\d, by a vote of the peers/);
+    await stop('ns1');
+    assert.match(await run('ns1', `replay ${dataFolder}`), /took over as primary of \S+ on ns\d, by a vote of the peers/);
   });
 
   it('is left by all if only its own host reaches it', async () => {
@@ -139,6 +140,16 @@ describe('a primary that dies', () => {
     for (const before of [undefined, lostBefore]) assert((await timeWith({}, before)) <= alone + 2_000);
     const delayMs = (await timeWith({}, async ({ hosts }) => hosts.ns2.cutPower())) - alone;
     assert(delayMs > 10_000 && delayMs <= 15_000, `${delayMs} ms`);
+  });
+
+  it('is replaced without a wait for a peer that sends requests, but cannot be reached', async () => {
+    const closePort = async ({ world, edit, stop, start }) => {
+      await stop('ns2');
+      edit('ns2', configFile, /^ *peer_address:.*$/m, '');
+      await start('ns2');
+      await world.pass(61_000);
+    };
+    assert((await timeWith({}, closePort)) < 5_000);
   });
 
   it('is replaced without a wait if one of two peers dies with it', async () => {

@@ -6,7 +6,7 @@
  * server counts once, because the server may have died since. A missing vote is awaited if it could change the verdict, unless the peer
  *
  *     runs an earlier release
- *     was silent before the poll began, and still is
+ *     was silent or out of reach before the poll began, and still is
  *     has been silent for `silenceMs` of the wait: loss on the own uplink delays votes too, but some messages still arrive
  *     has sent no vote for `undecidedMsMax`
  */
@@ -160,8 +160,8 @@ function newPoll(server: VotedServer, peers: readonly PeerView[]): Poll {
 }
 
 function isSilent(peer: Peer): boolean {
-  const { silentMs, isRefusing } = peer.contact();
-  return isRefusing || silentMs >= limits.silenceMs;
+  const { silentMs, isRefusing, unansweredMs } = peer.contact();
+  return isRefusing || silentMs >= limits.silenceMs || unansweredMs >= undecidedMsMax;
 }
 
 function updateLost({ lost, waitedMs }: Poll, peer: Peer): void {

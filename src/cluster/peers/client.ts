@@ -110,6 +110,7 @@ export function connectPeer(host: Host, member: Member, identity: OwnIdentity, o
   let current = certificatesOf(member).at(-1) as string;
   let rejections = 0;
   let heardAt = host.time.monotonic();
+  let answeredAt = heardAt;
   let isRefusing = false;
   agent.expected = [member];
 
@@ -182,7 +183,7 @@ export function connectPeer(host: Host, member: Member, identity: OwnIdentity, o
       return url;
     },
     currentFingerprint: () => current,
-    contact: () => ({ silentMs: host.time.monotonic() - heardAt, isRefusing }),
+    contact: () => ({ silentMs: host.time.monotonic() - heardAt, isRefusing, unansweredMs: host.time.monotonic() - answeredAt }),
     seen,
     async request(operation, message, timeoutMs) {
       const { status, bytes, json } = await inTurn(operation.path, timeoutMs, (leftMs) => send(operation, message, leftMs)).catch(
@@ -197,6 +198,7 @@ export function connectPeer(host: Host, member: Member, identity: OwnIdentity, o
       if (status === 403 && Object(json()).removed === true) throw new RemovedError(removedMessage, { status });
       if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });
       heard();
+      answeredAt = heardAt;
       if (status === 503) throw decodeFailure(json());
       if (status !== 200) throw new PeerError(`unexpected status ${status}`, { status });
       const response = operation.response.safeParse(json());

@@ -62,6 +62,15 @@ export function decodeFailure(body: unknown): PeerError {
 export const removedMessage =
   'this node was removed from the peers, so it receives no changes, and its own stay on it: stop it, and take it out of the delegation';
 
+interface Contact {
+  /** The time since the last request or response of the peer. */
+  readonly silentMs: number;
+  /** Whether its host has refused a connection since then. */
+  readonly isRefusing: boolean;
+  /** The time since its last response. A peer behind NAT may only send requests. */
+  readonly unansweredMs: number;
+}
+
 export interface Peer {
   /** Where it last responded. */
   readonly url: string;
@@ -71,8 +80,7 @@ export interface Peer {
   readonly fingerprint: string;
   /** That of its current certificate, which may have been renewed since. */
   currentFingerprint(): string;
-  /** The time since its last request or response, and whether its host has refused a connection since. */
-  contact(): { readonly silentMs: number; readonly isRefusing: boolean };
+  contact(): Contact;
   /** Rejects with a `PeerError`. */
   request<Request, Response>(operation: Operation<Request, Response>, message: Request, timeoutMs: number): Promise<Response>;
 }

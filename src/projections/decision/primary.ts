@@ -14,7 +14,7 @@ import { addressBits } from '../../base/network-bits.ts';
 import type { Family } from '../routing/routed-service.ts';
 import { awaitAbsent, awaitDeleted } from './absence.ts';
 import { applyChoice } from './choice.ts';
-import { type ByFamily, type Contest, heldBy, isUsable, type Primary, type PrimaryMemory } from './contest.ts';
+import { type ByFamily, type Contest, heldBy, isUsable, ofFamily, type Primary, type PrimaryMemory } from './contest.ts';
 import { elect } from './election.ts';
 
 export const noMemory: PrimaryMemory = { primary: { A: null, AAAA: null }, takeoverSince: { A: null, AAAA: null } };
@@ -73,5 +73,6 @@ function assertInvariants(family: Family, { kind, address, dueAt }: Primary, bef
   assert(dueAt === null || dueAt > now, 'I14: a wait ends in the future');
   assert(kind !== 'absent' || failback === 'manual', 'I14: only a manual primary keeps the role while it is absent');
   if (failback !== 'manual' || deleted !== undefined || family !== families[0] || address === before.primary[family]) return;
-  assert(!contenders.some((each) => each.address === before.primary[family] && isUsable(each)), 'I14: a usable manual primary stays');
+  const predecessor = ofFamily(contenders, family).find((each) => each.address === before.primary[family]);
+  assert(predecessor === undefined || !isUsable(predecessor), 'I14: a usable manual primary stays');
 }

@@ -23,7 +23,7 @@ export interface RecomputedPeriod {
   readonly since: number;
   /** null: it continues after the last event. */
   until: number | null;
-  /** The version that answered; null: an earlier one than 0.2.0, whose start is no longer in the log. */
+  /** The version that answered; null: the log has neither its start nor a checkpoint with its version. */
   readonly version: string | null;
 }
 

@@ -5,7 +5,7 @@ import { takeoversOf } from '../../../../src/projections/answers/takeovers.ts';
 import { checkpointOf } from '../../../../src/projections/checkpoint.ts';
 import { isDecided } from '../../../../src/projections/decision/majority.ts';
 import { hasPeerVotes } from '../../../../src/projections/health/peer-votes.ts';
-import { a, app, at, b, c, checked, configured, failing, stateOf, times } from '../../../support/given.ts';
+import { a, a6, app, at, b, c, checked, configured, failing, oneDomain, stateOf, times } from '../../../support/given.ts';
 import { database, failingWithVotes, voted } from '../../../support/takeovers.ts';
 
 const start = (file = database()) => at(1_000, ...configured(file), ...[a, b, c].map((address) => checked(address, 'ok')));
@@ -94,6 +94,11 @@ describe('adopted takeovers', () => {
       ...takeovers,
       { generation: 5, from: to, to: from, isConfirmed: true, at: 3_000 },
     ]);
+  });
+
+  it('do not stop the node if a faulty peer confuses the address families', () => {
+    const file = oneDomain([a, a6], { routing_algorithm: 'failover', failback: 'manual' });
+    assert.equal(primaryOf(stateOf(start(file), at(1_000, checked(a6, 'ok')), adopted({ primaries: { A: a6, AAAA: null } }))), a);
   });
 
   it('move nothing if they follow another choice, or only bring the generation', () => {
