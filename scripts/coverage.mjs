@@ -15,7 +15,7 @@ import { withSlashes } from './test-files.mjs';
 
 const tests = [
   ...['authority', 'compiled', 'protocol', 'publication', 'server', 'zones'].map((name) => `/dns/${name}/`),
-  'test/unit/projections/',
+  '/projections/',
   'test/unit/commands/primaries/',
   'test/unit/commands/agents/cluster-changes.test.ts',
   ...['dns-packets', 'dns-table', 'dns-table-places', 'failover', 'routing'].map((name) => `test/property/${name}.test.ts`),

@@ -49,7 +49,7 @@ function longestFirst(paths) {
 }
 
 /** Each process loads and optimizes the same modules again, so few processes are faster than many. */
-const sharingFilesMax = 160;
+const sharingFilesMax = 400;
 
 /** Divides files into parts of equal size, whatever the machine. Neighbors stay together, because they run the same code. */
 function partsOf(paths) {

@@ -32,7 +32,7 @@ const files = {
   started: 'test/e2e/getting-started.test.ts',
   keyfiles: 'test/integration/keys/key-files.test.ts',
   keysync: 'test/integration/keys/key-sync-hostile.test.ts',
-  latencies: 'test/unit/projections/clients/latencies.test.ts',
+  latencies: 'test/integration/modules/projections/clients/latencies.test.ts',
   log: 'test/integration/events/level-log.test.ts',
   monitors: 'test/integration/monitor-http.test.ts',
   names: 'test/integration/agent-names.test.ts',

@@ -1,25 +1,25 @@
 /** An overwatch that lacks the list of a cluster denies no name that the cluster may have. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decide } from '../../../../src/commands/decide.ts';
-import { createResponder } from '../../../../src/dns/authority/responder.ts';
-import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
-import { createCompiler } from '../../../../src/dns/compiled/compile.ts';
-import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
-import { nsecRing, rankAtOrBefore } from '../../../../src/dns/dnssec/nsec.ts';
-import { types } from '../../../../src/dns/protocol/codes.ts';
-import { textOf, wireNameOf } from '../../../../src/dns/protocol/names.ts';
-import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
-import { tableDifferences } from '../../../../src/dns/publication/table-differences.ts';
-import { closestZone } from '../../../../src/dns/zones/zone.ts';
-import { machine } from '../../../../src/platform/host/machine.ts';
-import { evolve } from '../../../../src/projections/evolve.ts';
-import { apps, hostOfCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
-import { signedZones } from '../../../support/dnssec-keys.ts';
-import { at, c, events, order } from '../../../support/given.ts';
-import { pairOver } from '../../../support/table-beside-reference.ts';
-import { until } from '../../../support/until.ts';
-import { query } from '../authority/demo.ts';
+import { decide } from '../../../../../src/commands/decide.ts';
+import { createResponder } from '../../../../../src/dns/authority/responder.ts';
+import { createAnswerTable } from '../../../../../src/dns/compiled/answer-table.ts';
+import { createCompiler } from '../../../../../src/dns/compiled/compile.ts';
+import { createTableWriter } from '../../../../../src/dns/compiled/table-writer.ts';
+import { nsecRing, rankAtOrBefore } from '../../../../../src/dns/dnssec/nsec.ts';
+import { types } from '../../../../../src/dns/protocol/codes.ts';
+import { textOf, wireNameOf } from '../../../../../src/dns/protocol/names.ts';
+import { answerPublisher } from '../../../../../src/dns/publication/published-answers.ts';
+import { tableDifferences } from '../../../../../src/dns/publication/table-differences.ts';
+import { closestZone } from '../../../../../src/dns/zones/zone.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
+import { evolve } from '../../../../../src/projections/evolve.ts';
+import { apps, hostOfCluster, reporting, shop, withClusters, withWildcard } from '../../../../support/clusters.ts';
+import { signedZones } from '../../../../support/dnssec-keys.ts';
+import { at, c, events, order } from '../../../../support/given.ts';
+import { pairOver } from '../../../../support/table-beside-reference.ts';
+import { until } from '../../../../support/until.ts';
+import { query } from '../../../../unit/dns/authority/demo.ts';
 
 const records = [
   { name: 'www.apps', type: 'A', address: c },

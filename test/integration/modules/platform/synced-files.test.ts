@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Files } from '../../../src/platform/host/files.ts';
-import { addAllSynced, makeSyncedFolder, replaceInBackground, replaceSynced } from '../../../src/platform/synced-files.ts';
-import { leftByPowerLoss, textIn } from '../../support/power-loss.ts';
+import type { Files } from '../../../../src/platform/host/files.ts';
+import { addAllSynced, makeSyncedFolder, replaceInBackground, replaceSynced } from '../../../../src/platform/synced-files.ts';
+import { leftByPowerLoss, textIn } from '../../../support/power-loss.ts';
 
 const replacements = {
   replaceSynced: (files: Files) => replaceSynced(files, '/etc/a', 'new', 0o600),

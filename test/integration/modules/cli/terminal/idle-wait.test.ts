@@ -1,16 +1,16 @@
 /** `--idle` against scripted overwatches, with one reading in each second of a clock that the test moves. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { NodeError } from '../../../../src/cli/client/node-error.ts';
-import type { ServerConnections } from '../../../../src/cli/drains/drained-connections.ts';
-import { machineIo } from '../../../../src/cli/machine-io.ts';
-import { CommandFailure } from '../../../../src/cli/terminal/failure.ts';
-import { drainOf, followMove } from '../../../../src/cli/terminal/follow-move.ts';
-import { createIdleWait, type IdleFlags } from '../../../../src/cli/terminal/idle-wait.ts';
-import { machine } from '../../../../src/platform/host/machine.ts';
-import type { WaitScope } from '../../../../src/projections/waits/drain-status.ts';
-import { a, app, b } from '../../../support/given.ts';
-import { scriptedNode } from '../client/scripted-node.ts';
+import { NodeError } from '../../../../../src/cli/client/node-error.ts';
+import type { ServerConnections } from '../../../../../src/cli/drains/drained-connections.ts';
+import { machineIo } from '../../../../../src/cli/machine-io.ts';
+import { CommandFailure } from '../../../../../src/cli/terminal/failure.ts';
+import { drainOf, followMove } from '../../../../../src/cli/terminal/follow-move.ts';
+import { createIdleWait, type IdleFlags } from '../../../../../src/cli/terminal/idle-wait.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
+import type { WaitScope } from '../../../../../src/projections/waits/drain-status.ts';
+import { a, app, b } from '../../../../support/given.ts';
+import { scriptedNode } from '../../../../unit/cli/client/scripted-node.ts';
 
 const [near, far, other] = ['198.51.100.0/24', '203.0.113.0/24', 'other.example.com'];
 const ttlSeconds = 5;

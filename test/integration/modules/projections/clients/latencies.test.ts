@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { DataOf, Event, NewEvent } from '../../../../src/events/event.ts';
-import { countedLatencies, latencyLimits, latencyOf, sourceRegions } from '../../../../src/projections/clients/latencies.ts';
-import { rebuildOwners } from '../../../../src/projections/clients/network-owners.ts';
-import { evolve } from '../../../../src/projections/evolve.ts';
-import { clientLatencyOf } from '../../../../src/projections/explain/client-latency.ts';
-import { signedZones } from '../../../support/dnssec-keys.ts';
-import { app, applied, at, configured, events, oneDomain, pinned, stateOf } from '../../../support/given.ts';
-import { publishedTable } from '../../../support/published-table.ts';
+import type { DataOf, Event, NewEvent } from '../../../../../src/events/event.ts';
+import { countedLatencies, latencyLimits, latencyOf, sourceRegions } from '../../../../../src/projections/clients/latencies.ts';
+import { rebuildOwners } from '../../../../../src/projections/clients/network-owners.ts';
+import { evolve } from '../../../../../src/projections/evolve.ts';
+import { clientLatencyOf } from '../../../../../src/projections/explain/client-latency.ts';
+import { signedZones } from '../../../../support/dnssec-keys.ts';
+import { app, applied, at, configured, events, oneDomain, pinned, stateOf } from '../../../../support/given.ts';
+import { publishedTable } from '../../../../support/published-table.ts';
 
 const regions = ['eu', 'us'].map((region, index) => ({ address: `192.0.2.${index + 1}`, region }));
 const configuration = oneDomain(

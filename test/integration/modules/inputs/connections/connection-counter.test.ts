@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { addressWordsOf, networkMatcher } from '../../../../src/inputs/connections/client-networks.ts';
-import { startConnectionCounter } from '../../../../src/inputs/connections/connection-counter.ts';
-import type { SocketProblem, WatchedSocket } from '../../../../src/native/socket-watch.ts';
-import { socketIn, watchedStates } from '../../../../src/native/tcp-info-messages.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
+import { addressWordsOf, networkMatcher } from '../../../../../src/inputs/connections/client-networks.ts';
+import { startConnectionCounter } from '../../../../../src/inputs/connections/connection-counter.ts';
+import type { SocketProblem, WatchedSocket } from '../../../../../src/native/socket-watch.ts';
+import { socketIn, watchedStates } from '../../../../../src/native/tcp-info-messages.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
 
 const backend = { address: '10.0.0.1', port: 80 };
 

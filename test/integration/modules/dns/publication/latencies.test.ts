@@ -1,17 +1,17 @@
 /** The answer table has the latencies of the state, also after changes that no event names, and after it has grown. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { answer } from '../../../../src/dns/compiled/answer.ts';
-import { packetBufferOf } from '../../../../src/dns/compiled/parsed-query.ts';
-import { beginReading, createTableReader, endReading } from '../../../../src/dns/compiled/table-reader.ts';
-import { createTableVariantSelector } from '../../../../src/dns/compiled/table-variant-selector.ts';
-import { latencyLimits } from '../../../../src/projections/clients/latencies.ts';
-import { latencyRules } from '../../../../src/projections/routing/learned-latency.ts';
-import { signedZones } from '../../../support/dnssec-keys.ts';
-import { app, applied, at, configured, events, oneDomain, pinned, stateOf, unchecked } from '../../../support/given.ts';
-import { publishedTable } from '../../../support/published-table.ts';
-import { until } from '../../../support/until.ts';
-import { query, subnetOption } from '../authority/demo.ts';
+import { answer } from '../../../../../src/dns/compiled/answer.ts';
+import { packetBufferOf } from '../../../../../src/dns/compiled/parsed-query.ts';
+import { beginReading, createTableReader, endReading } from '../../../../../src/dns/compiled/table-reader.ts';
+import { createTableVariantSelector } from '../../../../../src/dns/compiled/table-variant-selector.ts';
+import { latencyLimits } from '../../../../../src/projections/clients/latencies.ts';
+import { latencyRules } from '../../../../../src/projections/routing/learned-latency.ts';
+import { signedZones } from '../../../../support/dnssec-keys.ts';
+import { app, applied, at, configured, events, oneDomain, pinned, stateOf, unchecked } from '../../../../support/given.ts';
+import { publishedTable } from '../../../../support/published-table.ts';
+import { until } from '../../../../support/until.ts';
+import { query, subnetOption } from '../../../../unit/dns/authority/demo.ts';
 
 const regions = ['eu', 'us'];
 function configurationWith(learning: object) {

@@ -4,18 +4,18 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isRejection } from '../../../src/commands/command.ts';
-import { decide } from '../../../src/commands/decide.ts';
-import { type Change, createEngine, type Engine, type EngineOptions, type Listener, type Outcome } from '../../../src/engine/engine.ts';
-import { syncWithinMs } from '../../../src/engine/group-commit.ts';
-import { type EventLog, LogError } from '../../../src/engine/log/log.ts';
-import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
-import type { Event, NewEvent } from '../../../src/events/event.ts';
-import type { Domain } from '../../../src/events/settings/domains.ts';
-import { type Clock, virtualClock } from '../../../src/platform/clock.ts';
-import { machine } from '../../../src/platform/host/machine.ts';
-import { answersDigest } from '../../../src/projections/answers/answer-text.ts';
-import { digest } from '../../../src/projections/digest.ts';
+import { isRejection } from '../../../../src/commands/command.ts';
+import { decide } from '../../../../src/commands/decide.ts';
+import { type Change, createEngine, type Engine, type EngineOptions, type Listener, type Outcome } from '../../../../src/engine/engine.ts';
+import { syncWithinMs } from '../../../../src/engine/group-commit.ts';
+import { type EventLog, LogError } from '../../../../src/engine/log/log.ts';
+import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
+import type { Event, NewEvent } from '../../../../src/events/event.ts';
+import type { Domain } from '../../../../src/events/settings/domains.ts';
+import { type Clock, virtualClock } from '../../../../src/platform/clock.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
+import { answersDigest } from '../../../../src/projections/answers/answer-text.ts';
+import { digest } from '../../../../src/projections/digest.ts';
 import {
   a,
   agent1,
@@ -38,7 +38,7 @@ import {
   started,
   stateOf,
   times,
-} from '../../support/given.ts';
+} from '../../../support/given.ts';
 
 /** Waits for everything that needs no clock. */
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));

@@ -4,13 +4,13 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { dayMs, hourMs, minuteMs } from '../../../../src/base/values/duration.ts';
-import { trafficText } from '../../../../src/cli/commands/inspect/traffic.ts';
-import { type Peer, PeerError } from '../../../../src/cluster/peers/operation.ts';
-import { sumOverwatches } from '../../../../src/history/traffic/all-overwatches.ts';
-import { type AddCount, createRecorder } from '../../../../src/history/traffic/recorder.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
-import { machine } from '../../../../src/platform/host/machine.ts';
+import { dayMs, hourMs, minuteMs } from '../../../../../src/base/values/duration.ts';
+import { trafficText } from '../../../../../src/cli/commands/inspect/traffic.ts';
+import { type Peer, PeerError } from '../../../../../src/cluster/peers/operation.ts';
+import { sumOverwatches } from '../../../../../src/history/traffic/all-overwatches.ts';
+import { type AddCount, createRecorder } from '../../../../../src/history/traffic/recorder.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
 
 const start = Date.UTC(2026, 10, 21, 3);
 const iso = (ms: number) => new Date(start + ms).toISOString();

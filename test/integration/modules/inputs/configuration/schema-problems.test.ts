@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { messageFor } from '../../../../src/base/values/schema-message.ts';
-import { configuration } from '../../../../src/events/settings/configuration.ts';
-import { issuesOf } from '../../../../src/inputs/configuration/schema-problems.ts';
-import { scenario } from '../../../../src/simulation/scenario.ts';
+import { messageFor } from '../../../../../src/base/values/schema-message.ts';
+import { configuration } from '../../../../../src/events/settings/configuration.ts';
+import { issuesOf } from '../../../../../src/inputs/configuration/schema-problems.ts';
+import { scenario } from '../../../../../src/simulation/scenario.ts';
 
 /** Every schema that a user's value can meet by itself: not the forms of a union, whose message is that of the union. */
 function* settingsOf(schema: z.core.$ZodType, path: string, isForm = false): Iterable<readonly [string, z.core.$ZodType]> {

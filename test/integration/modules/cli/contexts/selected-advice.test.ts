@@ -1,13 +1,13 @@
 /** Advised commands go to the nodes that were asked. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSteps } from '../../../../src/base/steps.ts';
-import { selectedCommand, selectedSentence } from '../../../../src/cli/contexts/selected-advice.ts';
-import { machineIo } from '../../../../src/cli/machine-io.ts';
-import { program, withAllBelow } from '../../../../src/cli/program.ts';
-import { pathOf } from '../../../../src/cli/terminal/compatibility.ts';
-import { problemsOf } from '../../../../src/projections/problems/problems.ts';
-import { healthyState, problemCases } from '../../../support/problem-cases.ts';
+import { runSteps } from '../../../../../src/base/steps.ts';
+import { selectedCommand, selectedSentence } from '../../../../../src/cli/contexts/selected-advice.ts';
+import { machineIo } from '../../../../../src/cli/machine-io.ts';
+import { program, withAllBelow } from '../../../../../src/cli/program.ts';
+import { pathOf } from '../../../../../src/cli/terminal/compatibility.ts';
+import { problemsOf } from '../../../../../src/projections/problems/problems.ts';
+import { healthyState, problemCases } from '../../../../support/problem-cases.ts';
 
 test('adds the context or the URLs as words of a shell, and no token', () => {
   const selections = [{}, { context: 'test', token: 'secret' }, { context: "it's" }, { api: ['ns1:8080', 'http://[::1]:8080'] }];

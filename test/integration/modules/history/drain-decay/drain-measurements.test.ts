@@ -1,12 +1,25 @@
 /** One row for each row of the table of `drain-measurements.ts`, with a report and a collection each second. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSteps } from '../../../../src/base/steps.ts';
-import type { NewEvent } from '../../../../src/events/event.ts';
-import { createDrainMeasurements } from '../../../../src/history/drain-decay/drain-measurements.ts';
-import type { ServerConnections } from '../../../../src/inputs/connections/server-connections.ts';
-import { advance, evolve } from '../../../../src/projections/evolve.ts';
-import { a, app, at, b, c, cleared, configurationOf, configured, events, overridden, stateOf, unchecked } from '../../../support/given.ts';
+import { runSteps } from '../../../../../src/base/steps.ts';
+import type { NewEvent } from '../../../../../src/events/event.ts';
+import { createDrainMeasurements } from '../../../../../src/history/drain-decay/drain-measurements.ts';
+import type { ServerConnections } from '../../../../../src/inputs/connections/server-connections.ts';
+import { advance, evolve } from '../../../../../src/projections/evolve.ts';
+import {
+  a,
+  app,
+  at,
+  b,
+  c,
+  cleared,
+  configurationOf,
+  configured,
+  events,
+  overridden,
+  stateOf,
+  unchecked,
+} from '../../../../support/given.ts';
 
 const other = 'other.example.com';
 const drainedAt = 60;
