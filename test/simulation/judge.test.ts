@@ -87,7 +87,7 @@ const cases: readonly (readonly [guarantee: string, scenario: object, atSeconds:
   ['working-server-returns', { steps: [down, { at: '8s', slow_link: { ...toFirst, by: '200ms' } }] }, 30, freeze],
   ['blindness-keeps-answers', { steps: [blind] }, 60, withOneAddress],
   ['existing-name-is-not-denied', {}, 30, withRcode(3)],
-  ['answer-validates', {}, 30, withForgedAddress],
+  ['answer-validates', { duration: '8s' }, 3, withForgedAddress],
   ['person-decides', { steps: [run('20s', `overrides set ${service} 10.0.0.1 down --reason test`)] }, 5, freeze],
   ['drain-arrives', { agents, steps: [{ at: '20s', drain: 'web-1' }] }, 10, freeze],
   ['last-file-holds', { steps: [{ at: '20s', apply: { node: 'ow-1', ttl: 9 } }] }, 5, freeze],

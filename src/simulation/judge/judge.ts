@@ -103,7 +103,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const clusters = watchClusters(truth, ledger, links, lasting);
   const requests = followRequests(truth, ledger);
   const advice = createAdvice(truth, findings);
-  const checkSignatures = createSignatureCheck(truth, links, lasting);
+  const checkSignatures = createSignatureCheck(truth, links);
   const targets = watchTargets(truth, ledger, findings, checkSignatures);
   const move = truth.move && watchMove(truth, truth.move, lasting, findings);
   const lights = createLights(truth, links, ledger, findings, move === undefined ? [targets] : [targets, move]);

@@ -4,7 +4,7 @@ import { type Anchors, validated } from './dnssec-validator.ts';
 import type { Results } from './laws.ts';
 import type { SeenName, View } from './names.ts';
 import { type Ask, keysIn } from './responses.ts';
-import type { Lasting, Links, Truth } from './truth.ts';
+import type { Links, Truth } from './truth.ts';
 
 type SignedName = Pick<SeenName, 'overwatch' | 'service'> & { readonly views: readonly Pick<View, 'responses'>[] };
 
@@ -13,13 +13,14 @@ export type SignatureCheck = (name: SignedName, ask: Ask, results: Results) => v
 /** Peers compare their clocks every 3 s, and new signatures take a moment. */
 const comparedWithinMs = 10_000;
 
-export function createSignatureCheck(truth: Truth, links: Links, lasting: Lasting): SignatureCheck {
+export function createSignatureCheck(truth: Truth, links: Links): SignatureCheck {
   const { configuration, now, overwatches, hasRightClock } = truth;
   const zones = configuration.dns.zones.map(({ name }) => name).sort((one, other) => other.length - one.length);
   /** The valid packets, by zone and key tags. The judge reads the same packets every second, and verifies each only once. */
   const verified = new Map<string, Set<string>>();
   /** By overwatch: what has misled it. */
   const misled = new Map<string, 'start' | 'peer'>();
+  const misledAt = new Map<string, number>();
   const firstWrongStarts = new Map<string, number>();
 
   /** After a second start with a wrong clock, the log has no right time either, until a correction or a peer shows it. Wrong clocks confirm each other for good. */
@@ -31,7 +32,8 @@ export function createSignatureCheck(truth: Truth, links: Links, lasting: Lastin
     if (overwatches.filter((each) => !hasRightClock(each)).length > 1) misled.set(overwatch, 'peer');
     else if (hasRightClock(overwatch) || (hasPeer && misled.get(overwatch) === 'start')) misled.delete(overwatch);
     else if (isSecond && !hasPeer) misled.set(overwatch, 'start');
-    return lasting(`${overwatch} knows the time`, !misled.has(overwatch)) < comparedWithinMs;
+    if (misled.has(overwatch)) misledAt.set(overwatch, now());
+    return now() - (misledAt.get(overwatch) ?? -Infinity) <= comparedWithinMs;
   }
 
   return ({ overwatch, service, views }, ask, results) => {
