@@ -97,6 +97,34 @@ describe('a primary that works', () => {
     assert.deepEqual(await answers(5_000), [web1]);
   });
 
+  it('stays during short restarts while one overwatch has a bad path, also if their votes are late', async () => {
+    const { world, block, fail, answers, processOf } = await database({ count: 2 });
+    block('ns2');
+    for (const [pauseMs, restartMs] of [
+      [4_000, 300],
+      [0, 1_500],
+      [250, 1_500],
+      [500, 1_500],
+      [750, 1_500],
+    ]) {
+      await world.pass(8_000);
+      const resume = processOf('ns1').pause();
+      await world.pass(pauseMs);
+      const repair = fail();
+      resume();
+      await world.pass(restartMs);
+      repair();
+    }
+    assert.deepEqual(await answers(5_000), [web1]);
+  });
+
+  it('stays on the others if an overwatch takes over with only a blind peer', async () => {
+    const { world, block, answers } = await database();
+    block('ns2', [web1, standby]);
+    world.network.cut({ from: 'ns3', to: ['ns1', web1] });
+    assert.deepEqual([await answers(30_000, ['ns1', 'ns2']), await answers(0, ['ns3'])], [[web1], [standby]]);
+  });
+
   it('stays with 40 % loss on one path, and then on a whole uplink', async () => {
     const { world, answers } = await database();
     const repair = world.network.degrade({ from: 'ns3', to: web1 }, { lossShare: 0.4 });
@@ -150,6 +178,14 @@ describe('a primary that dies', () => {
       await world.pass(61_000);
     };
     assert((await timeWith({}, closePort)) < 5_000);
+  });
+
+  it('is replaced within seconds on an overwatch that reaches no server', async () => {
+    const blind = async ({ world, block }) => {
+      block('ns1', [web1, standby]);
+      await world.pass(10_000);
+    };
+    assert((await timeWith({}, blind)) < 8_000);
   });
 
   it('is replaced without a wait if one of two peers dies with it', async () => {

@@ -2,6 +2,7 @@
  * Applies `projections/decision/succession.ts` to what peers have sent. This overwatch follows only to a server that is healthy here, and
  * not during a freeze, a pending choice, or the wait for a deleted primary.
  */
+
 import type { DataOf } from '../../events/event.ts';
 import type { Takeover, ViewTakeovers } from '../../events/traffic-moves/primaries.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
@@ -12,6 +13,8 @@ import { lastChoiceOf, takeoversOf } from '../../projections/answers/takeovers.t
 import { viewKey } from '../../projections/clients/client-views.ts';
 import { isUsable } from '../../projections/decision/contest.ts';
 import { generationOf, reactionTo } from '../../projections/decision/succession.ts';
+import { isConfirmedByPeers } from '../../projections/health/peer-votes.ts';
+import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { hasOnePrimary } from '../../projections/traffic-moves/traffic-moves.ts';
@@ -82,6 +85,7 @@ function adoptionOf(state: State, offer: Offer, wasMissed: (takeover: Takeover) 
   const { service, allowed } = view;
   const primaries = primariesFor(state, view);
   if (primaries === undefined || leadingAddress(theirs) === null) return undefined;
+  const ports = [...serversOf(state.registry, service)].filter(({ address }) => address === leadingAddress(primaries));
   const reaction = reactionTo(
     offer,
     { primaries, takeovers: takeoversOf(state, service, allowed) },
@@ -89,7 +93,10 @@ function adoptionOf(state: State, offer: Offer, wasMissed: (takeover: Takeover) 
       areApart: (one, other) => arePrimariesApart(state, service, one, other),
       precedes: (one, other) => precedes(state, service, ...disputedAddresses(one, other)),
       wasMissed,
-      registeredAt: [...serversOf(state.registry, service)].find(({ address }) => address === leadingAddress(primaries))?.registeredAt ?? 0,
+      hasPrimaryFailed: ports.some(
+        (server) => isConfirmedByPeers(state, server) && effectiveStatusOf(state, server).status === 'unhealthy',
+      ),
+      registeredAt: ports[0]?.registeredAt ?? 0,
     },
   );
   if (reaction === 'count') return view;

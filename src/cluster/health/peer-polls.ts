@@ -2,8 +2,10 @@
  * Asks peers for their votes while a server of a name with `failback: manual` fails here, and records one `vote.recorded` for each failed
  * check (`projections/health/peer-votes.ts`). A poll lasts from the first failed check to the next success.
  *
- * A vote against the server stands until the peer sends another, so the check that reaches the threshold waits for nothing. A vote for the
- * server counts once, because the server may have died since. A missing vote is awaited if it could change the verdict, unless the peer
+ * A vote against the server stands until the peer sends another, so the check that reaches the threshold waits for nothing. But once the
+ * votes have kept the server, the failures here prove nothing. Each vote then counts once, or a short restart would fill the threshold.
+ *
+ * A missing vote is awaited if it could change the verdict, unless the peer
  *
  *     runs an earlier release
  *     was silent or out of reach before the poll began, and still is
@@ -17,7 +19,7 @@ import { vantagePointsMax } from '../../events/settings/vantage-points.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { isDecided } from '../../projections/decision/majority.ts';
+import { isDecided, verdictOf } from '../../projections/decision/majority.ts';
 import { checkSettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
 import { checkedServerOf } from '../../projections/health/evolve-checks.ts';
 import { type BackendHealth, healthOf } from '../../projections/health/health.ts';
@@ -45,6 +47,8 @@ interface Poll {
   uncounted: number;
   /** For how long those have waited, without the time in which this process stood still. */
   waitedMs: number;
+  /** Whether the votes have kept the server during this poll. */
+  wasOutvoted: boolean;
   readonly findings: Map<Peer, NonNullable<Finding>>;
   /** The peers that were asked since the last failed check, and those whose request is under way. */
   readonly asked: Set<Peer>;
@@ -82,7 +86,7 @@ export function createPeerPolls({ engine, clock, exchange }: PollParts): { reado
     if (server === undefined) return;
     const poll = getOrCreate(polls, backendKey(server), () => newPoll({ service, address, port }, voters()));
     poll.timeoutMs = checkSettingsOf(state.configuration as ActiveConfiguration, server).timeoutMs;
-    poll.uncounted = Math.min(poll.uncounted + 1, thresholdsOf(state.configuration, server).failure);
+    poll.uncounted = poll.wasOutvoted ? 1 : Math.min(poll.uncounted + 1, thresholdsOf(state.configuration, server).failure);
     poll.asked.clear();
     runOnceAfter(limits.collectMs, step);
   }
@@ -91,10 +95,12 @@ export function createPeerPolls({ engine, clock, exchange }: PollParts): { reado
     const votes = peers.map(({ peer, name }): Vote => ({ site: name.slice(0, 100), ...(poll.findings.get(peer) ?? noResponse) }));
     for (const { peer } of peers) updateLost(poll, peer);
     const awaited = peers.filter(({ peer }) => !poll.findings.has(peer) && !poll.lost.has(peer));
-    if (poll.waitedMs < undecidedMsMax && !isDecided(tallyOf(state, health, votes), awaited.length)) return;
+    const tally = tallyOf(state, health, votes);
+    if (poll.waitedMs < undecidedMsMax && !isDecided(tally, awaited.length)) return;
     for (; poll.uncounted > 0; poll.uncounted -= 1) engine.observe({ type: 'vote.recorded', data: { ...poll.server, votes } });
     poll.waitedMs = 0;
-    for (const [peer, { ok }] of poll.findings) if (ok) poll.findings.delete(peer);
+    poll.wasOutvoted ||= verdictOf(tally) !== 'fails';
+    for (const [peer, finding] of poll.findings) if (!stands(poll, finding)) poll.findings.delete(peer);
   }
 
   async function ask(peer: Peer, own: readonly Poll[]): Promise<void> {
@@ -105,8 +111,7 @@ export function createPeerPolls({ engine, clock, exchange }: PollParts): { reado
     for (const [index, poll] of own.entries()) {
       const finding = findings[index];
       poll.asking.delete(peer);
-      // A late vote for the server must not outvote the next failed check.
-      if (finding && (!finding.ok || poll.uncounted > 0)) poll.findings.set(peer, finding);
+      if (finding && (poll.uncounted > 0 || stands(poll, finding))) poll.findings.set(peer, finding);
       else poll.findings.delete(peer);
     }
     runOnceAfter(limits.collectMs, step);
@@ -156,7 +161,22 @@ const noResponse = { ok: null, error: 'no response' } as const;
 
 function newPoll(server: VotedServer, peers: readonly PeerView[]): Poll {
   const lost = new Set(peers.map(({ peer }) => peer).filter(isSilent));
-  return { server, timeoutMs: 0, uncounted: 0, waitedMs: 0, findings: new Map(), asked: new Set(), asking: new Set(), lost };
+  return {
+    server,
+    timeoutMs: 0,
+    uncounted: 0,
+    waitedMs: 0,
+    wasOutvoted: false,
+    findings: new Map(),
+    asked: new Set(),
+    asking: new Set(),
+    lost,
+  };
+}
+
+/** Whether the vote also counts for later failed checks. A server that worked may have died since. */
+function stands({ wasOutvoted }: Poll, { ok }: NonNullable<Finding>): boolean {
+  return !ok && !wasOutvoted;
 }
 
 function isSilent(peer: Peer): boolean {

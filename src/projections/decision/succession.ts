@@ -6,6 +6,7 @@
  *     has no later generation, and does not win a tie                                    stays
  *     has the same primary                                                               takes its generation
  *     has moved on from this primary, and each step was confirmed or missed              follows
+ *     has moved on from this primary, which has failed here too, by a vote               follows
  *     has left a common primary for another server, and all steps of both are confirmed  follows
  *     any other: both were running, and one decided alone                                stays: only a person knows which has the writes
  */
@@ -27,6 +28,8 @@ export interface Comparison {
   readonly precedes: (one: Primaries, other: Primaries) => boolean;
   /** Whether this overwatch was paused or stopped at that time, and no peer that was running contradicts the takeover. */
   readonly wasMissed: (takeover: Takeover) => boolean;
+  /** Whether peers have confirmed the failure of its primary, so that this overwatch only lacks the proof that a standby works. */
+  readonly hasPrimaryFailed: boolean;
   /** When this overwatch registered its primary. An earlier vote was on a server that has been removed since. */
   readonly registeredAt: number;
 }
@@ -46,10 +49,11 @@ export function reactionTo(theirs: Succession, own: Succession, comparison: Comp
   return hasMovedOn(theirs, own, comparison) || isConfirmedFork(theirs, own, comparison) ? 'follow' : 'stay';
 }
 
-function hasMovedOn(theirs: Succession, own: Succession, { areApart, wasMissed, registeredAt }: Comparison): boolean {
+function hasMovedOn(theirs: Succession, own: Succession, { areApart, wasMissed, hasPrimaryFailed, registeredAt }: Comparison): boolean {
   const later = theirs.takeovers.filter(({ generation }) => generation > generationOf(own.takeovers));
   const first = later.findLastIndex(({ from }) => !areApart(from, own.primaries));
-  return first >= 0 && later.slice(first).every((each) => (each.isConfirmed && each.at >= registeredAt) || wasMissed(each));
+  if (first < 0) return false;
+  return hasPrimaryFailed || later.slice(first).every((each) => (each.isConfirmed && each.at >= registeredAt) || wasMissed(each));
 }
 
 function isConfirmedFork(theirs: Succession, own: Succession, { areApart }: Comparison): boolean {

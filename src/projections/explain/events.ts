@@ -166,7 +166,7 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   'shift.resumed': describeMove,
   'takeovers.adopted'({ data: { service, peer, primaries, takeovers } }) {
     if (primaries === undefined) return `${peer} has the same primary of ${service}, after takeovers that this overwatch missed`;
-    const cause = takeovers.at(-1)?.isConfirmed ? 'by a vote of the peers' : 'while this overwatch was away';
+    const cause = takeovers.at(-1)?.isConfirmed ? 'by a vote of the peers' : 'while this overwatch was away or without sight';
     return `${leadingAddress(primaries)} took over as primary of ${service} on ${peer}, ${cause}`;
   },
   'primary.chosen': ({ data }, by) => `${leadingAddress(data.primaries[0])} chosen as primary of ${data.service}${by}: ${data.reason}`,

@@ -41,9 +41,9 @@ export function tallyOf(state: State, health: BackendHealth, votes: readonly Vot
   return { works: count(true), fails: count(false) + Number(hasOwnVote(state, health)) };
 }
 
-/** Whether the server has failed by a vote in which a peer took part, if only by abstaining. */
+/** Whether the server has failed by a vote in which a peer took part. A peer that reaches no server confirms nothing. */
 export function isConfirmedByPeers(state: State, { service, address, port }: VotedServer): boolean {
   const repeated = hasPeerVotes(state, service) ? healthOf(state.health, service, address, port)?.repeated : undefined;
-  const tookPart = ({ ok, error }: Vote): boolean => ok !== null || Object.values<string | null>(abstentions).includes(error);
+  const tookPart = ({ ok, error }: Vote): boolean => ok !== null || error === abstentions.ownHost || error === abstentions.bypass;
   return repeated?.ok === false && repeated.votes.some(tookPart);
 }

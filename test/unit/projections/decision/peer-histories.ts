@@ -6,7 +6,20 @@ import type { Takeover } from '../../../../src/events/traffic-moves/primaries.ts
 import { verdictOf } from '../../../../src/projections/decision/majority.ts';
 import { generationOf, reactionTo } from '../../../../src/projections/decision/succession.ts';
 import { a, a6, b, b6 } from '../../../support/given.ts';
-import { becoming, beginningsOf, decide, familyOf, keyOf, later, regionOf, setups, type World, waitMs, works } from './histories.ts';
+import {
+  becoming,
+  beginningsOf,
+  decide,
+  familyOf,
+  keyOf,
+  later,
+  leaderOf,
+  regionOf,
+  setups,
+  type World,
+  waitMs,
+  works,
+} from './histories.ts';
 
 const setup = setups['servers of the file'];
 
@@ -41,6 +54,9 @@ function passes(fleet: Fleet, node: number, address: string): boolean {
   return verdictOf({ works: working, fails: voters.length - working }) !== 'fails';
 }
 
+const hasWitness = (fleet: Fleet, node: number, { A, AAAA }: Takeover['from']) =>
+  peersOf(fleet, node).some((peer) => reaches(fleet, peer, A ?? AAAA) || reaches(fleet, peer, siblings[A ?? AAAA]));
+
 function checked(fleet: Fleet, afterMs = 0): Fleet {
   let { mayBeSplit } = fleet;
   const at = fleet.nodes.reduce((bits, _, node) => (isRunning(fleet, node) ? bits : bits | (1 << node)), 0);
@@ -55,7 +71,7 @@ function checked(fleet: Fleet, afterMs = 0): Fleet {
     ).after;
     const [from, to] = [own.world.memory.primary, world.memory.primary];
     if (!areApart(from, to)) return { ...own, world };
-    const isConfirmed = peersOf(fleet, node).length > 0;
+    const isConfirmed = hasWitness(fleet, node, from);
     const isAhead = (other) => generationOf(other.takeovers) > generationOf(own.takeovers);
     mayBeSplit ||= !isConfirmed && fleet.nodes.some((other, peer) => peer !== node && (isRunning(fleet, peer) || isAhead(other)));
     return { world, takeovers: [...own.takeovers, { generation: generationOf(own.takeovers) + 1, from, to, isConfirmed, at }] };
@@ -71,12 +87,14 @@ function compared(fleet: Fleet, report: (invariant: string) => void): Fleet {
       const theirs = successionOf(fleet.nodes[peer]);
       const wasMissed = ({ at }) => (at & (1 << node)) !== 0;
       const precedes = (one, other) => placeOf(one) < placeOf(other);
-      const reaction = reactionTo(theirs, successionOf(own), { areApart, precedes, wasMissed, registeredAt: 0 });
+      const hasPrimaryFailed = !works(own.world, leaderOf(own.world)) && hasWitness(fleet, node, own.world.memory.primary);
+      const reaction = reactionTo(theirs, successionOf(own), { areApart, precedes, wasMissed, hasPrimaryFailed, registeredAt: 0 });
       if (reaction === 'stay') return own;
       if (generationOf(theirs.takeovers) < generationOf(own.takeovers)) report('a generation never goes back');
       if (reaction === 'count') return { world: own.world, takeovers: theirs.takeovers };
       const last = theirs.takeovers.at(-1);
-      if (!last.isConfirmed && !wasMissed(last)) report('a running overwatch follows no peer that decided alone');
+      if (!last.isConfirmed && !wasMissed(last) && works(own.world, leaderOf(own.world)))
+        report('a running overwatch leaves no working primary for a peer that decided alone');
       if (!works(own.world, theirs.primaries.A ?? theirs.primaries.AAAA)) return own;
       const memory = { primary: theirs.primaries, takeoverSince: { A: null, AAAA: null } };
       return { world: { ...own.world, memory }, takeovers: theirs.takeovers };

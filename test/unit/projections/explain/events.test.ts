@@ -211,7 +211,7 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
         takeovers: [{ generation: 1, from: { A: '192.0.2.2', AAAA: null }, to: { A: a, AAAA: null }, isConfirmed: false, at: 0 }],
       },
     },
-    `${a} took over as primary of ${app} on ns2, while this overwatch was away`,
+    `${a} took over as primary of ${app} on ns2, while this overwatch was away or without sight`,
   ],
   [
     { type: 'primary.chosen', data: { service: app, primaries: [{ A: a, AAAA: null }], reason: 'promoted' } },
