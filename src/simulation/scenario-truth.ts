@@ -50,7 +50,7 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
       if (node === overwatch || !nodeOf(node).hasProcess() || !nodeOf(overwatch).hasProcess()) return false;
       return isAgent(node) ? network.isOpen(node, overwatch, 'gossip') : arePeers && network.isOpen(node, overwatch, 'peers');
     },
-    isReliable: (node, overwatch) => network.isReliable(node, overwatch, isAgent(node) ? 'gossip' : 'peers'),
+    isReliable: (node, overwatch, tolerated) => network.isReliable(node, overwatch, isAgent(node) ? 'gossip' : 'peers', tolerated),
     mayDelayWebhooks: (overwatch) => network.isOpen(overwatch, receiverParty) && !network.isReliable(overwatch, receiverParty),
     isSilent: (agent, overwatch) => !nodeOf(agent).hasProcess() || !network.passes(agent, overwatch, 'gossip'),
     containerOf: (agent, server) => agents.find(({ name }) => name === agent)?.engine?.statusOf(server),

@@ -10,7 +10,7 @@ import type { SigningKey, ZoneSigning } from '../../src/dns/dnssec/zone-signing.
 import { types } from '../../src/dns/protocol/codes.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import { machine } from '../../src/platform/host/machine.ts';
-import { validated } from '../../src/simulation/judge/dnssec-validator.ts';
+import { validated } from '../../src/simulation/judge/dnssec/validator.ts';
 import { anchorsOf, named, newKey, signingWith } from '../support/dnssec-keys.ts';
 import { asker, configure, query, serviceAnswer } from '../unit/dns/authority/demo.ts';
 

@@ -10,7 +10,7 @@ import { decode } from 'dns-packet';
 import { pino } from 'pino';
 import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { type Anchors, validated } from '../../src/simulation/judge/dnssec-validator.ts';
+import { type Anchors, validated } from '../../src/simulation/judge/dnssec/validator.ts';
 import { configurationOf, order, settingOverride, someone } from '../support/given.ts';
 import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';

@@ -6,7 +6,7 @@ import { decode } from 'dns-packet';
 import fc from 'fast-check';
 import { createAnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
-import { type Anchors, validated } from '../../src/simulation/judge/dnssec-validator.ts';
+import { type Anchors, validated } from '../../src/simulation/judge/dnssec/validator.ts';
 import { anchorsOf, signedZones } from '../support/dnssec-keys.ts';
 import { tries, triesAtLeast } from '../support/tries.ts';
 import { exportZone } from '../support/zone-export.ts';

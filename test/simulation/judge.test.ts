@@ -171,6 +171,59 @@ test('a freeze excuses no move of a working primary', async () => {
   assert((await violatedByLateForgery(withPrimary({}, [run('100s', 'freeze --for 10m --reason test')]))).includes('primary-stays'));
 });
 
+function withVotes(steps: readonly object[], duration: string, confirms = true) {
+  const options = withPrimary({ failover_between: 'servers' }, []);
+  const { overwatch } = options.configuration;
+  return {
+    ...options,
+    scenario: schema.parse({ overwatches: 3, peers: true, duration, steps }),
+    configuration: {
+      ...options.configuration,
+      overwatch: { ...overwatch, validation: { ...overwatch.validation, confirm_takeovers: confirms } },
+    },
+  };
+}
+
+const withoutVotes: Sabotage = ({ state }) =>
+  Object.assign(state().configuration.configuration.overwatch.validation, { confirm_takeovers: false });
+const losesPrimary = (from: string, at: string) => ({ at, block: { ...toFirst, from } });
+const missedOutage = [
+  { at: '40s', for: '35s', pause: 'ow-1' },
+  { ...down, at: '45s', for: '20s' },
+];
+
+for (const [guarantee, state, options, sabotage] of [
+  ['votes-keep-primary', 'the majority keeps the primary', withVotes([losesPrimary('ow-1', '100s')], '120s'), withoutVotes],
+  [
+    'takeover-is-followed',
+    'a takeover is followed after a vote',
+    withVotes([losesPrimary('ow-2', '100s'), losesPrimary('ow-3', '100s')], '130s'),
+    freeze,
+  ],
+  ['takeover-is-followed', 'a takeover is followed after an absence', withVotes(missedOutage, '95s', false), freeze],
+  [
+    'failed-server-leaves',
+    'a takeover is decided alone',
+    withVotes(
+      [
+        { at: '50s', block: { from: 'ow-1', to: ['overwatches'] } },
+        { ...down, at: '80s' },
+      ],
+      '105s',
+    ),
+    freeze,
+  ],
+] as const)
+  test(`${state}, and a broken product violates ${guarantee}`, async () => {
+    const { violations, reached } = await simulate(options);
+    assert.deepEqual([violations, reached.has(state)], [[], true]);
+    const broken = await simulate({ ...options, onSecond: (afterMs, [first]) => afterMs === 30_000 && sabotage(first) });
+    assert(
+      broken.violations.some((violation) => violation.guarantee === guarantee),
+      JSON.stringify(broken.violations),
+    );
+  });
+
 test('with `return_drained`, a server that was safe to stop may return only when the others fail', async () => {
   const drain = run('20s', 'drain 10.0.0.2 --reason test --wait');
   const own = { ...configuration, dns: { ...configuration.dns, return_drained: true } };

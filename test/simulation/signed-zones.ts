@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet';
 import type { Io } from '../../src/cli/io.ts';
 import { keyTagOf } from '../../src/dns/dnssec/signing-key.ts';
-import { validated } from '../../src/simulation/judge/dnssec-validator.ts';
+import { validated } from '../../src/simulation/judge/dnssec/validator.ts';
 import { addresses, type HostName } from './installation.ts';
 import { configFile, dataFolder, exchange, type Operator } from './operator.ts';
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type HostName, sectionsOf } from './installation.ts';
+import { configFile } from './operator.ts';
 import { createOverwatches } from './overwatches.ts';
 import { startReceiver } from './webhook-receiver.ts';
 
@@ -9,7 +10,7 @@ const hosts = ['ns1', 'ns2'] as const;
 const db = 'db.example.com';
 const [eu, us] = ['10.0.9.1', '10.0.9.2'];
 const overwatches = createOverwatches(eu, us);
-const { dig, attempt, run, write, follow, init, join, start, stop, kill, fail, until, untilDig } = overwatches;
+const { dig, attempt, run, write, follow, init, join, start, stop, edit, fail, until, untilDig } = overwatches;
 const receiver = startReceiver(overwatches.hosts.client);
 
 async function allAnswer(expected: string): Promise<void> {
@@ -17,6 +18,8 @@ async function allAnswer(expected: string): Promise<void> {
 }
 const bothAreHealthy = (host: HostName) =>
   until('passing checks', async () => (await run(host, `explain ${db}`)).match(/(?:active|standby): healthy/g)?.length === 2);
+const bothFail = (host: HostName) =>
+  until('failing checks', async () => (await attempt(host, `explain ${db}`)).stdout.match(/: unhealthy/g)?.length >= 2);
 async function problemOn(host: HostName) {
   const { problems } = JSON.parse((await attempt(host, 'status --json')).stdout);
   return problems.find(({ code }) => code === 'primaries-differ');
@@ -69,10 +72,11 @@ test('a drain names the command that returns the primary, and a peer that was aw
   await allAnswer(eu);
 });
 
-test('a peer that missed a failover is a critical problem, whose notification has the command that settles it', async () => {
-  await kill('ns2');
+test('a peer that was cut off during a failover is a critical problem, whose notification has the command that settles it', async () => {
+  const heal = overwatches.world.network.cut({ from: 'ns2', to: ['ns1', eu, us] });
+  await bothFail('ns2');
   await failOverFrom(eu, us);
-  await start('ns2');
+  heal();
   const command = `opengslb failover ${db} --to us`;
   for (const host of hosts) {
     const problem = await until('the problem', () => problemOn(host));
@@ -84,9 +88,13 @@ test('a peer that missed a failover is a critical problem, whose notification ha
   for (const host of hosts) await until('the end of the problem', async () => (await problemOn(host)) === undefined);
 });
 
-test('an overwatch that reaches no server follows the failover of its peer, and stays there', async () => {
+test('without votes, an overwatch that reaches no server follows the failover of its peer, and stays there', async () => {
+  for (const host of hosts) {
+    edit(host, configFile, 'confirm_takeovers: true', 'confirm_takeovers: false');
+    await run(host, 'config reload');
+  }
   const reconnect = overwatches.world.network.cut({ from: 'ns2', to: [eu, us] });
-  await until('failing checks', async () => (await attempt('ns2', `explain ${db}`)).stdout.match(/: unhealthy/g)?.length >= 2);
+  await bothFail('ns2');
   assert.equal(await dig('ns2', db), us);
   const repair = fail(us);
   await allAnswer(eu);

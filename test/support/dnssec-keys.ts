@@ -6,7 +6,7 @@ import { dnskeyRRset, signingKey } from '../../src/dns/dnssec/signing-key.ts';
 import type { SigningKey, ZoneSigning } from '../../src/dns/dnssec/zone-signing.ts';
 import { type Name, nameOf, textOf } from '../../src/dns/protocol/names.ts';
 import { machineRandomness } from '../../src/platform/host/randomness.ts';
-import type { Anchors } from '../../src/simulation/judge/dnssec-validator.ts';
+import type { Anchors } from '../../src/simulation/judge/dnssec/validator.ts';
 
 export function named(text: string): Name {
   const name = nameOf(text);

@@ -11,7 +11,7 @@ import { balancerPortsOf, type ClusterWatch, type SeenBalancer } from './cluster
 import { mayBeWithheld, observeContainer, type SeenContainer } from './containers.ts';
 import type { Ledger, Reader } from './ledger.ts';
 import type { ListedServer } from './subjects.ts';
-import { agentReconnectsMs, type Links, reaches, sightOf, type Truth } from './truth.ts';
+import { agentReconnectsMs, type Lasting, type Links, reaches, sightOf, type Truth } from './truth.ts';
 
 export interface CheckLimits {
   readonly timeoutMs: number;
@@ -38,6 +38,22 @@ interface Durations {
   readonly brokenMs: number;
 }
 
+/** The votes of overwatches on an address, if it fails the check of this one (`polls.ts`). */
+export interface Poll {
+  /** Whether a failed check of this overwatch is certainly outvoted. */
+  readonly isKept: boolean;
+  readonly isTied: boolean;
+  readonly mayBeTied: boolean;
+  /** Whether a peer certainly votes against the address, and whether one may take part at all. */
+  readonly isSeconded: boolean;
+  readonly mayHaveVoters: boolean;
+  readonly abstains: boolean;
+  /** The last moment at which the votes may have kept the address. */
+  readonly keptAt: number;
+  /** The longest wait for missing votes since the address began to fail here. */
+  readonly waitMs: number;
+}
+
 export interface Address extends CheckLimits, Durations {
   readonly address: string;
   readonly family: 'A' | 'AAAA';
@@ -56,6 +72,8 @@ export interface Address extends CheckLimits, Durations {
   readonly mayBeListed: boolean;
   /** For the checks of this overwatch. */
   readonly sight: Condition;
+  /** Omitted: peers do not vote on it. */
+  readonly poll?: Poll;
   readonly isReached: boolean;
   readonly mayBeReached: boolean;
   /** Whether a check of this overwatch can ever have passed. */
@@ -72,6 +90,9 @@ export interface NameContext {
   readonly truth: Truth;
   readonly ledger: Ledger;
   readonly links: Links;
+  readonly lasting: Lasting;
+  /** The addresses of the name at the last observation of another overwatch. */
+  readonly lastSeenBy: (overwatch: string) => readonly Address[] | undefined;
   readonly clusters: ClusterWatch;
   readonly reader: Reader;
   readonly overwatch: string;

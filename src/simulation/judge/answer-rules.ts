@@ -101,6 +101,13 @@ const hasWeight = (region: unknown): boolean => Object(region).weight !== undefi
 export const heldBy = (name: SeenName, { mayBeUp }: Address): ExcuseOfLaw<2> | false =>
   mayBeUp ? 'up-override' : name.mayBeFrozen && 'freeze';
 
+/** The exception by which an address may still be healthy, although it has failed the checks of this overwatch for `leavesMs`. */
+export function heldByVotes(now: number, { poll, failingMs, timeoutMs }: Address, leavesMs: number): ExcuseOfLaw<2> | false {
+  if (poll === undefined) return false;
+  if (now - poll.keptAt <= leavesMs + timeoutMs) return 'outvoted';
+  return Math.min(failingMs, now - poll.keptAt) <= leavesMs + timeoutMs + poll.waitMs && 'missing-vote';
+}
+
 /** A standby takes over both families, after the wait that begins when IPv4 of the primary fails. */
 function awaitsTakeover(name: SeenName, { family, regions }: Address): boolean {
   const hasJustFailed = ({ failingMs, leavesMs }: Address): boolean => failingMs >= 0 && failingMs <= leavesMs + takeoverMs(name);
@@ -108,15 +115,19 @@ function awaitsTakeover(name: SeenName, { family, regions }: Address): boolean {
   return family === 'AAAA' && mayWaitForPrimary(name) && name.addresses.some((each) => isOwnIpv4(each) && hasJustFailed(each));
 }
 
+/** A standby is checked once more before it takes over. */
+const replacedWithinMs = (name: SeenName, { leavesMs, intervalMs, timeoutMs }: Address): number =>
+  leavesMs + (mayWaitForPrimary(name) ? intervalMs + timeoutMs : 0);
+
 function excuseForFailed({ name, serving }: Answer, failed: Address, better: Address): ExcuseOfLaw<2> | false {
   if (better.family !== failed.family) return 'separate-families';
-  return heldBy(name, failed) || ((!serving.includes(better) || awaitsTakeover(name, failed)) && 'takeover-wait');
+  const held = heldBy(name, failed) || heldByVotes(name.now, failed, replacedWithinMs(name, failed));
+  return held || ((!serving.includes(better) || awaitsTakeover(name, failed)) && 'takeover-wait');
 }
 
 function checkFailures(answer: Answer): void {
   const { name, view, serving, working, answered, results } = answer;
-  const confirmsMs = ({ intervalMs, timeoutMs }: Address): number => (mayWaitForPrimary(name) ? intervalMs + timeoutMs : 0);
-  for (const address of view.possible.filter((each) => each.failingMs > each.leavesMs + confirmsMs(each))) {
+  for (const address of view.possible.filter((each) => each.failingMs > replacedWithinMs(name, each))) {
     const better = [...serving, ...working].find(({ family }) => family === address.family) ?? working[0];
     if (better === undefined || results.excuses('failed-server-leaves', excuseForFailed(answer, address, better))) continue;
     if (address.balancer?.isEmpty) results.reach('empty cluster passes its checks');

@@ -4,10 +4,11 @@
  */
 import { durationMs } from '../../base/values/duration.ts';
 import type { Address } from './addresses.ts';
-import { type Answer, heldBy } from './answer-rules.ts';
+import { type Answer, heldBy, heldByVotes } from './answer-rules.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
 import { addressIn, clientText, type SeenName, secondsText, settingOf, settlesMs } from './names.ts';
+import { isUntried } from './polls.ts';
 import { agentReconnectsMs, type Lasting, type Links, reaches, type Truth } from './truth.ts';
 
 export interface FallbackMemory {
@@ -91,7 +92,9 @@ function remember({ name, view, answered, usable }: Answer, memory: FallbackMemo
 }
 
 function checkNothingIsLeft({ name, view, answered, results }: Answer, listed: readonly Address[]): void {
-  const excuse = listed.map((each) => heldBy(name, each) || (each.balancer?.isEmpty && 'cluster-404')).find(Boolean);
+  const excuse = listed
+    .map((each) => heldBy(name, each) || heldByVotes(name.now, each, each.leavesMs) || (each.balancer?.isEmpty && 'cluster-404'))
+    .find(Boolean);
   if (results.excuses('failed-server-leaves', excuse)) return;
   const failed = answered.find(({ mayBeListed }) => mayBeListed);
   const reason = failed && `${failed.address} is answered${clientText(view)}, although it has failed for ${secondsText(failed.failingMs)}`;
@@ -149,7 +152,7 @@ function withoutOverflow(kept: readonly string[], name: SeenName, { answered }: 
 
 /** A new server that has never passed must not take the place of one that was answered and still works. */
 function checkNewServers({ name, view, answered, results }: Answer, { lastServed, servedAt }: FallbackMemory, witnesses: Witnesses): void {
-  for (const address of view.possible.filter(({ mayHavePassed, mayBeUp }) => !mayHavePassed && !mayBeUp)) {
+  for (const address of view.possible.filter(isUntried)) {
     const isBetter = (other: Address): boolean =>
       lastServed.includes(other.address) && other.family === address.family && !other.mayBeOut && other.isListed;
     const better = view.allowed.find(

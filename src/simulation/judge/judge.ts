@@ -26,6 +26,7 @@ import { type Ask, createAsker } from './responses.ts';
 import { checkShift, newShiftMemory } from './shift-rules.ts';
 import { createSignatureCheck } from './signature-rules.ts';
 import { type AppliedFile, editsOfConfiguration } from './subjects.ts';
+import { watchTakeovers } from './takeover-rules.ts';
 import { hasDnsName, watchTargets } from './target-rules.ts';
 import { createLasting, type Truth, watchLinks } from './truth.ts';
 import { checkKeys, checkRecords } from './zone-rules.ts';
@@ -95,12 +96,24 @@ function servicesOf(truth: Truth, ledger: Ledger): readonly string[] {
   return [...all].filter((service) => configuration.domains.find(({ name }) => name === service)?.behind === undefined);
 }
 
+function checkNoDenial(truth: Truth, ledger: Ledger, findings: Findings, overwatch: string, ask: Ask): void {
+  for (const service of servicesOf(truth, ledger)) {
+    if (!ledger.readerOf(overwatch).possible('domain', service, '').every(Boolean)) continue;
+    const { rcode } = ask(askedName(service), 'A', '198.19.0.1', 1);
+    findings
+      .resultsOf(overwatch, service)
+      .check('existing-name-is-not-denied', rcode === 'NXDOMAIN' && 'it has lost its log, and denies the name');
+  }
+}
+
 export function createJudge(truth: Truth, findings: Findings): Judge {
   const { configuration, overwatches } = truth;
   const links = watchLinks(truth);
   const lasting = createLasting(truth.now);
   const ledger = createLedger(truth, links, editsOfConfiguration(configuration));
   const clusters = watchClusters(truth, ledger, links, lasting);
+  const sources = { truth, ledger, links, lasting, clusters };
+  const takeovers = watchTakeovers(truth, links, lasting, findings);
   const requests = followRequests(truth, ledger);
   const advice = createAdvice(truth, findings);
   const checkSignatures = createSignatureCheck(truth, links);
@@ -136,7 +149,8 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       for (const service of services()) {
         const before = own.names.get(service);
         const elapsedMs = before === undefined || hasStarted ? 0 : truth.now() - before.now;
-        const context = { truth, ledger, links, clusters, reader: ledger.readerOf(overwatch), overwatch, service, elapsedMs, hasStarted };
+        const lastSeenBy = (peer: string) => watched.get(peer)?.names.get(service)?.addresses;
+        const context = { ...sources, lastSeenBy, reader: ledger.readerOf(overwatch), overwatch, service, elapsedMs, hasStarted };
         const name = observeName(context, ask, before);
         own.names.set(service, name);
         (mayLackData ? recoveringNames : names).push(name);
@@ -148,13 +162,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   /** Until then it may say nothing, but must deny nothing. */
   function isRecovering(overwatch: string, ask: Ask): boolean {
     if (!recovering.has(overwatch)) return false;
-    for (const service of services()) {
-      if (!ledger.readerOf(overwatch).possible('domain', service, '').every(Boolean)) continue;
-      const { rcode } = ask(askedName(service), 'A', '198.19.0.1', 1);
-      findings
-        .resultsOf(overwatch, service)
-        .check('existing-name-is-not-denied', rcode === 'NXDOMAIN' && 'it has lost its log, and denies the name');
-    }
+    checkNoDenial(truth, ledger, findings, overwatch, ask);
     if (!overwatches.some((peer) => !recovering.has(peer) && links(peer, overwatch) > recoveredWithinMs)) return true;
     findings.resultsOf(overwatch, null).reach('recovery from a lost log');
     // The overwatch may have checked no server before it had its data, so the durations begin again.
@@ -171,7 +179,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
     for (const view of name.views) {
       const ofPeers = peers.map((peer) => memoryOf(peer, view.client).primary);
       const answer = answerFor(name, view, findings.resultsOf(name.overwatch, name.service));
-      checkRecoveredPrimary(answer, memoryOf(name, view.client).primary, ofPeers);
+      checkRecoveredPrimary(answer, memoryOf(name, view.client).primary, ofPeers, takeovers.mayHaveFollowed(name, view));
     }
   }
 
@@ -185,7 +193,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       checkAnswer(answer, configuration.dns.default_ttl);
       checkFallback(answer, memory.fallback, { truth, links, lasting, others });
       if (configuration.guards.prove_checks === true) checkUntriedPrimary(answer, memory.primary);
-      checkPrimary(answer, memory.primary);
+      checkPrimary(answer, memory.primary, takeovers.mayHaveFollowed(name, view));
       checkShift(answer, memory.shift);
       checkRegion(answer, memory.region, truth);
       if (wildcard !== undefined) checkDerivedName(answer, { truth, clusters, wildcard, served });
@@ -197,6 +205,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
     ledger,
     check() {
       const { running, serving, names, recoveringNames } = observe();
+      takeovers.check([...names, ...recoveringNames]);
       const isWritten = isZoneWritten(truth, names, lasting);
       for (const all of groupBy(names, ({ service }) => [service]).values()) {
         for (const name of all) {
@@ -240,6 +249,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       ledger.lose(overwatch, since);
       watched.set(overwatch, newWatched(overwatch, findings));
       targets.forget(overwatch);
+      takeovers.forget(overwatch);
       if (since === 0) recovering.add(overwatch);
       else findings.resultsOf(overwatch, null).reach('restart with a full disk');
     },

@@ -11,7 +11,7 @@ import type { Excuse } from './exceptions.ts';
 import type { Findings, GuaranteeId } from './laws.ts';
 import type { Ledger } from './ledger.ts';
 import { addressIn, clientText, type SeenName, settlesMs, takeoverMs, type View } from './names.ts';
-import { answeredPlace, hasManualFailback, isOverflowing } from './primary-rules.ts';
+import { answeredPlace, hasManualFailback, isOverflowing, leadingAddresses, mayOverflow } from './primary-rules.ts';
 import type { Links, Truth } from './truth.ts';
 
 const problem = z.object({ code: z.string(), severity: z.string(), subject: z.string(), text: z.string(), command: z.string().nullish() });
@@ -62,6 +62,7 @@ export interface Lights {
 const claimsFault = /^(servers-failed|peer-|node-|agent-stale|zone-|log-|lease-|publisher-|webhook-|issuer-|problems-)/;
 /** After a fault, this problem lasts until a person acts. */
 const primariesDiffer = 'primaries-differ';
+const primaryDisputed = 'primary-disputed';
 const newCheckFails = 'new-check-fails';
 const calmAfterMs = 150_000;
 const afterCommandMs = 20_000;
@@ -73,8 +74,8 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   let situations = new Map<string, { since: number }>();
   let interruptions = 0;
   const criticalAlerts = new Set<string>();
-  /** The last moments at which something was wrong, and at which an overwatch had reason to believe that clients fail. */
-  const last = { disturbed: -Infinity, harmed: truth.now() };
+  /** The last moments at which something was wrong, an overwatch had reason to believe that clients fail, and votes may have been tied. */
+  const last = { disturbed: -Infinity, harmed: truth.now(), tied: -Infinity };
   /** An overwatch repeats a message that a lossy or slow link has failed, so the message may arrive long after its cause. */
   let webhooksDelayedAt = -Infinity;
   const areWebhooksPrompt = (): boolean => truth.now() - webhooksDelayedAt > webhookRepeatedWithinMs;
@@ -85,6 +86,7 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   /** The codes of critical problems that can be true while no client fails. */
   const trueCodes = (): readonly string[] => [
     ...(last.disturbed > -Infinity || isApartByArrival ? [primariesDiffer] : []),
+    ...(truth.now() - last.tied <= notifiedWithinMs(truth) ? [primaryDisputed] : []),
     ...(hasMistypedCheck(ledger) ? [newCheckFails] : []),
     ...sources.flatMap((source) => source.trueCodes()),
   ];
@@ -94,6 +96,7 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
     for (const name of names) {
       for (const view of name.views) if (isOutage(name, view)) yield outageOf(truth, name, view, lacksAlert, findings);
       yield* differingPrimaries(name, names, links);
+      yield* tiedPrimary(name);
     }
     for (const overwatch of new Set(names.map((name) => name.overwatch))) {
       const own = names.filter((name) => name.overwatch === overwatch);
@@ -123,6 +126,7 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
       if (truth.isDisturbed() || isHarmed || !names.every(isSound)) last.disturbed = now;
       if (isHarmed || !names.every((name) => isHarmless(name, names, links))) last.harmed = now;
       if (truth.overwatches.some(truth.mayDelayWebhooks)) webhooksDelayedAt = now;
+      if (names.some(({ addresses }) => addresses.some(({ sight, poll }) => sight !== 'works' && poll?.mayBeTied))) last.tied = now;
       isApartByArrival ||= names.some((name) => mayDifferByArrival(name) && names.some((other) => areApart(name, other)));
       const current = [...expectations(names, commands)];
       situations = new Map(current.map(({ key }) => [key, situations.get(key) ?? { since: now }]));
@@ -250,6 +254,23 @@ function* differingPrimaries(name: SeenName, names: readonly SeenName[], links: 
       breach: (problems) => !problems.some(({ severity }) => severity === 'critical') && reason,
     };
   }
+}
+
+/** After a tie, nobody knows whether clients reach the primary. */
+function* tiedPrimary(name: SeenName): Generator<Expectation> {
+  const { overwatch, service, changedAt } = name;
+  const tied = leadingAddresses(name, name.views[0] as View).find((each) => each.sight === 'fails' && each.isListed && each.poll?.isTied);
+  if (tied === undefined || tied.mayBeOut || name.mayBeShifted || mayOverflow(name)) return;
+  yield {
+    key: `tie ${overwatch} ${service} ${tied.address} ${changedAt}`,
+    afterMs: settlesMs(name),
+    guarantee: 'votes-keep-primary',
+    overwatch,
+    service,
+    breach: (problems) =>
+      !problems.some(({ severity }) => severity === 'critical') &&
+      `the votes on ${tied.address} are tied, but status shows no critical problem`,
+  };
 }
 
 function calmOf(overwatch: string, commands: number, trueCodes: () => readonly string[]): Expectation {

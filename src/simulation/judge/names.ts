@@ -4,6 +4,7 @@ import { type Address, type NameContext, observeAddresses } from './addresses.ts
 import { readLatencies, type SeenNetwork } from './latencies.ts';
 import type { Entry, Ledger } from './ledger.ts';
 import { type ClientPlace, firstAddressOf, placeOfJudgedClient } from './places.ts';
+import { withPolls } from './polls.ts';
 import type { Ask, Responses } from './responses.ts';
 
 export interface SeenName {
@@ -71,7 +72,9 @@ export function observeName(context: Context, ask: Ask, before: SeenName | undef
   const own = reader.possible('domain', service, '');
   const wildcard = own.every(Boolean) ? undefined : wildcardAbove(context);
   const domains = wildcard === undefined ? own : [...own.filter(Boolean), ...reader.possible('domain', wildcard, '')];
-  const addresses = observeAddresses({ ...context, domains, wildcard }, before?.addresses ?? []);
+  const [ofName, earlier] = [{ ...context, domains, wildcard }, before?.addresses ?? []];
+  const observed = observeAddresses(ofName, earlier);
+  const addresses = mayWaitForPrimary(ofName) ? withPolls(ofName, observed, earlier) : observed;
   const needsServers = wildcard !== undefined || (service.startsWith('*') && truth.clusters.length > 0);
   const hasOwn = (isListed: (address: Address) => boolean): boolean =>
     !needsServers || addresses.some((each) => !each.isInherited && isListed(each));
@@ -79,7 +82,7 @@ export function observeName(context: Context, ask: Ask, before: SeenName | undef
   const mayBeFrozen = freezes.some((values) => values.some(Boolean));
   const mayBeShifted = reader.possible('shift', service, '').some(Boolean);
   for (const name of [service, wildcard ?? service]) reader.possible('primary', name, '');
-  const latencies = readLatencies({ ...context, domains, wildcard });
+  const latencies = readLatencies(ofName);
   const isSticky = domains.some((domain) => domain?.routing_algorithm === 'sticky');
   const resolvers = truth.providers.map(({ networks }) => firstAddressOf(networks[0] as string));
   const clients = new Set([...unmappedClients.slice(0, isSticky ? undefined : 1), ...mappedClients(context.ledger), ...resolvers]);
@@ -179,7 +182,7 @@ export function settingOf<T>({ domains }: Pick<SeenName, 'domains'>, read: (doma
 }
 
 /** Whether a standby takes over only after a wait. */
-export const mayWaitForPrimary = ({ domains }: SeenName): boolean =>
+export const mayWaitForPrimary = ({ domains }: Pick<SeenName, 'domains'>): boolean =>
   domains.some((domain) => domain?.routing_algorithm === 'failover' && domain.failback === 'manual');
 
 /** The longest time in which checks settle, in either direction. */

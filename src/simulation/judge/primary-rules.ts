@@ -4,6 +4,7 @@ import type { Answer } from './answer-rules.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
 import { clientText, type SeenName, secondsText, settingOf, settlesMs, takeoverMs, type View } from './names.ts';
+import { isUntried } from './polls.ts';
 
 export interface PrimaryMemory {
   /** Where clients were sent last, and the addresses that they received. */
@@ -21,14 +22,14 @@ export const newPrimaryMemory = (): PrimaryMemory => ({ last: undefined, doubted
 export const hasManualFailback = (name: SeenName): boolean =>
   settingOf(name, (domain) => domain.routing_algorithm === 'failover' && domain.failback === 'manual') === true;
 
-const mayOverflow = ({ domains }: SeenName): boolean => domains.some((domain) => domain?.overflow === 'proportional');
+export const mayOverflow = ({ domains }: SeenName): boolean => domains.some((domain) => domain?.overflow === 'proportional');
 const areInSeveralRegions = (addresses: readonly Address[]): boolean => new Set(addresses.flatMap(({ regions }) => regions)).size > 1;
 
 export const isOverflowing = (name: SeenName, view: View): boolean =>
   mayOverflow(name) && areInSeveralRegions(leadingAddresses(name, view));
 
 /** IPv4 leads, if the client receives it. */
-function leadingAddresses(name: SeenName, { responses: { A, AAAA } }: View): readonly Address[] {
+export function leadingAddresses(name: SeenName, { responses: { A, AAAA } }: View): readonly Address[] {
   const texts = A.data.length > 0 ? A.data : AAAA.data;
   return name.addresses.filter(({ address }) => texts.includes(address));
 }
@@ -54,7 +55,7 @@ function withIpv4({ addresses }: SeenName, answered: readonly Address[]): readon
 
 function mayLoseRole(each: Address): boolean {
   const isTemporary = each.isInherited || each.balancer?.mayBeReplaced === true;
-  return each.sight !== 'works' || each.weight === 0 || each.mayBeOut || isTemporary;
+  return (each.sight !== 'works' && !each.poll?.isKept) || each.weight === 0 || each.mayBeOut || isTemporary;
 }
 
 /** While no cluster has an Ingress for the name, its primary has not failed, and no standby can take over. */
@@ -78,7 +79,7 @@ function excuseForMove(name: SeenName, primaries: readonly Address[]): ExcuseOfL
 }
 
 /** Whether a takeover that began then may still move clients. */
-const isRecent = (name: SeenName, at: number): boolean => name.now - at <= takeoverMs(name) + settlesMs(name);
+export const isRecent = (name: SeenName, at: number): boolean => name.now - at <= takeoverMs(name) + settlesMs(name);
 const recentExcuse = (name: SeenName, { excused }: PrimaryMemory): ExcuseOfLaw<4> | undefined =>
   excused !== undefined && isRecent(name, excused.at) ? excused.by : undefined;
 
@@ -91,7 +92,14 @@ function noteReasonsToMove({ name, results }: Answer, memory: PrimaryMemory, pri
   if (by) memory.excused = { by, at: name.now };
 }
 
-export function checkPrimary(answer: Answer, memory: PrimaryMemory): void {
+function noteDispute({ results }: Answer, { poll, failingMs, leavesMs }: Address): void {
+  if (poll === undefined || failingMs <= leavesMs) return;
+  if (poll.abstains) results.reach('a blind overwatch abstains');
+  else if (poll.isTied) results.reach('a tie keeps the primary');
+  else if (!poll.mayBeTied) results.reach('the majority keeps the primary');
+}
+
+export function checkPrimary(answer: Answer, memory: PrimaryMemory, mayHaveFollowed: boolean): void {
   const { name, view, results } = answer;
   if (!hasManualFailback(name) || results.excuses('primary-stays', name.mayBeShifted && 'shift')) return void (memory.last = undefined);
   const { last } = memory;
@@ -104,10 +112,14 @@ export function checkPrimary(answer: Answer, memory: PrimaryMemory): void {
   if (first?.sight === 'fails' && addresses.includes(first) && standbys.some(({ usableMs }) => usableMs >= 0))
     results.reach('standby returns before the primary');
   const isCertain = last !== undefined && !isRecent(name, Math.max(memory.doubtedAt, name.commandedAt));
-  if (isCertain && !results.excuses('primary-stays', recentExcuse(name, memory))) {
+  const disputed = lastAddresses.find(({ sight, poll }) => sight !== 'works' && poll?.isKept);
+  const guarantee = disputed === undefined ? 'primary-stays' : 'votes-keep-primary';
+  const excuse = recentExcuse(name, memory) ?? (place !== last?.place && mayHaveFollowed && 'followed-takeover');
+  if (isCertain && !results.excuses(guarantee, excuse)) {
+    if (disputed !== undefined) noteDispute(answer, disputed);
     const workedMs = Math.min(...lastAddresses.map(({ workingMs }) => workingMs));
     const reason = `clients${clientText(view)} move from ${last.place} to ${place} without a command, although ${last.place} has worked for ${secondsText(workedMs)}`;
-    results.check('primary-stays', place !== last.place && !isOtherFamily(addresses, lastAddresses) && reason);
+    results.check(guarantee, place !== last.place && !isOtherFamily(addresses, lastAddresses) && reason);
   }
   if (place !== last?.place) {
     // An address that has passed for less than an interval, or that a freeze holds, may be answered as the fallback, and is no primary yet.
@@ -124,13 +136,18 @@ export function checkUntriedPrimary({ name, view, usable, results }: Answer, { l
   const before = name.addresses.filter(({ address }) => last?.addresses.includes(address));
   if (before.length === 0 || usable.length === 0 || before.some((each) => each.sight !== 'works' || each.workingMs < settlesMs(name)))
     return;
-  const untried = leadingAddresses(name, view).find(({ mayHavePassed, mayBeUp }) => !mayHavePassed && !mayBeUp);
+  const untried = leadingAddresses(name, view).find(isUntried);
   const reason = untried && `${untried.address} replaces the primary ${last?.place}, although it has never passed a check`;
   results.check('new-server-waits', reason);
 }
 
 /** An overwatch that has lost its log continues where its peers are, if they agree. Call it until the overwatch certainly has its data. */
-export function checkRecoveredPrimary(answer: Answer, memory: PrimaryMemory, peers: readonly PrimaryMemory[]): void {
+export function checkRecoveredPrimary(
+  answer: Answer,
+  memory: PrimaryMemory,
+  peers: readonly PrimaryMemory[],
+  mayHaveFollowed: boolean,
+): void {
   const { name, view } = answer;
   if (!memory.hasAnswered) {
     const places = new Set(peers.map((peer) => peer.last?.place));
@@ -142,5 +159,5 @@ export function checkRecoveredPrimary(answer: Answer, memory: PrimaryMemory, pee
   }
   memory.hasAnswered ||= view.answered.length > 0;
   memory.doubtedAt = Math.max(memory.doubtedAt, name.commandedAt);
-  checkPrimary(answer, memory);
+  checkPrimary(answer, memory, mayHaveFollowed);
 }

@@ -36,7 +36,10 @@ export function checkPublished({ name, usable, results }: Answer, others: readon
   const records = published.addressesOf(name.service);
   const mayBeKept = (address: string): boolean =>
     [name, ...others].some(({ addresses }) =>
-      addresses.some((each) => each.address === address && (each.mayBeUp || each.brokenMs <= each.leavesMs + publishedWithinMs)),
+      addresses.some(
+        (each) =>
+          each.address === address && (each.mayBeUp || each.brokenMs <= each.leavesMs + (each.poll?.waitMs ?? 0) + publishedWithinMs),
+      ),
     );
   const failed = name.addresses.find(({ address }) => records.includes(address) && !mayBeKept(address));
   const reason =

@@ -3,7 +3,7 @@ import { type Answer, DNSSEC_OK, encode, type Packet, type RecordType } from 'dn
 import { getOrCreate } from '../../base/maps.ts';
 import { type DnsResponse, decodeQueryResult } from '../../dns/resolution/query-server.ts';
 import type { DnsProbe } from '../world/simulated-dns-workers.ts';
-import type { PublicKey } from './dnssec-validator.ts';
+import type { PublicKey } from './dnssec/validator.ts';
 
 /** What the responses to one question contain, over all selections. */
 export interface Responses {

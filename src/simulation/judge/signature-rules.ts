@@ -1,6 +1,6 @@
 /** Law 5 for a resolver that validates: the responses for load-balanced names are proven by the keys that their overwatch publishes. */
 import { getOrCreate } from '../../base/maps.ts';
-import { type Anchors, validated } from './dnssec-validator.ts';
+import { type Anchors, validated } from './dnssec/validator.ts';
 import type { Results } from './laws.ts';
 import type { SeenName, View } from './names.ts';
 import { type Ask, keysIn } from './responses.ts';

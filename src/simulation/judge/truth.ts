@@ -29,7 +29,7 @@ export interface Truth {
   /** Whether both have a process, and the network may pass their messages. A paused process receives them later. */
   areConnected(node: string, overwatch: string): boolean;
   /** Whether the network passes all their messages in time, which a lossy or very slow link need not do. */
-  isReliable(node: string, overwatch: string): boolean;
+  isReliable(node: string, overwatch: string, tolerated?: RoundTrip): boolean;
   mayDelayWebhooks(overwatch: string): boolean;
   /** Whether no message of the agent can arrive at the overwatch. */
   isSilent(agent: string, overwatch: string): boolean;
@@ -114,14 +114,14 @@ export interface Published {
 /** Whether the checks of the node get through to the server without loss or delay. */
 export function reaches(truth: Truth, node: string, server: Endpoint): boolean {
   const trip = truth.roundTripTo(node, server);
-  return trip !== undefined && !trip.isLossy && trip.delayMs === 0;
+  return trip !== undefined && trip.lossShare === 0 && trip.delayMs === 0;
 }
 
 /** What the checks of the node find. A check needs one round trip or two, by its type. Over a lossy path, it may pass or fail. */
 export function sightOf(truth: Truth, node: string, server: Endpoint, timeoutMs: number): Condition {
   const trip = truth.roundTripTo(node, server);
   if (trip === undefined || truth.conditionOf(server, timeoutMs - trip.delayMs) === 'fails') return 'fails';
-  return !trip.isLossy && truth.conditionOf(server, timeoutMs - 2 * trip.delayMs) === 'works' ? 'works' : 'unsteady';
+  return trip.lossShare === 0 && truth.conditionOf(server, timeoutMs - 2 * trip.delayMs) === 'works' ? 'works' : 'unsteady';
 }
 
 /** For how long a condition has been true without a break; -1: it is false. It must be asked after each change. */

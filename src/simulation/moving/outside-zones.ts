@@ -4,7 +4,7 @@
  */
 import { type KeyObject, sign } from 'node:crypto';
 import type { Answer, DnskeyData, Question, RrsigData } from 'dns-packet';
-import { signedBytes } from '../judge/dnssec-validator.ts';
+import { signedBytes } from '../judge/dnssec/validator.ts';
 import { tagOfKey } from '../judge/responses.ts';
 import type { Sections } from './nameservers.ts';
 

@@ -10,6 +10,7 @@ import { faultKinds } from './random-faults.ts';
 import { randomInstallation } from './random-installation.ts';
 import { requestKinds } from './random-requests.ts';
 import { allKinds, placed, scenesOf } from './random-steps.ts';
+import { withRandomVotes } from './random-takeovers.ts';
 import { second, type Trial } from './scene.ts';
 import type { Theme } from './themes.ts';
 
@@ -40,7 +41,8 @@ export const isCalm = (seed: number): boolean => seed % period === period - 1;
 export function calmScenario(written: Scenario, seed: number): Trial {
   const choices = choicesFrom(seededRandom(seed, 'calm'));
   const theme = serverIncidents[Math.floor(seed / period) % serverIncidents.length] as Incident & Theme;
-  const installation = randomInstallation(mostlyUsual(choices), { ...theme, ...choices.perhaps(0.5, { needsInit: true as const }) }, false);
+  const selected = randomInstallation(mostlyUsual(choices), { ...theme, ...choices.perhaps(0.5, { needsInit: true as const }) }, false);
+  const installation = withRandomVotes(seed, selected);
   const configuration = configurationSchema.parse(installation.configuration);
   const scenario = {
     ...written,

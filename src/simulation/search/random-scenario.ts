@@ -19,6 +19,7 @@ import { randomLinks } from './random-links.ts';
 import { randomMoves, selectsMove, withoutFalseCommands, withRandomDelegation } from './random-moves.ts';
 import { firstConnections, selectsProviders, withRandomProviders } from './random-providers.ts';
 import { quietMs, randomSteps } from './random-steps.ts';
+import { takeoverIncident, withRandomVotes } from './random-takeovers.ts';
 import { selectsTargets, targetKinds, withOutsideNames } from './random-targets.ts';
 import { selectsTeams, teamKinds } from './random-teams.ts';
 import type { Trial } from './scene.ts';
@@ -37,7 +38,7 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
   const theme = choices.oneOf(Object.values(hasClusters ? clusterThemes : withoutClusters));
   const choicesFor = (use: string): Choices => choicesFrom(seededRandom(seed, use));
   const [ofContainers, ofMoves, ofTargets] = [choicesFor('containers'), choicesFor('moves'), choicesFor('targets')];
-  let selected = given === undefined ? randomInstallation(choices, theme, hasClusters) : undefined;
+  let selected = given === undefined ? withRandomVotes(seed, randomInstallation(choices, theme, hasClusters)) : undefined;
   if (selected && hasMove) selected = withRandomDelegation(ofMoves, selected);
   const ofProviders = choicesFor('providers');
   if (selected && hasProviders) selected = withRandomProviders(ofProviders, selected);
@@ -66,6 +67,7 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
     ...(hasTargets ? stepsOf(third, { ...ofTargets, theme: only(targetKinds) }) : []),
     ...(given === undefined && selectsTeams(seed) ? stepsOf(third, { ...choicesFor('teams'), theme: only(teamKinds) }) : []),
     ...(given === undefined ? narrowIncident(choicesFor('narrow incident'), scenario, configuration, theme) : []),
+    ...(given === undefined ? takeoverIncident(choicesFor('takeover'), scenario, configuration, theme) : []),
     ...(hasMove ? randomMoves(ofMoves, scenario) : []),
     ...(hasProviders ? firstConnections(ofProviders, configuration) : []),
     ...(hasLatencies ? randomLatencies(ofLatencies, scenario, configuration, scenario.duration - quietMs) : []),

@@ -18,7 +18,7 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { DNSSEC_OK, decode, encode, RECURSION_DESIRED } from 'dns-packet';
 import { keyTagOf } from '../../../src/dns/dnssec/signing-key.ts';
-import { validated } from '../../../src/simulation/judge/dnssec-validator.ts';
+import { validated } from '../../../src/simulation/judge/dnssec/validator.ts';
 import { addressOf, type Changes } from './changes.ts';
 import { fixed, type Installation, type Seat, seats, ttlSeconds, zone } from './installation.ts';
 

@@ -24,7 +24,8 @@ export interface Degradation {
 
 /** The degradations of both directions together. */
 export interface RoundTrip {
-  readonly isLossy: boolean;
+  /** The sum of the shares, so 0.2 for a link that loses 10 % in each direction. */
+  readonly lossShare: number;
   readonly delayMs: number;
 }
 
@@ -93,7 +94,7 @@ export function createLinks(seed: number): Links {
     drops: (from, to, traffic) => degradationsOf(from, to, traffic).some(({ lossShare = 0 }) => random() < lossShare),
     roundTripOf(one, other, traffic) {
       const all = [...degradationsOf(one, other, traffic), ...degradationsOf(other, one, traffic)];
-      return { isLossy: all.some(({ lossShare = 0 }) => lossShare > 0), delayMs: totalDelayMs(all) };
+      return { lossShare: all.reduce((sum, { lossShare = 0 }) => sum + lossShare, 0), delayMs: totalDelayMs(all) };
     },
     cut: (path) => addFault(cuts, { ...path }),
     degrade: (path, degradation) => addFault(degraded, { ...path, ...degradation }),

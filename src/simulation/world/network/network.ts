@@ -33,7 +33,7 @@ export interface SimulatedNetwork {
   /** Whether a request and its response can get through. Each end is an address, which need not be a machine's, or the name of a machine. */
   isOpen(from: string, to: string, traffic?: Traffic): boolean;
   /** Whether they certainly do, and soon enough for every timeout between nodes. */
-  isReliable(from: string, to: string, traffic?: Traffic): boolean;
+  isReliable(from: string, to: string, traffic?: Traffic, tolerated?: RoundTrip): boolean;
   /** Undefined: the path is cut. A server with a loopback address belongs to no machine. */
   roundTripTo(from: string, server: Endpoint, traffic?: Traffic): RoundTrip | undefined;
   /** Draws the delays of one request to a server. Undefined: the path is cut. */
@@ -86,9 +86,9 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
     cut: (path) => withRetry(links.cut(path)),
     degrade: (path, degradation) => withRetry(links.degrade(path, degradation)),
     isOpen: (from, to, traffic) => passesBothWays(links.placeOf(from), links.placeOf(to, links.placeOf(from).station), traffic),
-    isReliable(from, to, traffic) {
+    isReliable(from, to, traffic, tolerated = { lossShare: 0, delayMs: harmlessDelayMs }) {
       const trip = roundTripOf(links.placeOf(from), links.placeOf(to), traffic);
-      return trip !== undefined && !trip.isLossy && trip.delayMs <= harmlessDelayMs;
+      return trip !== undefined && trip.lossShare <= tolerated.lossShare && trip.delayMs <= tolerated.delayMs;
     },
     roundTripTo: (from, server, traffic) => roundTripOf(links.placeOf(from), placeOfServer(server), traffic),
     drawDelays(from, endpoint, traffic) {

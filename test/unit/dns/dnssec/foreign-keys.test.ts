@@ -8,7 +8,7 @@ import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts'
 import { parentRequest } from '../../../../src/dns/dnssec/signing-key.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
-import { validated } from '../../../../src/simulation/judge/dnssec-validator.ts';
+import { validated } from '../../../../src/simulation/judge/dnssec/validator.ts';
 import { anchorsOf, named, signedZones } from '../../../support/dnssec-keys.ts';
 import { configurationOf } from '../../../support/given.ts';
 import { pairOver } from '../../../support/table-beside-reference.ts';

@@ -4,7 +4,7 @@ import { decode } from 'dns-packet';
 import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
-import { validated } from '../../../../src/simulation/judge/dnssec-validator.ts';
+import { validated } from '../../../../src/simulation/judge/dnssec/validator.ts';
 import { anchorsOf, signedZones } from '../../../support/dnssec-keys.ts';
 import { type Asked, asker, configure, demoTable, lines, query, read, serviceAnswer } from '../authority/demo.ts';
 

@@ -6,7 +6,7 @@ import { decode } from 'dns-packet';
 import { runSteps } from '../../../../../src/base/steps.ts';
 import type { ZoneSigningSource } from '../../../../../src/dns/authority/records-at.ts';
 import { types } from '../../../../../src/dns/protocol/codes.ts';
-import { validated } from '../../../../../src/simulation/judge/dnssec-validator.ts';
+import { validated } from '../../../../../src/simulation/judge/dnssec/validator.ts';
 import { anchorsOf, signedZones } from '../../../../support/dnssec-keys.ts';
 import { pairOver } from '../../../../support/table-beside-reference.ts';
 import { asker, demoTable, query, serviceAnswer } from '../../authority/demo.ts';
