@@ -71,15 +71,18 @@ describe('a primary that works', () => {
     assert.deepEqual([await answers(5_000), await problem('ns3', 'primary-disputed')], [[standby], undefined]);
   });
 
-  it('stays after a tie, which is critical, and while the other overwatch restarts', async () => {
+  it('stays after a tie, which is critical, and for two minutes without the other overwatch', async () => {
     const { world, block, answers, problem, stop, start } = await database({ count: 2 });
     block('ns2');
     await world.pass(10_000);
     assert.equal((await problem('ns2', 'primary-disputed')).severity, 'critical');
     await stop('ns1');
-    await world.pass(8_000);
+    await world.pass(100_000);
     await start('ns1');
     assert.deepEqual(await answers(20_000), [web1]);
+    await stop('ns1');
+    await world.pass(130_000);
+    assert.deepEqual(await answers(0, ['ns2']), [standby]);
   });
 
   it('stays if the second overwatch that fails reaches no server', async () => {

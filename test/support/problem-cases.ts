@@ -294,7 +294,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   'primary-disputed': {
     state: () => healthyWith(database(), ...failingWithVotes(a, '++')),
     line: `${app}: its primary ${a} fails here (status 500), and stays by the majority: works from ns2, ns3`,
-    row: `Overwatches disagree about the primary of ${app}`,
+    row: `The primary of ${app} fails from some overwatches`,
   },
   'takeovers-unconfirmed': {
     state: () => healthyWith(database({})),

@@ -11,6 +11,8 @@
  *     was silent or out of reach before the poll began, and still is
  *     has been silent for `silenceMs` of the wait: loss on the own uplink delays votes too, but some messages still arrive
  *     has sent no vote for `undecidedMsMax`
+ *
+ * After the votes have kept the server beyond its failure threshold, both waits last `disputeMs`.
  */
 import { getOrCreate } from '../../base/maps.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
@@ -38,17 +40,22 @@ const limits = {
   /** A request may take so much longer than its checks. */
   deliveryMs: 10_000,
   silenceMs: 14_000,
+  /** The wait on a path that is known to be bad. It outlasts the restart of a peer, whose vote alone may keep the primary. */
+  disputeMs: 120_000,
 } as const;
 
 interface Poll {
   readonly server: VotedServer;
   timeoutMs: number;
+  threshold: number;
   /** The failed checks whose votes are not recorded yet. */
   uncounted: number;
   /** For how long those have waited, without the time in which this process stood still. */
   waitedMs: number;
   /** Whether the votes have kept the server during this poll. */
   wasOutvoted: boolean;
+  /** For how long a silent peer is awaited. */
+  waitMs: number;
   readonly findings: Map<Peer, NonNullable<Finding>>;
   /** The peers that were asked since the last failed check, and those whose request is under way. */
   readonly asked: Set<Peer>;
@@ -86,7 +93,8 @@ export function createPeerPolls({ engine, clock, exchange }: PollParts): { reado
     if (server === undefined) return;
     const poll = getOrCreate(polls, backendKey(server), () => newPoll({ service, address, port }, voters()));
     poll.timeoutMs = checkSettingsOf(state.configuration as ActiveConfiguration, server).timeoutMs;
-    poll.uncounted = poll.wasOutvoted ? 1 : Math.min(poll.uncounted + 1, thresholdsOf(state.configuration, server).failure);
+    poll.threshold = thresholdsOf(state.configuration, server).failure;
+    poll.uncounted = poll.wasOutvoted ? 1 : Math.min(poll.uncounted + 1, poll.threshold);
     poll.asked.clear();
     runOnceAfter(limits.collectMs, step);
   }
@@ -96,10 +104,12 @@ export function createPeerPolls({ engine, clock, exchange }: PollParts): { reado
     for (const { peer } of peers) updateLost(poll, peer);
     const awaited = peers.filter(({ peer }) => !poll.findings.has(peer) && !poll.lost.has(peer));
     const tally = tallyOf(state, health, votes);
-    if (poll.waitedMs < undecidedMsMax && !isDecided(tally, awaited.length)) return;
+    if (poll.waitedMs < Math.max(poll.waitMs, undecidedMsMax) && !isDecided(tally, awaited.length)) return;
     for (; poll.uncounted > 0; poll.uncounted -= 1) engine.observe({ type: 'vote.recorded', data: { ...poll.server, votes } });
     poll.waitedMs = 0;
-    poll.wasOutvoted ||= verdictOf(tally) !== 'fails';
+    const isKept = verdictOf(tally) !== 'fails';
+    poll.wasOutvoted ||= isKept;
+    if (isKept && health.run >= poll.threshold) poll.waitMs = limits.disputeMs;
     for (const [peer, finding] of poll.findings) if (!stands(poll, finding)) poll.findings.delete(peer);
   }
 
@@ -164,9 +174,11 @@ function newPoll(server: VotedServer, peers: readonly PeerView[]): Poll {
   return {
     server,
     timeoutMs: 0,
+    threshold: 0,
     uncounted: 0,
     waitedMs: 0,
     wasOutvoted: false,
+    waitMs: limits.silenceMs,
     findings: new Map(),
     asked: new Set(),
     asking: new Set(),
@@ -184,9 +196,9 @@ function isSilent(peer: Peer): boolean {
   return isRefusing || silentMs >= limits.silenceMs || unansweredMs >= undecidedMsMax;
 }
 
-function updateLost({ lost, waitedMs }: Poll, peer: Peer): void {
+function updateLost({ lost, waitedMs, waitMs }: Poll, peer: Peer): void {
   if (!isSilent(peer)) lost.delete(peer);
-  else if (waitedMs >= limits.silenceMs) lost.add(peer);
+  else if (waitedMs >= waitMs) lost.add(peer);
 }
 
 /** Empty: the peer does not respond. */

@@ -35,7 +35,7 @@ export const takeoverRules = {
       const { enabled, confirm_takeovers: confirms, vantage_points: sites } = state.configuration?.configuration.overwatch.validation ?? {};
       const names = enabled && confirms === undefined && sites === undefined && membersOf(state).length > 0 ? manualNames(state) : [];
       if (names.length === 0) return [];
-      const text = `one bad network path can split the clients of ${names.length === 1 ? names[0] : counted(names.length, 'name')} (failback: manual)`;
+      const text = `one bad network path can split the clients of ${names.length === 1 ? names[0] : counted(names.length, 'name')} (failback: manual); set it to true in overwatch.validation`;
       return [{ subject: 'confirm_takeovers', title: 'Peers do not confirm takeovers', text }];
     },
   },
@@ -61,12 +61,15 @@ function isDisputedPrimary(state: State, { repeated, run, last: { service, addre
   return server !== undefined && run >= thresholdsOf(state.configuration, server).failure && isManualPrimary(state, server);
 }
 
+/** `status` prints the command without the remedy. */
+const caution = 'Repair the path; run the command only if clients fail too, and the standby is promoted';
+
 function describeDispute(state: State, { last: { service, address, error }, repeated }: BackendHealth, isTie: boolean): Description {
   const target = standbyOf(state, service, address);
   return {
     subject: service,
-    title: `Overwatches disagree about the primary of ${service}`,
-    text: `its primary ${address} fails here (${error}), and stays by ${isTie ? 'a tie' : 'the majority'}: ${votesText(repeated?.votes ?? [], error)}`,
+    title: `The primary of ${service} fails from some overwatches`,
+    text: `its primary ${address} fails here (${error}), and stays by ${isTie ? 'a tie' : 'the majority'}: ${votesText(repeated?.votes ?? [], error)}. ${caution}`,
     command:
       target === undefined ? shellCommand`opengslb explain ${service} --all` : shellCommand`opengslb failover ${service} --to ${target}`,
   };

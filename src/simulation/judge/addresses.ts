@@ -40,6 +40,8 @@ interface Durations {
 
 /** The votes of overwatches on an address, if it fails the check of this one (`polls.ts`). */
 export interface Poll {
+  /** Whether votes may have kept the address since it last passed here. */
+  readonly mayBeDisputed: boolean;
   /** Whether a failed check of this overwatch is certainly outvoted. */
   readonly isKept: boolean;
   readonly isTied: boolean;

@@ -12,7 +12,7 @@ interface Ballot {
 }
 
 /** The waits of `docs/reference/failover.md`. */
-export const waitsMs = { silent: 14_000, unreliable: 60_000 } as const;
+export const waitsMs = { silent: 14_000, unreliable: 60_000, disputed: 120_000 } as const;
 /** A vote stands until the next request to its peer has failed. */
 const voteStandsMs = 30_000;
 const reconnectsMs = 5_000;
@@ -56,15 +56,18 @@ function pollOf(own: Address, all: readonly Address[], peers: readonly Contact[]
   const fails = { min: count(({ cast }) => cast === 'against'), max: count(({ mayBeAgainst }) => mayBeAgainst) };
   const mayBeKept = works.max > 0 && works.max >= fails.min;
   const isKept = own.workingMs >= 0 && works.min > 0 && works.min >= fails.max;
+  const mayBeDisputed = own.sight !== 'works' && (mayBeKept || before?.mayBeDisputed === true);
+  const waits = peers.map(({ waitMs }) => (waitMs > 0 && mayBeDisputed ? waitsMs.disputed : waitMs));
   return {
     isKept,
+    mayBeDisputed,
     isTied: isKept && works.max === fails.min,
     mayBeTied: mayBeKept && fails.max > 0 && works.min <= fails.max,
     isSeconded: ofPeers.some(({ cast }) => cast === 'against'),
     mayHaveVoters: peers.some(({ silentMs }) => silentMs < voteStandsMs),
     abstains: isBlind(own, all),
     keptAt: mayBeKept ? now : (before?.keptAt ?? -Infinity),
-    waitMs: Math.max(own.sight === 'fails' && !mayBeKept ? (before?.waitMs ?? 0) : 0, ...peers.map(({ waitMs }) => waitMs)),
+    waitMs: Math.max(own.sight === 'fails' && !mayBeKept ? (before?.waitMs ?? 0) : 0, ...waits),
   };
 }
 

@@ -16,7 +16,7 @@ import type { Host } from '../../../platform/host/host.ts';
 import { backendKey } from '../../../projections/agents/claims.ts';
 import { resultKindOf } from '../../../projections/health/check-results.ts';
 import { hasReply } from '../../../projections/health/family-failures.ts';
-import { healthOf } from '../../../projections/health/health.ts';
+import { type BackendHealth, healthOf } from '../../../projections/health/health.ts';
 import { hasOwnVote, reachedSiblingOf, type VotedServer } from '../../../projections/health/peer-votes.ts';
 import type { State } from '../../../projections/state.ts';
 import { type CheckTarget, type Measured, resultOf } from '../check.ts';
@@ -41,8 +41,7 @@ export function createVoter(network: Host['network'], { state, checks, targets, 
   const running = new Map<string, { readonly result: Promise<Measured>; readonly abort: AbortController }>();
   let isStopped = false;
 
-  function run(target: CheckTarget): Promise<Measured> {
-    const key = JSON.stringify(target);
+  function run(target: CheckTarget, key = JSON.stringify(target)): Promise<Measured> {
     return getOrCreate(running, key, () => {
       const abort = new AbortController();
       return { abort, result: runCheck(checks, target, abort.signal).finally(() => running.delete(key)) };
@@ -54,17 +53,19 @@ export function createVoter(network: Host['network'], { state, checks, targets, 
     if (target === undefined) return { ok: null, error: 'it does not check this server' };
     const health = healthOf(state.health, server.service, server.address, server.port);
     // Neither a server that is known to be dead nor a lost site gets a flood of checks.
-    if (resultKindOf(health) === 'failing' || running.size >= concurrentMax)
-      return health?.last.ok === false ? failure(health.last.error, hasOwnVote(state, health)) : null;
+    if (resultKindOf(health) === 'failing' || running.size >= concurrentMax) return lastFailure(state, health);
     const sibling = reachedSiblingOf(state, server);
     const ofSibling = sibling && known.get(backendKey(sibling));
-    const siblingResult = ofSibling && run(ofSibling);
+    // Any check there proves the network, so the names of one standby share a run.
+    const siblingResult = ofSibling && run(ofSibling, ofSibling.address);
     const measured = await run(target);
     if (measured.ok && own.has(server.address)) return { ok: null, error: abstentions.ownHost };
     if (measured.ok) return isBypassed(server.address) ? { ok: null, error: abstentions.bypass } : { ok: true, error: null };
     const result = { ...server, ...resultOf(measured) };
     const hasSight = hasReply(result) || (await siblingResult)?.ok === true;
-    return isStopped || measured.isStalled || ranWithoutResources(measured, target) ? null : failure(result.error, hasSight);
+    return isStopped || measured.isStalled || ranWithoutResources(measured, target)
+      ? lastFailure(state, health)
+      : failure(result.error, hasSight);
   }
 
   return {
@@ -78,6 +79,11 @@ export function createVoter(network: Host['network'], { state, checks, targets, 
       for (const { abort } of running.values()) abort.abort('the node stops');
     },
   };
+}
+
+/** Without a new result, the last scheduled check counts if it has failed. A success may be older than the failure that the peer has seen. */
+function lastFailure(state: State, health: BackendHealth | undefined): Finding {
+  return health?.last.ok === false ? failure(health.last.error, hasOwnVote(state, health)) : null;
 }
 
 function failure(error: string | null, hasSight: boolean): Finding {
