@@ -40,7 +40,7 @@ export const candidateSchema = z.strictObject({
   address: z.string(),
   family,
   tier: tier.nullable().describe('null: excluded.'),
-  rule: later(z.string().describe('The row of the ranking that applies to its worst port, such as `healthy-last`.')),
+  rule: z.string().optional().describe('The row that ranks its worst port, such as `healthy-last`. Omitted for a moment before the log.'),
   answers: z.boolean().describe('Whether clients receive the address; `behind` a wildcard, whether its proxies may use it.'),
   standby: z.boolean().describe('Whether it is in the active tier, but the algorithm selects others.'),
   weight: z.int(),
