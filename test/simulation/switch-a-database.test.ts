@@ -74,7 +74,6 @@ test('a drain names the command that returns the primary, and a peer that was aw
 
 test('a peer that was cut off during a failover is a critical problem, whose notification has the command that settles it', async () => {
   const heal = overwatches.world.network.cut({ from: 'ns2', to: ['ns1', eu, us] });
-  await bothFail('ns2');
   await failOverFrom(eu, us);
   heal();
   const command = `opengslb failover ${db} --to us`;

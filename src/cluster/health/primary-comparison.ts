@@ -6,6 +6,7 @@
  * one that does not respond, an overwatch that is joining, and a service whose primary is about to change. An overwatch that reaches no
  * server of a service takes the primary of its peers at once: `missed-failover.ts`.
  */
+
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { groupBy } from '../../base/maps.ts';
@@ -14,6 +15,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { primariesRecorded } from '../../events/node/node.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
+import type { Candidate } from '../../projections/answers/candidate-tiers.ts';
 import {
   arePrimariesApart,
   awaitsCheck,
@@ -25,6 +27,8 @@ import { viewKey } from '../../projections/clients/client-views.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { isUsable } from '../../projections/decision/contest.ts';
 import { checkSettingsOf } from '../../projections/health/check-settings.ts';
+import { healthOf } from '../../projections/health/health.ts';
+import { hasPeerVotes } from '../../projections/health/peer-votes.ts';
 import { chosenPrimaryEntry } from '../../projections/intent/primary-entries.ts';
 import type { NodePrimaries, PrimaryDifference, PrimaryStatus } from '../../projections/problems/facts.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
@@ -211,9 +215,15 @@ function disputeOf({ service, nodes }: PrimaryDifference): Dispute {
 function statusOf(state: State, { service, addresses }: Dispute, now: number): PrimaryStatus {
   const healthy = candidatesWithin(state, service, undefined).filter((each) => isUsable(each) && addresses.includes(each.address));
   return {
-    healthyMs: Object.fromEntries(healthy.map(({ address, since }) => [address, now - since])),
+    healthyMs: Object.fromEntries(healthy.map((each) => [each.address, now - seenSince(state, service, each)])),
     choice: chosenPrimaryEntry(state.intent, service)?.change.version ?? '',
   };
+}
+
+/** A status does not change while it waits for votes, so only the checks show that this overwatch was cut off. */
+function seenSince(state: State, service: string, { address, since, servers }: Candidate): number {
+  if (!hasPeerVotes(state, service)) return since;
+  return Math.max(since, ...servers.map(({ server }) => healthOf(state.health, service, address, server.port)?.lastFailedAt ?? 0));
 }
 
 function isSettled(state: State, service: string): boolean {
