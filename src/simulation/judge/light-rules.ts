@@ -83,10 +83,12 @@ export function createLights(truth: Truth, links: Links, ledger: Ledger, finding
   const isCalm = (): boolean => truth.now() - last.disturbed > calmAfterMs;
 
   let isApartByArrival = false;
-  /** The codes of critical problems that can be true while no client fails. */
+  /** The codes of problems that can be true while no client fails. */
   const trueCodes = (): readonly string[] => [
     ...(last.disturbed > -Infinity || isApartByArrival ? [primariesDiffer] : []),
     ...(truth.now() - last.tied <= notifiedWithinMs(truth) ? [primaryDisputed] : []),
+    // The warning is about the last message, which a bad link may really have lost.
+    ...(webhooksDelayedAt > -Infinity ? ['webhook-failing'] : []),
     ...(hasMistypedCheck(ledger) ? [newCheckFails] : []),
     ...sources.flatMap((source) => source.trueCodes()),
   ];
