@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSteps } from '../../../../../src/base/steps.ts';
-import { causesOfNodes, criticalCount, linesOf, linesOfEach, warningCount } from '../../../../../src/cli/client/problems/causes.ts';
-import { judgeOlderNode } from '../../../../../src/cli/client/problems/older-node-problems.ts';
-import { countProblems, problemsOfNodes, readProblemList } from '../../../../../src/cli/client/problems/problems.ts';
-import { overviewOf } from '../../../../../src/history/overview.ts';
-import { encodeProblems } from '../../../../../src/history/problems/problem-shapes.ts';
-import { overviewSchema } from '../../../../../src/history/shapes/overview.ts';
-import { problemsOf } from '../../../../../src/projections/problems/problems.ts';
-import { a, at, b, c, checked, configurationOf, configured, failing, overridden, stateOf } from '../../../../support/given.ts';
-import { regionDrained } from '../../../../support/traffic-moves.ts';
+import { runSteps } from '../../../../../../src/base/steps.ts';
+import { causesOfNodes, criticalCount, linesOf, linesOfEach, warningCount } from '../../../../../../src/cli/client/problems/causes.ts';
+import { judgeOlderNode } from '../../../../../../src/cli/client/problems/older-node-problems.ts';
+import { countProblems, problemsOfNodes, readProblemList } from '../../../../../../src/cli/client/problems/problems.ts';
+import { overviewOf } from '../../../../../../src/history/overview.ts';
+import { encodeProblems } from '../../../../../../src/history/problems/problem-shapes.ts';
+import { overviewSchema } from '../../../../../../src/history/shapes/overview.ts';
+import { problemsOf } from '../../../../../../src/projections/problems/problems.ts';
+import { a, at, b, c, checked, configurationOf, configured, failing, overridden, stateOf } from '../../../../../support/given.ts';
+import { regionDrained } from '../../../../../support/traffic-moves.ts';
 
 const names = Array.from({ length: 50 }, (_, index) => `n${10 + index}.example.com`);
 const [lone, drained] = ['z.example.com', 'drained.example.com'];

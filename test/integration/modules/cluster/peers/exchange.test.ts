@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { createExchange } from '../../../../src/cluster/peers/exchange.ts';
+import { createExchange } from '../../../../../src/cluster/peers/exchange.ts';
 import {
   decodeFailure,
   encodeFailure,
@@ -8,16 +8,16 @@ import {
   RemovedError,
   removedMessage,
   UnwritableError,
-} from '../../../../src/cluster/peers/operation.ts';
-import { serveOutdatedPeers } from '../../../../src/cluster/peers/outdated-peers.ts';
-import { createEngine } from '../../../../src/engine/engine.ts';
-import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
-import { confirmationLines } from '../../../../src/history/change-text.ts';
-import { systemClock } from '../../../../src/platform/clock.ts';
-import { machine } from '../../../../src/platform/host/machine.ts';
-import { silentLogger } from '../../../../src/platform/logger.ts';
-import { a, app, applying, changing, oneDomain, order } from '../../../support/given.ts';
-import { drain } from '../../../support/traffic-moves.ts';
+} from '../../../../../src/cluster/peers/operation.ts';
+import { serveOutdatedPeers } from '../../../../../src/cluster/peers/outdated-peers.ts';
+import { createEngine } from '../../../../../src/engine/engine.ts';
+import { openMemoryLog } from '../../../../../src/engine/log/memory-log.ts';
+import { confirmationLines } from '../../../../../src/history/change-text.ts';
+import { systemClock } from '../../../../../src/platform/clock.ts';
+import { machine } from '../../../../../src/platform/host/machine.ts';
+import { silentLogger } from '../../../../../src/platform/logger.ts';
+import { a, app, applying, changing, oneDomain, order } from '../../../../support/given.ts';
+import { drain } from '../../../../support/traffic-moves.ts';
 
 const originOf = (node: string) => ({ node, id: Buffer.from(node).toString('hex').padEnd(12, '0') });
 const origin = originOf('fra');

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { test } from 'node:test';
-import { gossipWaiting, makeKey, startTestMember, type TestMember } from '../../../../support/gossip-members.ts';
-import { until } from '../../../../support/until.ts';
-import { text } from '../swim/swim-member.ts';
+import { gossipWaiting, makeKey, startTestMember, type TestMember } from '../../../../../support/gossip-members.ts';
+import { until } from '../../../../../support/until.ts';
+import { text } from '../../../../../unit/cluster/gossip/swim/swim-member.ts';
 
 test('executes all commands between two members, and counts messages', async (t) => {
   const key = makeKey();

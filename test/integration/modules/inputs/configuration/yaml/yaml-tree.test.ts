@@ -4,13 +4,13 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, test } from 'node:test';
 import fc from 'fast-check';
-import { configurationLimits } from '../../../../../src/inputs/configuration/limits.ts';
-import { ConfigurationError, type Problem } from '../../../../../src/inputs/configuration/problem.ts';
-import { plainValue } from '../../../../../src/inputs/configuration/tree.ts';
-import { jsonTree, yamlTree } from '../../../../../src/inputs/configuration/yaml/yaml-tree.ts';
-import { machine } from '../../../../../src/platform/host/machine.ts';
-import { tries } from '../../../../support/tries.ts';
-import { folderWith, readIn } from '../folder.ts';
+import { configurationLimits } from '../../../../../../src/inputs/configuration/limits.ts';
+import { ConfigurationError, type Problem } from '../../../../../../src/inputs/configuration/problem.ts';
+import { plainValue } from '../../../../../../src/inputs/configuration/tree.ts';
+import { jsonTree, yamlTree } from '../../../../../../src/inputs/configuration/yaml/yaml-tree.ts';
+import { machine } from '../../../../../../src/platform/host/machine.ts';
+import { tries } from '../../../../../support/tries.ts';
+import { folderWith, readIn } from '../../../../../unit/inputs/configuration/folder.ts';
 
 const environment = {
   PORT: '8080',

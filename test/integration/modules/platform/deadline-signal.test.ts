@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { deadlineSignal, linkedAbort } from '../../../src/platform/deadline-signal.ts';
-import { machine } from '../../../src/platform/host/machine.ts';
-import { until } from '../../support/until.ts';
+import { deadlineSignal, linkedAbort } from '../../../../src/platform/deadline-signal.ts';
+import { machine } from '../../../../src/platform/host/machine.ts';
+import { until } from '../../../support/until.ts';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc');
