@@ -17,8 +17,8 @@ export interface Soak {
   readonly faults?: readonly Edit[];
 }
 
-/** Otherwise V8 creates and drops the data of functions for hours, which hides small growth. */
-const steadyHeap = ['--expose-gc', '--no-opt', '--no-flush-bytecode', '--no-lazy-feedback-allocation'];
+/** Otherwise V8 creates and drops the data of functions for hours, which hides small growth. Node 24 has a second optimizer. */
+const steadyHeap = ['--expose-gc', '--no-opt', '--no-maglev', '--no-flush-bytecode', '--no-lazy-feedback-allocation'];
 
 export async function playSoak(soak: Soak, onStep: (sentence: string) => void): Promise<object> {
   const main = fileURLToPath(new URL('main.ts', import.meta.url));
