@@ -40,6 +40,19 @@ const certificateTag = 0xa3;
  * as for the rest of the check. Another encoding stays as it is.
  */
 export function withoutCertificate(session: Buffer): string {
+  const start = headerLengthOf(session);
+  return session.toString('latin1', 0, start) + sequenceWithoutCertificate(session.subarray(start));
+}
+
+const headerMark = '\0nodejs:tls:session:2\0';
+
+/** Node 24 puts a header before the session: its mark, a byte of flags, and the name of the server after two bytes with its length. */
+function headerLengthOf(session: Buffer): number {
+  if (session.toString('latin1', 0, headerMark.length) !== headerMark) return 0;
+  return headerMark.length + 3 + session.readUInt16BE(headerMark.length + 1);
+}
+
+function sequenceWithoutCertificate(session: Buffer): string {
   const text = session.toString('latin1');
   if (session[0] !== sequenceTag) return text;
   const { contentAt } = derElementAt(session, 0);
