@@ -125,19 +125,22 @@ async function statusOf(overwatch: Machine) {
 async function blindOverwatch() {
   await untilAllWorks();
   const cable = await network.cut([ns1], servers, { protocol: 'tcp', port: 80 });
-  const whileGoingBlind = await clientsDuring(app, () => untilChecks([ns1], servers, 'unhealthy'));
+  const whileGoingBlind = await clientsDuring(app, () => untilChecks([ns1], webs, 'unhealthy'));
   const status = await settle(
     () => statusOf(ns1),
     ({ code, namesItsView }) => code === 0 && namesItsView,
   );
   const whileBlind = await clientsSettle(app, 'web1, web2, web3');
 
+  // The votes of its peer keep the servers of the database.
+  await untilChecks([ns1], [primary, standby], 'healthy');
+
   await killServer(web3);
   await untilChecks([ns2], [web3], 'unhealthy');
   await clientsSettle(app, 'web1, web2');
   const afterDetection = await clientsDuring(app, () => furtherChecks(4));
   // Its own checks cannot have told it.
-  await untilChecks([ns1], servers, 'unhealthy');
+  await untilChecks([ns1], webs, 'unhealthy');
 
   await Promise.all([cable.heal(), startServer(web3)]);
   return { whileGoingBlind, status, whileBlind, afterDetection };

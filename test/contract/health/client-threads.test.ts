@@ -17,7 +17,8 @@ import { answerWith, certificates, closedPort, ok, target, tcpServer, tlsServer 
 import { until } from '../../support/until.ts';
 
 const workers: Worker[] = [];
-process.on('worker', (worker) => workers.push(worker));
+// Node 24 also announces the thread of its module loader.
+process.on('worker', (worker) => worker.constructor.name !== 'InternalWorker' && workers.push(worker));
 /** Channels belong to one thread. */
 let socketsOfMainThread = 0;
 subscribe('net.client.socket', () => (socketsOfMainThread += 1));
