@@ -84,6 +84,7 @@ export function createTrials(tryChecks: TryChecks | undefined): Trials {
 /** The events of a command do not depend on these, and they could as well have come just after it. */
 const measurements: ReadonlySet<Event['type']> = new Set([
   'validation.recorded',
+  'look.recorded',
   'vote.recorded',
   'alias.resolved',
   'peers.reported',

@@ -31,6 +31,7 @@ import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
 import { freezeStarted, serviceHolds } from './freezes/freezes.ts';
 import { pendingCheck, validationRecorded, voteRecorded } from './health/health.ts';
+import { comparison, serverRecord } from './health/outliers.ts';
 import { intentChange } from './intent/intent.ts';
 import { keyParts } from './keys/keys.ts';
 import { leaseGained, monitorChecked, monitorDefined, monitorPaused } from './monitors/monitors.ts';
@@ -475,7 +476,12 @@ const version11 = {
   ),
 };
 
-const version12 = { ...version11, takeovers: z.array(viewTakeovers).optional() };
+const version12 = {
+  ...version11,
+  takeovers: z.array(viewTakeovers).optional(),
+  serverRecords: z.array(serverRecord).optional(),
+  comparisons: z.array(comparison).optional(),
+};
 
 export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',

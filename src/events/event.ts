@@ -35,6 +35,7 @@ import type { EventDefinition } from './define-event.ts';
 import type { Actor, IdempotencyKey } from './envelope-parts.ts';
 import { freezeEnded, freezeStarted } from './freezes/freezes.ts';
 import { balancerReported, checkForced, checkTried, peersReported, validationRecorded, voteRecorded } from './health/health.ts';
+import { lookRecorded } from './health/outliers.ts';
 import { intentChanged, intentCompacted, intentMerged } from './intent/intent.ts';
 import { gossipKeyRotated } from './keys/gossip-keys.ts';
 import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys/keys.ts';
@@ -116,6 +117,7 @@ export const catalogue = [
   { ...voteRecorded, affects: 'service', isSecurityEvent: false },
   { ...peersReported, affects: 'service', isSecurityEvent: false },
   { ...balancerReported, affects: 'service', isSecurityEvent: false },
+  { ...lookRecorded, affects: 'service', isSecurityEvent: false },
   { ...checkTried, affects: 'service', isSecurityEvent: false },
   { ...checkForced, affects: 'services', isSecurityEvent: false },
   { ...overrideSet, affects: 'service', isSecurityEvent: true },

@@ -76,6 +76,19 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (backends) =>
       byService(backends, ({ last: { service, address, port } }) => [service, endpointText(address, port)], restoredHealth),
   },
+  serverRecords: {
+    restate: (records) => flat(records),
+    restore: (records) =>
+      byService(
+        records ?? [],
+        ({ service, address, port }) => [service, endpointText(address, port)],
+        (record) => record,
+      ),
+  },
+  comparisons: {
+    restate: (comparisons) => [...comparisons.values()],
+    restore: (comparisons) => new Map(comparisons?.map((comparison) => [comparison.service, comparison])),
+  },
   pendingChecks: {
     restate: (checks) => flat(checks),
     restore: (checks) =>

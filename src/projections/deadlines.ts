@@ -22,6 +22,7 @@ export const deadlineKinds = [
   'shift-step',
   'freeze-expires',
   'address-drain-expires',
+  'comparison-due',
 ] as const;
 export type DeadlineKind = (typeof deadlineKinds)[number];
 
@@ -53,6 +54,7 @@ export function noDeadlines(): MutableDeadlines {
     'shift-step': new Map(),
     'freeze-expires': new Map(),
     'address-drain-expires': new Map(),
+    'comparison-due': new Map(),
   };
   return { heap: [], until };
 }

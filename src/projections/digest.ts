@@ -6,6 +6,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { hasChanges } from './configuration/runtime-changes.ts';
 import { allEntries, subjectKey } from './intent/intent.ts';
+import { detectsOutliers } from './outliers/server-records.ts';
 import { endpointText } from './servers/endpoint.ts';
 import { type Registry, type Server, serversOf } from './servers/registry.ts';
 import type { State } from './state.ts';
@@ -45,6 +46,8 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     freezes,
     holds,
     measuredDrains,
+    serverRecords,
+    comparisons,
     pendingChecks,
     replacedServers,
     deletedPrimaries,
@@ -57,6 +60,8 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
   } = state;
   const hash = createHash('sha256');
   const registry = new Map(Array.from(folds.registry.keys(), (service) => [service, byEndpoint(folds.registry, service)]));
+  // The records of other names affect no answer, and earlier checkpoints lack them.
+  const compared = new Map([...serverRecords].filter(([service]) => detectsOutliers(configuration, service)));
   const parts = {
     ...folds,
     registry,
@@ -77,6 +82,8 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     ...(shifts.size > 0 && { shifts }),
     ...(freezes.size > 0 && { freezes, holds }),
     ...(measuredDrains.size > 0 && { measuredDrains }),
+    ...(compared.size > 0 && { serverRecords: compared }),
+    ...(comparisons.size > 0 && { comparisons }),
     ...(pendingChecks.size > 0 && { pendingChecks }),
     ...(replacedServers.size > 0 && { replacedServers }),
     ...(deletedPrimaries.size > 0 && { deletedPrimaries }),

@@ -53,6 +53,8 @@ import { evolveCompacted, evolveIntent } from './intent/evolve-intent.ts';
 import { evolveKeys, setKeyDeadlines } from './keys/key-rotation.ts';
 import { evolveMonitors } from './monitors/monitors.ts';
 import { evolveLeases } from './node/leases.ts';
+import { compareServers, requestComparison } from './outliers/compare-servers.ts';
+import { evolveRecord } from './outliers/server-records.ts';
 import { evolveOverrides, expireOverride } from './overrides/overrides.ts';
 import { evolveDnsNames } from './servers/dns-names.ts';
 import type { Endpoint } from './servers/endpoint.ts';
@@ -134,8 +136,10 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   'validation.recorded'(state, event) {
     const changed = evolveCheckResult(state, event);
     if (state.holds.size > 0) holdAfterCheck(state, event);
+    foldRecord(state, event);
     return changed;
   },
+  'look.recorded': foldRecord,
   'vote.recorded': evolveCheckVotes,
   'peers.reported': evolvePeerReports,
   'balancer.reported': evolveBalancerReport,
@@ -262,6 +266,12 @@ function ignore(): Services {
   return none;
 }
 
+/** The comparison that follows may change the answer. */
+function foldRecord(state: MutableState, event: EventOf<'validation.recorded' | 'look.recorded'>): Services {
+  if (evolveRecord(state, event)) requestComparison(state, event.data.service);
+  return none;
+}
+
 function foldOverride(state: MutableState, event: EventOf<'override.set' | 'override.cleared'>): Services {
   evolveOverrides(state.overrides, state.deadlines, event, assignedAgent(state, event.data));
   return [event.data.service];
@@ -368,6 +378,8 @@ function fire(state: MutableState, { kind, key }: Deadline): Services {
       return endFreeze(state, key);
     case 'address-drain-expires':
       return endAddressDrain(state, key);
+    case 'comparison-due':
+      return compareServers(state, key) ? [key] : none;
     case 'key-due':
       // The key manager receives this deadline; its action is recorded as a separate event.
       return none;
@@ -379,6 +391,8 @@ function fire(state: MutableState, { kind, key }: Deadline): Services {
 /** Records that the answer of a service may have changed; ignores services that are not served. */
 function touch(state: MutableState, service: string, only?: Endpoint): void {
   updateHolds(state, service, only);
+  if (only === undefined) compareServers(state, service);
+  else requestComparison(state, service);
   if (only === undefined || !deferFailoverState(state, service)) updateFailoverState(state, service);
   endReplacedPrimaries(state, service);
   updateLatencySelection(state, service);

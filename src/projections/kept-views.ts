@@ -6,9 +6,11 @@
  *     the change                                  outdates, beside the services whose answers may have changed
  *     a check result that repeats the last one    nothing
  *     a further heartbeat, or reported latencies  nothing
+ *     the result of a closer look                 nothing
  *     a report of a cluster                       its names, and the views of all
  *     the addresses of a DNS name                 the names of clusters that have DNS names, and the views of all
  *     a shared change that names primaries        their services, and the views of all
+ *     a comparison of the servers of a service    that service, and the views of all
  *     another event about a service               that service, and the views of all
  *     the certificate of an agent                 its services, and the views of all
  *     any other event or deadline                 the views of all
@@ -88,7 +90,7 @@ export function createKeptViews(state: State): KeptViews {
       if (isQuiet && services.length === 0) return;
       revision += 1;
       if (ofAll.size > 0) ofAll.clear();
-      const others = 'event' in cause && !isQuiet ? subjectsOf(state, cause.event) : none;
+      const others = isQuiet ? none : subjectsOf(state, cause);
       for (const kept of byService.values()) for (const names of [services, others]) for (const name of names) kept.delete(name);
     },
   };
@@ -107,7 +109,7 @@ function followRepetitions(state: State): (cause: Cause) => boolean {
     const { type, data } = cause.event;
     if (type === 'validation.recorded') return isRepeatedResult(data);
     if (type === 'agent.left' || type === 'agent.revoked' || type === 'agent.forgotten') present.delete(data.agent);
-    if (type !== 'heartbeat.received') return type === 'latency.reported' || type === 'latency.sampled';
+    if (type !== 'heartbeat.received') return type === 'latency.reported' || type === 'latency.sampled' || type === 'look.recorded';
     const { size } = present;
     for (const { agent } of data.heartbeats) if (state.liveness.get(agent)?.staleSince === null) present.add(agent);
     return present.size === size;
@@ -134,7 +136,9 @@ function followResults(state: State): (result: DataOf<'validation.recorded'>) =>
   };
 }
 
-function subjectsOf(state: State, { type, data }: Event): Services {
+function subjectsOf(state: State, cause: Cause): Services {
+  if ('deadline' in cause) return cause.deadline.kind === 'comparison-due' ? [cause.deadline.key] : none;
+  const { type, data } = cause.event;
   if (type === 'cluster.reported') return [...data.removed, ...data.names.map(({ name }) => name)];
   if (type === 'dns_name.resolved') {
     const reports = [...state.clusterNames.values()].flatMap((names) => [...names.values()]);

@@ -45,6 +45,9 @@ const pending: Readonly<Record<DeadlineKind, (state: State) => Iterable<readonly
   *'address-drain-expires'(state) {
     for (const drain of allAddressDrains(state)) yield [addressDrainName(drain), drain.until];
   },
+  *'comparison-due'({ comparisons }) {
+    for (const [service, { dueAt }] of comparisons) yield [service, dueAt];
+  },
   *'freeze-expires'({ freezes }) {
     for (const [scope, { until }] of freezes) yield [scope, until];
   },

@@ -172,6 +172,8 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     dnsNames: new Map(state.dnsNames),
     aliasTargets: new Map(state.aliasTargets),
     health: sharesServers ? shared.health : only(state.health, copyOfHealth),
+    serverRecords: only(state.serverRecords, (records) => new Map(records)),
+    comparisons: only(state.comparisons, (comparison) => comparison),
     pendingChecks: only(state.pendingChecks, (checks) => new Map(checks)),
     replacedServers: only(state.replacedServers, (servers) => servers),
     reach: state.reach,

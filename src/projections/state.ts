@@ -34,6 +34,8 @@ import { type ChangeHistory, type Intent, noHistory } from './intent/intent.ts';
 import type { Keys } from './keys/key-rotation.ts';
 import type { Monitors } from './monitors/monitors.ts';
 import type { OwnTerms } from './node/leases.ts';
+import type { Comparisons } from './outliers/comparisons.ts';
+import type { ServerRecords } from './outliers/server-records.ts';
 import type { Overrides } from './overrides/overrides.ts';
 import type { DnsNames } from './servers/dns-names.ts';
 import type { Registry, Server } from './servers/registry.ts';
@@ -140,6 +142,8 @@ export interface State {
   readonly dnsNames: DnsNames;
   readonly aliasTargets: AliasTargets;
   readonly health: Health;
+  readonly serverRecords: ServerRecords;
+  readonly comparisons: Comparisons;
   readonly pendingChecks: PendingChecks;
   readonly replacedServers: ReplacedServers;
   readonly reach: Reach;
@@ -237,6 +241,8 @@ export function initialState(): MutableState {
     dnsNames: new Map(),
     aliasTargets: new Map(),
     health: new Map(),
+    serverRecords: new Map(),
+    comparisons: new Map(),
     pendingChecks: new Map(),
     replacedServers: new Map(),
     reach: unknownReach,

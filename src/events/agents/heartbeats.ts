@@ -122,6 +122,17 @@ export function exposedContainersOf({ capabilities }: Pick<HostDescription, 'cap
   });
 }
 
+/**
+ * The capability `opengslb.timeouts=0,3` says that the agent fails or drains the claimed backends with these indexes only because a check
+ * has timed out. A long list continues in further capabilities. Must never change.
+ */
+export const timeoutsCapability = 'opengslb.timeouts=';
+
+export function timedOutIndexesOf({ capabilities }: Pick<HostDescription, 'capabilities'>): readonly number[] {
+  const lists = capabilities.filter((name) => name.startsWith(timeoutsCapability));
+  return lists.flatMap((name) => name.match(/\d+/g) ?? []).map(Number);
+}
+
 /** All claims of an agent; they replace its previous claims. */
 export const claims = z.strictObject({
   /** Number of missed intervals after which the claims expire. */

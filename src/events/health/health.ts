@@ -57,6 +57,13 @@ export function firstReason(error: string): string {
   return /^(?:\d of \d checks failed: .+?: )+([^;]*)/.exec(error)?.[1] ?? error;
 }
 
+/** Of several checks, each one that has failed must have timed out. The output of a command cannot imitate that. */
+export function isTimeout(error: string | null): boolean {
+  const parts = /^\d+ of \d+ checks failed: (.*)/.exec(error ?? '')?.[1]?.split('; ');
+  const reasons = parts?.map((part) => part.slice(part.indexOf(': ') + 2)) ?? [error ?? ''];
+  return reasons.every((reason) => reason.startsWith(`${noAnswer} within`));
+}
+
 export function isWithoutRoute(error: string | null): boolean {
   return error !== null && Object.values<string>(withoutRoute).includes(firstReason(error));
 }

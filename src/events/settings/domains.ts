@@ -96,5 +96,7 @@ export const domain = z.strictObject({
   slow_start: duration(0).default('0s'),
   /** Settings of the `latency` algorithm. */
   latency_config: latencyConfig.optional(),
+  /** `false` exempts this name from `overwatch.validation.outlier_detection`, so that only the thresholds of its checks decide. */
+  outlier_detection: z.boolean().optional(),
 });
 export type Domain = z.output<typeof domain>;

@@ -168,6 +168,11 @@ export const overwatch = z.strictObject({
        * one bad network path moves no primary. With `vantage_points`, those vote instead. Default false; `init` writes true.
        */
       confirm_takeovers: z.boolean().optional(),
+      /**
+       * Whether clients leave [a server that fails in part](partial-failures.md) while a sibling is clearly better, and whether servers that
+       * are all ill stay in the answers. A domain can opt out. Default false; `init` writes true.
+       */
+      outlier_detection: z.boolean().optional(),
       /** Timeout of a check, at most `check_interval`. Default `5s`, or the interval of the check if that is shorter. */
       check_timeout: duration(10).optional(),
       /** Failures until a healthy server is unhealthy; they accumulate until `success_threshold` successes in a row. Default `3`. */

@@ -30,6 +30,7 @@ const spansMax = 1_000;
 /** Events that arrive all the time. Any other event may be a change. */
 const routineTypes: ReadonlySet<EventType> = new Set([
   'validation.recorded',
+  'look.recorded',
   'vote.recorded',
   'heartbeat.received',
   'latency.reported',

@@ -23,7 +23,14 @@ import type { DiscardCause } from './scheduling/discarded-results.ts';
 import { createLateness, type Delay, lateMsMin } from './scheduling/lateness.ts';
 import type { CheckHistory } from './scheduling/retries-and-rechecks.ts';
 import { createRunningChecks } from './scheduling/running-checks.ts';
-import { type Backend, createSharedChecks, type ScheduledCheck, type ServerCheckResult, type SharedCheck } from './shared-checks.ts';
+import {
+  type Backend,
+  backendKeyOf,
+  createSharedChecks,
+  type ScheduledCheck,
+  type ServerCheckResult,
+  type SharedCheck,
+} from './shared-checks.ts';
 
 export interface HealthCheckerOptions {
   readonly clock: Clock;
@@ -55,6 +62,8 @@ export interface HealthChecker {
    * because this machine lacks a resource is returned without being recorded.
    */
   checkNow(filter?: (target: ScheduledCheck) => boolean): Promise<readonly ServerCheckResult[]>;
+  /** Undefined: the backend is not checked. */
+  checkOf(backend: Pick<ScheduledCheck, 'service' | 'address' | 'port'>): SharedCheck | undefined;
   /** Why checks are late; empty: they are not. */
   readonly delays: () => readonly Delay[];
   /** Cancels all checks and resolves when the last one has ended. No further result is recorded. */
@@ -165,6 +174,7 @@ export function createHealthChecker(options: HealthCheckerOptions): HealthChecke
       queue.dispatch();
       return (await Promise.all(answers)).filter((validation) => validation !== undefined);
     },
+    checkOf: (backend) => shared.backends.get(backendKeyOf(backend))?.check,
     delays: lateness.delays,
     stop() {
       stopping ??= new Promise((resolve) => {

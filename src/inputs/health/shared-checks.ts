@@ -152,7 +152,7 @@ function byBackend(targets: readonly ScheduledCheck[]): ReadonlyMap<string, Sche
   return new Map(targets.map((target) => [backendKeyOf(target), target]));
 }
 
-function backendKeyOf({ service, address, port }: ScheduledCheck): string {
+export function backendKeyOf({ service, address, port }: Pick<ScheduledCheck, 'service' | 'address' | 'port'>): string {
   return `${service} ${endpointText(address, port)}`;
 }
 

@@ -57,7 +57,9 @@ export function firstOverwatch(
   const hasCurrentSettings = !hasFewerSettings && !hasFourthSettings;
   const overwatch = {
     server_networks: serverNetworks,
-    validation: hasFewerSettings ? fasterDetection : { ...initialValidation, ...(hasCurrentSettings && { confirm_takeovers: true }) },
+    validation: hasFewerSettings
+      ? fasterDetection
+      : { ...initialValidation, ...(hasCurrentSettings && { confirm_takeovers: true, outlier_detection: true }) },
     ...(hasCurrentSettings && { latency_learning: { providers: true } }),
     gossip: { encryption_key: `${credentialsReference}gossip.key}` },
     dnssec: { bootstrap: true },

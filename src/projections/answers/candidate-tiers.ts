@@ -26,6 +26,7 @@ import type { Condition, FailureReport } from '../decision/condition.ts';
 import { ranks, type Standing, standingBesideOtherFamily, standingOf, type Tier } from '../decision/ranks.ts';
 import { pausedAt } from '../freezes/freezes.ts';
 import { latencyOfServer, type ServerLatency } from '../health/server-latencies.ts';
+import { verdictsFor } from '../outliers/comparisons.ts';
 import { baseWeightOf, conditionOf } from '../servers/condition.ts';
 import { sourcesOf } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
@@ -101,9 +102,10 @@ function evaluatedServers(
   servers: readonly Server[],
   allowed: ClientView['allowed'],
 ): EvaluatedServer[] {
+  const verdicts = verdictsFor(state, domain.name, allowed);
   return withReplacedServers(state, domain.name, inAnswerOrder(state.intent, active, domain, servers)).map((server) => {
     const sources = sourcesOf(state, server);
-    const condition = conditionOf(state, server, sources, added);
+    const condition = conditionOf(state, server, sources, added, verdicts?.get(server.address));
     const { rule, tier, rank } = standingOf(condition, fallbackOf(server, condition));
     const baseWeight = baseWeightOf(server, sources, added);
     const latency = latencyOfServer(state.serverLatencies, server, allowed);
@@ -190,13 +192,15 @@ function candidatesOf(
       baseWeight = Math.min(baseWeight, each.baseWeight);
       if (!regions.includes(each.server.region)) regions.push(each.server.region);
     }
+    // The status of a kept server changes often, and its clients have nowhere else to go.
+    const isRamped = tier === 'healthy' && servers[0].condition.verdict !== 'kept';
     return {
       address,
       family,
       tier,
       tierRank: rank,
       answers: tier !== undefined && rank === best,
-      weight: tier === 'healthy' ? rampedWeight(weight, rampMs, since, pausedAt(state, domain.name, since) ?? state.at) : weight,
+      weight: isRamped ? rampedWeight(weight, rampMs, since, pausedAt(state, domain.name, since) ?? state.at) : weight,
       fullWeight: servers.some((each) => each.condition.identity === 'unproven') ? undefined : baseWeight,
       since,
       regions,

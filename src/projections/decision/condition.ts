@@ -40,6 +40,9 @@ export interface Reports {
   readonly isFailureConfirmed: boolean;
 }
 
+/** What the comparison with its siblings has found: `verdicts.ts`. */
+export type Verdict = 'ejected' | 'kept';
+
 export interface Condition {
   readonly administrative: Administrative;
   readonly operational: Operational;
@@ -50,6 +53,9 @@ export interface Condition {
   /** `unproven`: an agent added the server, and no check has passed. `unconfirmed`: another application may have the address by now. */
   readonly identity: 'proven' | 'unproven' | 'unconfirmed';
   readonly reports: Reports;
+  /** Whether its agent fails or drains the server only because a check has timed out. */
+  readonly isLateForAgent: boolean;
+  readonly verdict: Verdict | undefined;
   /** The weight after all limits and reductions. */
   readonly weight: number;
   /** Whether its own weight is 0, before any reduction. */
@@ -72,6 +78,16 @@ export function summaryOf({ administrative, isReady, held, operational }: Condit
   if (administrative === 'down') return 'down';
   if (isDrained(administrative)) return 'drained';
   return isReady ? (held ?? operational) : 'unready';
+}
+
+/** Whether all that speaks against the server may be overload. A request, an explicit failure and a missing application always stand. */
+export function mayBeKept(condition: Condition): boolean {
+  const { administrative, isLateForAgent, isReady, identity, reports, held, operational } = condition;
+  if (administrative === 'up') return true;
+  if (administrative !== 'none' && !(administrative === 'self-drained' && isLateForAgent)) return false;
+  if (!isReady || identity !== 'proven' || reports.responds !== undefined) return false;
+  const observed = held ?? operational;
+  return observed === 'working' || observed === 'failing' || observed === 'stale' || (observed === 'self-failed' && isLateForAgent);
 }
 
 /** The summary, or for an unready server what its checks find. */

@@ -5,24 +5,25 @@
  * A report of an agent or a peer can only make a rank worse. So reports never remove the last address, and never add an address.
  */
 import type { tiers } from '../../base/values/vocabulary.ts';
-import { type Condition, isFailure, type Summary, summaryOf } from './condition.ts';
+import { type Condition, isFailure, mayBeKept, type Summary, summaryOf } from './condition.ts';
 
 export type Tier = (typeof tiers)[number];
 
 /** A higher number is worse. */
 export const ranks = {
   healthy: 0,
-  unready: 1,
-  working: 2,
-  passesInside: 3,
-  empty: 4,
-  healthyLast: 5,
-  spare: 6,
-  reported: 7,
-  unknown: 8,
-  unchecked: 9,
-  failed: 10,
-  none: 11,
+  outlier: 1,
+  unready: 2,
+  working: 3,
+  passesInside: 4,
+  empty: 5,
+  healthyLast: 6,
+  spare: 7,
+  reported: 8,
+  unknown: 9,
+  unchecked: 10,
+  failed: 11,
+  none: 12,
 } as const;
 
 export interface Standing {
@@ -77,7 +78,9 @@ const lastRows: readonly Row[] = [
 /** The first row that applies decides. */
 const rows: readonly Row[] = [
   ['unproven', undefined, 'none', ({ server }) => server.identity === 'unproven'],
+  ['outlier', 'healthy', 'outlier', ({ summary, server }) => summary === 'working' && server.weight > 0 && server.verdict === 'ejected'],
   ['healthy', 'healthy', 'healthy', ({ summary, server }) => summary === 'working' && server.weight > 0],
+  ['kept', 'healthy', 'healthy', ({ server }) => server.verdict === 'kept' && server.weight > 0 && mayBeKept(server)],
   ['weightless', 'draining', 'working', ({ summary }) => summary === 'working'],
   ['unconfirmed', undefined, 'none', ({ server }) => server.identity === 'unconfirmed'],
   ['set-down', undefined, 'none', ({ summary }) => summary === 'down'],

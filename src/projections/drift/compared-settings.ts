@@ -81,6 +81,7 @@ const treatments: Treatments<Configuration> = {
       send_secrets_to: 'compared',
       wait_for_first_check: 'compared',
       confirm_takeovers: 'compared',
+      outlier_detection: 'compared',
       vantage_points: 'of-node',
     },
     latency_learning: 'compared',

@@ -107,6 +107,10 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
     const result = ok ? `${status === 404 ? 'got status 404' : 'succeeded'} in ${(totalUs / 1000).toFixed(1)} ms` : `failed: ${error}`;
     return `check of ${endpointText(address, port)} ${result}`;
   },
+  'look.recorded'({ data: { address, port, ok, late, error, totalUs } }) {
+    const result = ok ? `succeeded in ${(totalUs / 1000).toFixed(1)} ms${late ? ', after the timeout' : ''}` : `failed: ${error}`;
+    return `closer look at ${endpointText(address, port)} ${result}`;
+  },
   'vote.recorded': ({ data: { address, port, votes } }) =>
     `check of ${endpointText(address, port)} failed here; ${votesText(votes) || 'no site repeated it'}`,
   'peers.reported'({ data: { addresses } }) {
@@ -295,6 +299,8 @@ export function describeDeadline({ kind, key }: Deadline): string {
       return `the freeze of ${scopeText(key)} expired`;
     case 'address-drain-expires':
       return `the drain of ${drainedAddressText(addressDrainSubjectIn(key))} expired`;
+    case 'comparison-due':
+      return 'the servers were compared with each other';
     case 'key-due':
       return `the next key rotation step of ${key} was due`;
     case 'idempotency-key-expires':

@@ -9,6 +9,7 @@ import { updateLatencySelection } from '../answers/latency-selection.ts';
 import { awaitsCheck, primariesOfService } from '../answers/primaries.ts';
 import { lacksCheckInWait } from '../answers/primary-wait.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
+import { noteRemoval } from '../outliers/server-records.ts';
 import { isUpWithoutAgent } from '../servers/effective-status.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import { evolveFirstCheck } from '../servers/inherited-state.ts';
@@ -44,6 +45,7 @@ export function evolveCheckResult(state: MutableState, recorded: EventOf<'valida
   // Vantage points repeat only checks that were recorded as failed.
   const isRepeated = !recorded.data.ok && needsVotes(state, service);
   const flips = evolveHealth(state.health, event, thresholdsOf(state.configuration, server), isRepeated);
+  if (flips) noteRemoval(state, server);
   if (counted !== undefined) updateWatch(healthOf(state.health, service, address, port) as MutableBackendHealth, counted);
   const confirms = evolveFamilyChecks(state, event);
   // A freeze keeps the averages, and so the selection by latency.
@@ -82,6 +84,7 @@ export function evolveCheckVotes(state: MutableState, event: EventOf<'vote.recor
   if (server === undefined) return none;
   const before = standingWithoutAgent(state, server);
   const flips = evolveVotes(state, event, thresholdsOf(state.configuration, server));
+  if (flips) noteRemoval(state, server);
   const mayEndWait = awaitsCheck(state, service) && hasPeerVotes(state, service);
   return flips || mayEndWait || standingWithoutAgent(state, server) !== before ? [service] : none;
 }

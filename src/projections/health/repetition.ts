@@ -6,6 +6,7 @@
  *     yes                      yes                         yes                            no                  yes
  *     the first success since a drain, or in a freeze that does not hold the server yet                       no
  *     a result of a cluster with another HTTP status, or after a 404 that is not confirmed (`not-found.ts`)   no
+ *     a result of a server under observation (`outliers/server-records.ts`)                                   no
  *     any other case, or its service compares when servers were last seen (`failback`), or their `latency`    no
  */
 
@@ -13,6 +14,7 @@ import type { NewEvent } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { awaitsCheck, delaysFailback } from '../answers/primaries.ts';
 import { holdOn } from '../freezes/freezes.ts';
+import { mayChangeRecord } from '../outliers/server-records.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
 import type { State, StoppedAddress } from '../state.ts';
 import { healthOf } from './health.ts';
@@ -25,7 +27,7 @@ const noneStopped: readonly StoppedAddress[] = [];
 export function isRepetition(state: State, { type, data }: NewEvent): boolean {
   if (type !== 'validation.recorded') return false;
   const known = healthOf(state.health, data.service, data.address, data.port);
-  if (known === undefined || known.last.ok !== data.ok || known.against.length > 0) return false;
+  if (known === undefined || known.last.ok !== data.ok || known.against.length > 0 || mayChangeRecord(state, data)) return false;
   // The first failure after vantage points were configured or removed changes what later ones count as.
   if (!data.ok && needsVotes(state, data.service) !== (known.repeated !== undefined)) return false;
   const domain = state.configuration?.domains.get(data.service);

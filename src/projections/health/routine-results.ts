@@ -6,6 +6,7 @@
  *     a result is routine if all of these hold                    otherwise the result may
  *     it confirms the status, and no result is against that       change the status (`hysteresis.ts`)
  *     its service is not routed by latency                        change an average (`server-latencies.ts`)
+ *     the server is not under observation, or is dead             make it an outlier (`outliers/server-records.ts`)
  *     the agent of the server, if any, is not stale               stand in for the agent (`effective-status.ts`)
  *     of a cluster: it has the HTTP status of the last result     begin or end the wait for a confirmation (`not-found.ts`)
  *     a success: no takeover waits, and no freeze for the server  decide the takeover (`failover-state.ts`), or be held
@@ -21,6 +22,7 @@ import { staleSinceOf } from '../agents/agent-status.ts';
 import { type Family, families, familyOf } from '../answers/address-family.ts';
 import { awaitsCheck } from '../answers/primaries.ts';
 import { holdOn } from '../freezes/freezes.ts';
+import { mayChangeRecord } from '../outliers/server-records.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { MutableState } from '../state.ts';
 import { evolveReply, hasReply } from './family-failures.ts';
@@ -39,7 +41,7 @@ export function healthIfRoutine(state: MutableState, outcome: Outcome): MutableB
   if (health.against.length > 0 || health.repeated !== undefined) return undefined;
   const server = serverOf(state.registry, service, address, port);
   if (server === undefined || latencySettingsOf(state.configuration, service) !== undefined) return undefined;
-  if (concernsWatch(server, health, outcome)) return undefined;
+  if (concernsWatch(server, health, outcome) || mayChangeRecord(state, outcome)) return undefined;
   if (!ok) return health.confirmed && server.agent === undefined && !needsVotes(state, service) ? health : undefined;
   if (server.agent !== undefined && staleSinceOf(state.liveness, server.agent) !== null) return undefined;
   const awaitsHold = state.holds.has(service) && holdOn(state, server) === undefined;

@@ -3,9 +3,10 @@
  * containers, clusters or status codes.
  */
 import { type AddedServers, isAdmitted } from '../agents/added-servers.ts';
+import { isLateForAgent } from '../agents/agent-timeouts.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { reducedWeight } from '../agents/weight-reduction.ts';
-import type { Condition, Operational, Reports } from '../decision/condition.ts';
+import type { Condition, Operational, Reports, Verdict } from '../decision/condition.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { isFailureConfirmed, tenthsOf } from '../freezes/freezes.ts';
 import { lastSuccessOf } from '../health/last-success.ts';
@@ -16,11 +17,15 @@ import type { State } from '../state.ts';
 import type { Server } from './registry.ts';
 import { administrativeOf, type EffectiveStatus, isOverride, type Sources } from './status.ts';
 
-export function conditionOf(state: State, server: Server, sources: Sources, added: AddedServers): Condition {
+/** Signals take at most half of the weight of a server that is kept. */
+const keptTenthsMin = 5;
+
+export function conditionOf(state: State, server: Server, sources: Sources, added: AddedServers, verdict?: Verdict): Condition {
   const { requested, unready, hold, observed } = sources;
   const operational = operationalOf(observed);
   const held = hold && operationalOf(hold);
   const baseWeight = baseWeightOf(server, sources, added);
+  const tenths = Math.max(tenthsOf(state, server), verdict === 'kept' ? keptTenthsMin : 0);
   return {
     administrative: requested === undefined ? 'none' : administrativeOf(requested),
     operational,
@@ -28,7 +33,9 @@ export function conditionOf(state: State, server: Server, sources: Sources, adde
     isReady: unready === undefined,
     identity: identityOf(state, server, !isOverride(requested) && added.isAdded(server)),
     reports: operational === 'working' && (held ?? operational) === 'working' ? noReports : reportsOf(state, server),
-    weight: isOverride(requested) ? baseWeight : reducedWeight(baseWeight, tenthsOf(state, server)),
+    isLateForAgent: isLateForAgent(state, server),
+    verdict,
+    weight: isOverride(requested) ? baseWeight : reducedWeight(baseWeight, tenths),
     isDisabled: server.weight === 0,
   };
 }

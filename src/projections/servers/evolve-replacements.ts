@@ -7,6 +7,7 @@ import { isValidationEnabled } from '../health/check-settings.ts';
 import { forgetHealth, healthOf } from '../health/health.ts';
 import { provesChecks } from '../health/pending-checks.ts';
 import { forgetServerLatency } from '../health/server-latencies.ts';
+import { forgetRecord } from '../outliers/server-records.ts';
 import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { type Server, serversOf, sizeOf } from './registry.ts';
@@ -89,6 +90,7 @@ function forget(state: MutableState, server: Server): void {
   const { service, address, port } = server;
   noteRemoved(state, server);
   forgetHealth(state.health, service, address, port);
+  forgetRecord(state, server);
   forgetServerLatency(state.serverLatencies, service, address, port);
   if (!deferFailoverState(state, service)) replaceInFailoverState(state, server);
 }

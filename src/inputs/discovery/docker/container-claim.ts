@@ -49,6 +49,18 @@ export function claimOf(
   return { healthy: container.health === 'healthy' && !isHttp && isEngineReachable ? true : healthy, draining };
 }
 
+/** Whether the container drains only because a check has timed out. `isTimedOut`: of the agent's own check. */
+export function drainsByTimeout(
+  container: Pick<Container, 'health' | 'lastCheck' | 'name'>,
+  isHttp: boolean,
+  isTimedOut: boolean,
+): boolean {
+  if (container.name.endsWith(replacedSuffix) || container.health === 'starting') return false;
+  // Docker writes these words in place of the output.
+  if (container.health === 'unhealthy') return container.lastCheck?.output.startsWith('Health check exceeded timeout') === true;
+  return isHttp && isTimedOut;
+}
+
 /** One line of at most 500 characters. */
 export function unhealthyReason({ lastCheck }: Pick<Container, 'lastCheck'>): string {
   if (lastCheck === null) return 'the container is unhealthy';

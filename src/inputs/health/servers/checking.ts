@@ -21,6 +21,7 @@ import { createHealthChecker, type HealthChecker } from '../health-checker.ts';
 import { countDiscardedResults } from '../scheduling/discarded-results.ts';
 import type { ScheduledCheck, ServerCheckResult } from '../shared-checks.ts';
 import { resumingSessions } from '../tls-resumption.ts';
+import { type CloserLooks, createCloserLooks } from './closer-looks.ts';
 import { triedEvents } from './old-checks.ts';
 import { validationTargets } from './scheduled-checks.ts';
 import { createVantagePoints, type VantagePoints } from './vantage-points.ts';
@@ -32,6 +33,7 @@ export interface Checking {
   /** The code of the scheduled checks. */
   readonly checks: Checks;
   readonly vantagePoints: VantagePoints;
+  readonly looks: Pick<CloserLooks, 'listener'>;
   /** The checks of the last assignment, so that a probe of readiness lists no servers. Before the first, those for the current state. */
   readonly targets: () => readonly ScheduledCheck[];
   /** Replaces the scheduled checks by the current ones; the first call starts checking. */
@@ -54,6 +56,8 @@ export interface CheckingParts {
 
 /** A thread takes about 10 MiB, which fewer plain checks do not repay. */
 const serversForThread = 100;
+/** Closer looks take no slots of scheduled checks, so they must fit into the files that those leave to the node. */
+const openLooksMax = 256;
 
 export function prepareChecks(
   host: Host,
@@ -74,7 +78,9 @@ export function prepareChecks(
     clock: world.clock,
     checks,
     maxConcurrent,
-    record([first, ...others], target) {
+    record(results, target) {
+      const [first, ...others] = results;
+      looks.notice(results, target);
       // At most half an interval, so that the times of results stay comparable (`failover-state.ts`) and current (`outdatedIntervals`).
       engine.observeResults([first, ...others].map(recorded), Math.floor(target.timeoutMs / 2));
       if (!first.ok) vantagePoints.repeat(target, [first, ...others]);
@@ -89,12 +95,16 @@ export function prepareChecks(
   const targets = validationTargets(engine.state, () => secrets.current);
   let isStopped = false;
   let scheduled: readonly ScheduledCheck[] | undefined;
+  const current = (): readonly ScheduledCheck[] => scheduled ?? targets();
+  const openMax = Math.min(openLooksMax, Math.ceil(maxConcurrent / 4));
+  const looks = createCloserLooks({ engine, clock: world.clock, checks, checkOf: checker.checkOf, targets: current, openMax });
   return {
     checker,
     check: threads.check,
     checks,
     vantagePoints,
-    targets: () => scheduled ?? targets(),
+    looks,
+    targets: current,
     assign() {
       if (isStopped) return;
       scheduled = targets();
@@ -104,7 +114,7 @@ export function prepareChecks(
     },
     stop() {
       isStopped = true;
-      return checker.stop().then(threads.close);
+      return Promise.all([checker.stop(), looks.stop()]).then(threads.close);
     },
     reloadFiles: tlsContexts.reload,
     discardedResults: discarded.total,

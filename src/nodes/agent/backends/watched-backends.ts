@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { durationMs } from '../../../base/values/duration.ts';
 import { defaultEngineAddress } from '../../../base/values/engine-address.ts';
 import type { EventOf } from '../../../events/event.ts';
+import { isTimeout } from '../../../events/health/health.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Checks } from '../../../inputs/health/checks/check-kinds.ts';
 import { targetOf } from '../../../inputs/health/checks/combined-check.ts';
@@ -34,6 +35,8 @@ export interface WatchedBackend {
   readonly checkedAt: number | null;
   /** Error of the latest check; null: it succeeded. */
   readonly error: string | null;
+  /** Set if the backend is unhealthy, and each failure since it was well is a timeout. */
+  readonly isTimedOut?: true;
 }
 
 export interface WatchedBackends extends Pick<HealthChecker, 'delays'> {
@@ -51,7 +54,7 @@ export interface WatchedBackendsOptions {
   readonly checks: Checks;
   /** Default: no limit. */
   readonly maxConcurrent?: number;
-  /** Called after a check that changed whether a backend is healthy. */
+  /** Called after a check that changed whether a backend is healthy, or whether it has only timed out. */
   readonly changed: () => void;
   /** Called when a backend changes from healthy to unhealthy; not for further failed checks. */
   readonly failed: (at: number) => void;
@@ -71,6 +74,8 @@ export function watchBackends(env: NodeJS.ProcessEnv, options: WatchedBackendsOp
   let backends: readonly BackendSettings[] = [];
   let thresholds: ReadonlyMap<string, Thresholds> = new Map();
   const health: MutableHealth = new Map();
+  /** The backends with a failure other than a timeout, until they are well again. */
+  const explicit = new Set<string>();
   let position = 0;
 
   const record = (result: ServerCheckResult) => {
@@ -79,10 +84,20 @@ export function watchBackends(env: NodeJS.ProcessEnv, options: WatchedBackendsOp
     checked?.(result.service, result.ok);
     const before = isHealthy(health, result);
     evolveHealth(health, event, thresholds.get(watchedKeyOf(result)) as Thresholds);
-    if (isHealthy(health, result) === before) return;
-    if (before) failed(event.at);
-    changed();
+    const isNewlyExplicit = noteExplicit(result);
+    const now = isHealthy(health, result);
+    if (before && !now) failed(event.at);
+    if (now !== before || (isNewlyExplicit && !now)) changed();
   };
+
+  function noteExplicit(result: ServerCheckResult): boolean {
+    const key = watchedKeyOf(result);
+    const known = healthOf(health, result.service, result.address, result.port);
+    if (known?.status === 'healthy' && known.against.length === 0) explicit.delete(key);
+    if (result.ok || isTimeout(result.error) || explicit.has(key)) return false;
+    explicit.add(key);
+    return true;
+  }
 
   const { maxConcurrent = Number.POSITIVE_INFINITY } = options;
   const checker = createHealthChecker({ clock, checks, maxConcurrent, discarded, record: (results) => results.forEach(record) });
@@ -90,13 +105,15 @@ export function watchBackends(env: NodeJS.ProcessEnv, options: WatchedBackendsOp
     const before = backends;
     backends = [...agent.backends, ...discovered];
     thresholds = new Map(backends.map((backend) => [watchedKeyOf(backend), thresholdsOf(undefined, asServer(backend))]));
-    for (const backend of before)
-      if (!thresholds.has(watchedKeyOf(backend))) forgetHealth(health, backend.service, backend.address, backend.port);
+    for (const backend of before.filter((each) => !thresholds.has(watchedKeyOf(each)))) {
+      forgetHealth(health, backend.service, backend.address, backend.port);
+      explicit.delete(watchedKeyOf(backend));
+    }
     checker.setChecks(backends.map((backend, index) => scheduledCheckOf(env, settings, backend, index >= agent.backends.length)));
   };
   setDiscovered([]);
   return {
-    list: () => backends.map((backend) => watched(backend, health)),
+    list: () => backends.map((backend) => watched(backend, health, explicit.has(watchedKeyOf(backend)))),
     setDiscovered,
     delays: checker.delays,
     stop: () => checker.stop(),
@@ -127,7 +144,7 @@ function eventOf(data: ServerCheckResult, at: number, position: number): EventOf
   return { type: 'validation.recorded', v: 1, node: 'agent', position, at, data };
 }
 
-function watched(backend: BackendSettings, health: Health): WatchedBackend {
+function watched(backend: BackendSettings, health: Health, hasExplicitFailure: boolean): WatchedBackend {
   const { service, address, port, weight } = backend;
   const known = healthOf(health, service, address, port);
   return {
@@ -139,6 +156,7 @@ function watched(backend: BackendSettings, health: Health): WatchedBackend {
     since: known?.since ?? null,
     checkedAt: known?.lastAt ?? null,
     error: known?.last.error ?? null,
+    ...(known?.status === 'unhealthy' && known.lastOkAt !== null && !hasExplicitFailure && { isTimedOut: true }),
   };
 }
 

@@ -7,7 +7,7 @@ import { durationMs } from '../../../base/values/duration.ts';
 import type { Claims, Signals } from '../../../cluster/identity/agent-messages.ts';
 import { andCommandCheckFails, type ContainerRestart, commandCheckFails } from '../../../events/agents/heartbeats.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import { claimOf } from '../../../inputs/discovery/docker/container-claim.ts';
+import { claimOf, drainsByTimeout } from '../../../inputs/discovery/docker/container-claim.ts';
 import type { Checks } from '../../../inputs/health/checks/check-kinds.ts';
 import type { DiscardCause } from '../../../inputs/health/scheduling/discarded-results.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -31,6 +31,8 @@ export interface ReportedBackend extends WatchedBackend {
   readonly draining?: string | null;
   /** Whether its check has a command, and fails. */
   readonly failsCommand?: boolean;
+  /** Whether `failsCommand` or `draining` is only due to timeouts. */
+  readonly isLate?: boolean;
   /** Such backends follow all others. */
   readonly isContainer?: boolean;
   /** The name of its container, if that publishes the port at a public address. */
@@ -115,7 +117,10 @@ export function createAgentReport(host: Host, options: AgentReportOptions): Agen
   const reported = () =>
     backends.list().map((backend): ReportedBackend => {
       const found = inContainers.get(watchedKeyOf(backend));
-      if (found === undefined) return { ...backend, failsCommand: backend.healthy === false && withCommand.has(watchedKeyOf(backend)) };
+      if (found === undefined) {
+        const failsCommand = backend.healthy === false && withCommand.has(watchedKeyOf(backend));
+        return { ...backend, failsCommand, isLate: failsCommand && backend.isTimedOut === true };
+      }
       const own = {
         healthy: backend.healthy,
         error: backend.error,
@@ -126,6 +131,7 @@ export function createAgentReport(host: Host, options: AgentReportOptions): Agen
       return {
         ...backend,
         healthy,
+        isLate: drainsByTimeout(found.container, own.isHttp, backend.isTimedOut === true),
         isContainer: true,
         exposedBy: found.isExposed ? found.container.name : undefined,
         labels: found.labels,
@@ -197,6 +203,7 @@ export function claimsOf(
 ): Claims {
   const count = backends.filter(({ isContainer }) => isContainer).length;
   const exposed = backends.flatMap(({ exposedBy: container, port }) => (container === undefined ? [] : { container, port }));
+  const late = backends.flatMap(({ isLate, service }, index) => (isLate && drains.reasonOf(service) == null ? index : []));
   return {
     missedThreshold: settings.heartbeat.missed_threshold,
     predictive: settings.predictive.enabled ? policyOf(settings) : null,
@@ -219,6 +226,7 @@ export function claimsOf(
       tailscaleAddress,
       lacksContainers ? { unknownAfter: backends.length - count } : count,
       exposed,
+      late,
     ),
   };
 }

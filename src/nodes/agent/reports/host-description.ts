@@ -4,7 +4,7 @@
  *     agent.host    agent.docker    description
  *     set           any             as configured
  *     missing       set             the defaults, because restarts are part of it
- *     missing       missing         null: none
+ *     missing       missing         null: none, unless a backend has timed out
  *
  *     private_address    Tailscale address    public addresses    private address
  *     set                any                  any                 as configured
@@ -21,6 +21,7 @@ import {
   exposedCapability,
   type HostDescription,
   hostDescriptionMax,
+  timeoutsCapability,
   unknownContainersCapability,
 } from '../../../events/agents/heartbeats.ts';
 import { host as hostSettings } from '../../../events/settings/discovery.ts';
@@ -34,7 +35,7 @@ export function privateAddressOf({ host }: Pick<AgentSettings, 'host'>, tailscal
 
 /**
  * `restarts`: the newest ones. `containers`: how many of the claimed backends are containers, or after how many fixed ones they are unknown.
- * `exposed`: the first are described, as far as there is room.
+ * `exposed`, and `late`, the indexes of the backends that have only timed out: the first are described, as far as there is room.
  */
 export function hostDescriptionOf(
   settings: Pick<AgentSettings, 'host' | 'docker'>,
@@ -42,11 +43,15 @@ export function hostDescriptionOf(
   tailscaleAddress?: string,
   containers: number | { readonly unknownAfter: number } = 0,
   exposed: readonly ExposedContainer[] = [],
+  late: readonly number[] = [],
 ): HostDescription | null {
-  if (settings.host === undefined && settings.docker === undefined) return null;
+  if (settings.host === undefined && settings.docker === undefined && late.length === 0) return null;
   const { public_addresses: publicAddresses, priority, capabilities: own } = settings.host ?? hostSettings.parse({});
   const ofExposed = exposed.map(({ container, port }) => `${exposedCapability}${port}:${container.replace(/[^!-~]/g, '?')}`.slice(0, 64));
-  const capabilities = [...capabilitiesOf(containers), ...own, ...new Set(ofExposed)].slice(0, hostDescriptionMax.capabilities);
+  const capabilities = [...capabilitiesOf(containers), ...own, ...new Set(ofExposed), ...timeoutCapabilitiesOf(late)].slice(
+    0,
+    hostDescriptionMax.capabilities,
+  );
   const privateAddress = privateAddressOf(settings, tailscaleAddress) ?? null;
   return { publicAddresses, privateAddress, priority, capabilities, restarts: restarts.map(sendable) };
 }
@@ -54,6 +59,14 @@ export function hostDescriptionOf(
 function capabilitiesOf(containers: number | { readonly unknownAfter: number }): readonly string[] {
   if (typeof containers !== 'number') return [`${unknownContainersCapability}${containers.unknownAfter}`];
   return containers === 0 ? [] : [`${containersCapability}${containers}`];
+}
+
+/** So many indexes of three digits fit into one capability. */
+const indexesMax = 11;
+
+function timeoutCapabilitiesOf(indexes: readonly number[]): readonly string[] {
+  const starts = Array.from({ length: Math.ceil(indexes.length / indexesMax) }, (_, part) => part * indexesMax);
+  return starts.map((start) => `${timeoutsCapability}${indexes.slice(start, start + indexesMax).join(',')}`);
 }
 
 /** Texts of Docker and of programs in containers may contain control characters or be too long, and such a message cannot be sent. */

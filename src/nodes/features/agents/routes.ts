@@ -30,7 +30,7 @@ import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import { claimRejectionOf, hasToken } from '../../../commands/agents/claims.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import type { AgentRejectionReason } from '../../../events/agents/agents.ts';
-import { commandCheckFails, containersCapability, exposedCapability } from '../../../events/agents/heartbeats.ts';
+import { commandCheckFails, containersCapability, exposedCapability, timeoutsCapability } from '../../../events/agents/heartbeats.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { agentHostOf } from '../../../projections/agents/agent-host.ts';
@@ -105,7 +105,9 @@ function encodeHost(state: State, agent: string): z.output<typeof agentSchema>['
     public_addresses: [...publicAddresses],
     private_address: privateAddress,
     priority,
-    capabilities: capabilities.filter((name) => !name.startsWith(containersCapability) && !name.startsWith(exposedCapability)),
+    capabilities: capabilities.filter(
+      (name) => ![containersCapability, exposedCapability, timeoutsCapability].some((own) => name.startsWith(own)),
+    ),
     restarts: restarts.map(({ at, ...restart }) => ({ ...restart, at: formatTime(at) })),
   };
 }

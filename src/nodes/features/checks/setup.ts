@@ -28,18 +28,23 @@ export function setupChecks(node: Node, views: KeptViews): ServerChecks {
   const configured = node.configuration.overwatch.validation.max_concurrent;
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
   const warnOfCapacity = createCapacityWarning(node.configuration, node.host.system.openFilesLimit(), logger);
-  const { checker, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks } = prepareChecks(node.host, node, {
-    probes: node.host.probes,
-    maxConcurrent,
-    secrets,
-    logger,
-    assigned: (scheduled) => warnOfCapacity(loadOfScheduled(scheduled)),
-  });
+  const { checker, looks, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks } = prepareChecks(
+    node.host,
+    node,
+    {
+      probes: node.host.probes,
+      maxConcurrent,
+      secrets,
+      logger,
+      assigned: (scheduled) => warnOfCapacity(loadOfScheduled(scheduled)),
+    },
+  );
   if (node.configuration.guards.prove_checks === undefined && node.configuration.overwatch.validation.enabled)
     logger.warn({ remedy: 'set guards.prove_checks to true, or to false to end this warning' }, 'new health checks apply untried');
   const isReady = createHealthReadiness({ engine, clock: world.clock, targets });
   node.onChange(afterServersChanged(assign, engine, world.clock));
   node.onChange(standbyChecks(engine, world.clock, checker.checkNow));
+  node.onChange(looks.listener);
   node.onReload((applied) => {
     if (applied) reloadFiles();
   });

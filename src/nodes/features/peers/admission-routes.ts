@@ -213,7 +213,10 @@ function settingsKnownTo({ canReplace, version }: Extract<JoinRequest, { role: '
   if (isAtLeast(version, '0.5')) return file;
   return {
     ...file,
-    overwatch: { ...file.overwatch, validation: { ...file.overwatch.validation, confirm_takeovers: undefined } },
+    overwatch: {
+      ...file.overwatch,
+      validation: { ...file.overwatch.validation, confirm_takeovers: undefined, outlier_detection: undefined },
+    },
     ...(!canReplace && { dns: { ...file.dns, return_drained: undefined } }),
     ...(hasOldFailover(file.compatibility) && { compatibility: undefined }),
   };

@@ -1,0 +1,118 @@
+/** The result of a closer look, and what a checkpoint stores of the servers that fail in part. */
+
+import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
+import { port, serviceName, timestamp } from '../../base/values/scalars.ts';
+import { defineEvent } from '../define-event.ts';
+import { validationRecorded } from './health.ts';
+
+const count = z.int().nonnegative();
+const position = z.int().positive();
+
+/** The usual `totalUs` of the server's check; null: no check has passed since the start. */
+const usualUs = count.nullable();
+
+export const lookRecorded = defineEvent({
+  type: 'look.recorded',
+  code: 26,
+  meaning: 'Result of a closer look: an additional check of a server, after a failed or slow check in its service. It changes no status.',
+  data: validationRecorded.data.extend({
+    /** Whether it passed only because a closer look waits beyond the timeout. */
+    late: z.boolean(),
+    usualUs,
+  }),
+});
+
+const recentResult = z.strictObject({
+  at: timestamp,
+  position,
+  /** `slow`: it passed within the timeout, but took much longer than usual. `late`: it passed after the timeout. */
+  outcome: z.enum(['passed', 'slow', 'late', 'failed']),
+  /** What such a response costs a client, in percent of a failure. */
+  harm: z.int().min(0).max(100),
+});
+export type RecentResult = Readonly<z.output<typeof recentResult>>;
+
+export const serverRecord = z.strictObject({
+  service: serviceName,
+  address,
+  port,
+  /** Of scheduled checks and closer looks, the oldest first. Empty: the server is not under observation. */
+  results: z.array(recentResult),
+  /** The number of failures since the last response with success. */
+  failedRun: count,
+  /** The time of the last closer look, or of the last result that did not pass in time. */
+  noticedAt: timestamp,
+  usualUs,
+  /** When checks made it unhealthy, the oldest first. */
+  removals: z.array(timestamp),
+});
+export type ServerRecord = Readonly<z.output<typeof serverRecord>>;
+
+/** Numbers of results. `slow` includes the late ones. */
+const tally = z.strictObject({ checks: count, failed: count, slow: count });
+export type Tally = Readonly<z.output<typeof tally>>;
+
+const outlier = z.strictObject({
+  address,
+  /** When its hold began, and when that ends if all further checks pass. */
+  since: timestamp,
+  until: timestamp,
+  /** The number of holds that shortly preceded this one. */
+  relapses: count,
+  /** The evidence when the hold began: the pattern, and the results in `spanMs` of the address and of so many other servers. */
+  pattern: z.enum(['failures', 'removals', 'slowness']),
+  spanMs: count,
+  own: tally,
+  others: tally.extend({ servers: count }),
+  causes: z.array(position),
+});
+export type Outlier = Readonly<z.output<typeof outlier>>;
+
+const formerOutlier = z.strictObject({
+  address,
+  /** When its last hold ended. */
+  endedAt: timestamp,
+  relapses: count,
+  /** Until when it stays in the answers, because the other servers became ill without it. */
+  sparedUntil: timestamp,
+});
+export type FormerOutlier = Readonly<z.output<typeof formerOutlier>>;
+
+/** Why an outlier stays in the answers. */
+const stayReason = z.enum(['manual-failback', 'nothing-better', 'spared', 'half-of-weight', 'capacity']);
+export type StayReason = z.output<typeof stayReason>;
+
+/** For the clients with the same `allowed_regions`. */
+const viewVerdicts = z.strictObject({
+  allowed: z.array(z.string()).optional(),
+  /** The outliers that rank below healthy servers. */
+  ejected: z.array(address),
+  staying: z.array(z.strictObject({ address, reason: stayReason })),
+  /** The addresses that rank as healthy although their checks may fail, because no other is better. */
+  kept: z.array(address),
+});
+export type ViewVerdicts = Readonly<z.output<typeof viewVerdicts>>;
+
+/** All servers that some clients may receive fail in part. */
+const commonCause = z.strictObject({
+  since: timestamp,
+  /** When it was last seen, and when requests last failed or took seconds; null: they were only slower than usual. */
+  seenAt: timestamp,
+  severeAt: timestamp.nullable(),
+  /** Of these servers together, when it was last seen. `shedding`: so many have bad signals, or a check of their agent that times out. */
+  results: tally.extend({ servers: count, shedding: count }),
+});
+export type CommonCause = Readonly<z.output<typeof commonCause>>;
+
+export const comparison = z.strictObject({
+  service: serviceName,
+  outliers: z.array(outlier),
+  former: z.array(formerOutlier),
+  /** Only those with a verdict. */
+  views: z.array(viewVerdicts),
+  common: commonCause.nullable(),
+  /** When the servers are compared again; null: after the next change. */
+  dueAt: timestamp.nullable(),
+});
+export type Comparison = Readonly<z.output<typeof comparison>>;

@@ -1,0 +1,209 @@
+/**
+ * Checks a server and a few of its siblings every second, after a check of it has failed or was slow. The results of these *closer looks*
+ * change no status: they are the evidence of `projections/outliers`.
+ *
+ *     a result of a server that is in use                        starts or extends a look at
+ *     any, in the first two minutes of its hold as an outlier    the server and its siblings, which may become ill without it
+ *     any scheduled one, later in its hold                       the server, every five seconds
+ *     a further failure of a dead server                         nothing
+ *     failed, late or slow                                       the server and its siblings
+ *
+ * An endpoint has at most one look open, and all looks share a budget, so neither an overloaded server nor a lost site gets a flood. A
+ * look waits beyond the timeout, to tell a late server from a dead one.
+ */
+
+import { groupBy } from '../../../base/maps.ts';
+import { memoize } from '../../../base/memoize.ts';
+import type { Engine, Listener } from '../../../engine/engine.ts';
+import type { NewEventOf } from '../../../events/event.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { familyOf } from '../../../projections/answers/address-family.ts';
+import { deadAfterFailures, lookMs, resultsMs } from '../../../projections/decision/evidence.ts';
+import { outlierOf } from '../../../projections/outliers/comparisons.ts';
+import { detectsOutliers, isInUse, recordOf } from '../../../projections/outliers/server-records.ts';
+import { serverOf } from '../../../projections/servers/registry.ts';
+import type { State } from '../../../projections/state.ts';
+import { type CheckTarget, type Measured, resultOf } from '../check.ts';
+import type { Checks } from '../checks/check-kinds.ts';
+import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
+import type { HealthChecker } from '../health-checker.ts';
+import { createRunningChecks } from '../scheduling/running-checks.ts';
+import type { ScheduledCheck, ServerCheckResult, SharedCheck } from '../shared-checks.ts';
+import { createUsualTimes } from './usual-times.ts';
+
+export interface CloserLooks {
+  /** Call it with the results of each scheduled check, before they are applied. */
+  notice(results: readonly [ServerCheckResult, ...ServerCheckResult[]], target: CheckTarget): void;
+  readonly listener: Listener;
+  /** Resolves when the last look has ended. No further result is recorded. */
+  stop(): Promise<void>;
+}
+
+export interface CloserLooksParts {
+  readonly engine: Pick<Engine, 'state' | 'observe' | 'logError'>;
+  readonly clock: Clock;
+  readonly checks: Checks;
+  readonly checkOf: HealthChecker['checkOf'];
+  readonly targets: () => readonly ScheduledCheck[];
+  /** The maximum number of open looks. */
+  readonly openMax: number;
+}
+
+interface Look {
+  /** The fast pace lasts until the first time, and the slow pace until the second. */
+  fastUntil: number;
+  until: number;
+  nextAt: number;
+}
+
+type ServerKey = Pick<ScheduledCheck, 'service' | 'address' | 'port'>;
+
+const paceMs = { fast: 1_000, slow: 5_000 } as const;
+const tickMs = 100;
+const siblingsMax = 2;
+/** A look waits for twice the timeout, and at least so much longer than the timeout. */
+const graceMsMin = 5_000;
+/** Results per second: this share of the scheduled ones, and at least this number. */
+const budget = { share: 0.5, min: 100 } as const;
+
+const budgetOf = memoize((targets: readonly ScheduledCheck[]): number =>
+  Math.max(budget.min, budget.share * targets.reduce((sum, { intervalMs }) => sum + 1_000 / intervalMs, 0)),
+);
+const byService = memoize((targets: readonly ScheduledCheck[]) => groupBy(targets, ({ service }) => [service]));
+
+const patientTargetOf = memoize((target: CheckTarget): CheckTarget => {
+  const { timeoutMs, parts } = target;
+  const patient = { ...target, timeoutMs: timeoutMs + Math.max(timeoutMs, graceMsMin) };
+  return parts === undefined ? patient : { ...patient, parts: { ...parts, checks: parts.checks.map(patientTargetOf) } };
+});
+
+export function createCloserLooks({ engine, clock, checks, checkOf, targets, openMax }: CloserLooksParts): CloserLooks {
+  const { state } = engine;
+  const usualTimes = createUsualTimes();
+  const running = createRunningChecks();
+  /** The one that has waited longest comes first. */
+  const looks = new Map<SharedCheck, Look>();
+  /** By endpoint. */
+  const open = new Map<string, AbortController>();
+  let credit = 0;
+  let cancelTick: (() => void) | undefined;
+  let isStopped = false;
+
+  function extend(server: ServerKey, pace: keyof typeof paceMs): void {
+    const check = checkOf(server);
+    if (check === undefined || check.intervalMs <= paceMs[pace] || isStopped) return;
+    const now = clock.now();
+    const look = looks.get(check) ?? { fastUntil: 0, until: 0, nextAt: now + (pace === 'slow' ? paceMs.slow : 0) };
+    if (pace === 'fast') look.fastUntil = now + lookMs;
+    look.until = Math.max(look.fastUntil, pace === 'slow' ? now + check.intervalMs : look.until);
+    looks.set(check, look);
+    cancelTick ??= clock.schedule(nextTickAt(now), tick);
+  }
+
+  /** Implements the table above. */
+  function react(result: ServerCheckResult, isBad: boolean, isScheduled: boolean): void {
+    const heldSince = outlierOf(state, result.service, result.address)?.since;
+    if ((!isBad && heldSince === undefined) || !isWatched(state, result)) return;
+    if (!result.ok && (recordOf(state, result)?.failedRun ?? 0) >= deadAfterFailures) return;
+    if (heldSince === undefined || clock.now() < heldSince + resultsMs)
+      for (const server of [result, ...siblingsOf(state, targets(), result)]) extend(server, 'fast');
+    else if (isScheduled) extend(result, 'slow');
+  }
+
+  function tick(): void {
+    const now = clock.now();
+    const perTick = (budgetOf(targets()) * tickMs) / 1_000;
+    credit = Math.min(credit + perTick, 2 * perTick);
+    const started: [SharedCheck, Look][] = [];
+    for (const [check, look] of looks) {
+      // Without a disk, each result would take memory from the events that matter more.
+      if (look.until <= now || engine.logError !== undefined) looks.delete(check);
+      else if (credit <= 0 || open.size >= openMax) break;
+      else if (look.nextAt <= now && !open.has(check.endpoint)) {
+        looks.delete(check);
+        if (start(check)) started.push([check, look]);
+      }
+    }
+    for (const [check, look] of started) {
+      look.nextAt = now + (now < look.fastUntil ? paceMs.fast : paceMs.slow) - tickMs / 2;
+      looks.set(check, look);
+    }
+    cancelTick = looks.size === 0 ? undefined : clock.schedule(nextTickAt(now), tick);
+  }
+
+  const watchedBy = ({ backends }: SharedCheck) => backends.map(({ target }) => target).filter((server) => isWatched(state, server));
+
+  function start(check: SharedCheck): boolean {
+    const count = watchedBy(check).length;
+    if (count === 0) return false;
+    credit -= count;
+    const abort = running.add();
+    open.set(check.endpoint, abort);
+    void runCheck(checks, patientTargetOf(check.target), abort.signal).then((measured) => {
+      open.delete(check.endpoint);
+      running.remove(abort);
+      if (!isStopped && !measured.isStalled && !ranWithoutResources(measured, check.target)) record(check, measured);
+      running.reportIfIdle();
+    });
+    return true;
+  }
+
+  function record(check: SharedCheck, measured: Measured): void {
+    const late = measured.ok && measured.totalUs > 1_000 * check.target.timeoutMs;
+    const results = watchedBy(check).map(({ service, address, port }) => ({ service, address, port, ...resultOf(measured) }));
+    const [first] = results;
+    if (first === undefined) return;
+    const usualUs = usualTimes.get(check.target) ?? recordOf(state, first)?.usualUs ?? null;
+    const isBad = !measured.ok || late || usualTimes.isSlow(check.target, measured.totalUs);
+    for (const result of results) react(result, isBad, false);
+    const events = results.map((data): NewEventOf<'look.recorded'> => ({ type: 'look.recorded', data: { ...data, late, usualUs } }));
+    engine.observe(...(events as [NewEventOf<'look.recorded'>]));
+  }
+
+  return {
+    notice(results, target) {
+      if (state.configuration?.configuration.overwatch.validation.outlier_detection !== true) return;
+      const [first] = results;
+      const isBad = !first.ok || usualTimes.add(target, first.totalUs, clock.now(), () => recordOf(state, first)?.usualUs);
+      if (isBad || state.comparisons.size > 0) for (const result of results) react(result, isBad, true);
+    },
+    listener({ cause }) {
+      if (!('event' in cause) || cause.event.type !== 'override.set' || cause.event.data.action !== 'up') return;
+      // A person accepts the server as it is now.
+      const { service, address } = cause.event.data;
+      const checked = (byService(targets()).get(service) ?? []).flatMap((each) => (each.address === address && checkOf(each)) || []);
+      for (const { target } of checked) usualTimes.forget(target);
+    },
+    stop() {
+      isStopped = true;
+      cancelTick?.();
+      for (const abort of open.values()) abort.abort('the node stops');
+      return new Promise((resolve) => running.whenIdle(resolve));
+    },
+  };
+}
+
+const nextTickAt = (now: number): number => (Math.floor(now / tickMs) + 1) * tickMs;
+
+function isWatched(state: State, { service, address, port }: ServerKey): boolean {
+  const server = detectsOutliers(state.configuration, service) ? serverOf(state.registry, service, address, port) : undefined;
+  return server !== undefined && isInUse(state, server);
+}
+
+/** So many servers are examined in a search for siblings. */
+const searchedMax = 32;
+const placesIn = memoize((servers: readonly ScheduledCheck[]) => new Map(servers.map(({ address }, place) => [address, place])));
+
+/** The next living servers of the name. An ill sibling starts looks at its own siblings, so a common cause is soon seen everywhere. */
+function siblingsOf(state: State, targets: readonly ScheduledCheck[], { service, address }: ServerKey): readonly ServerKey[] {
+  const all = byService(targets).get(service) ?? [];
+  const place = placesIn(all).get(address) ?? 0;
+  const found: ServerKey[] = [];
+  for (let step = 1; step < Math.min(all.length, searchedMax) && found.length < siblingsMax; step += 1) {
+    const other = all[(place + step) % all.length] as ScheduledCheck;
+    const isLiving = (recordOf(state, other)?.failedRun ?? 0) < deadAfterFailures;
+    if (other.address !== address && familyOf(other.address) === familyOf(address) && isLiving && isWatched(state, other))
+      found.push(other);
+  }
+  return found;
+}

@@ -1,0 +1,123 @@
+/**
+ * Finds the outliers of a name, and decides how long each is held. `verdicts.ts` decides what that means for the answers.
+ *
+ *     the address   and                                                              then
+ *     is not held   it has a pattern, and is clearly worse than the better half      its hold begins
+ *     is held       all others are troubled, and are at least half as bad            its hold ends, and it is spared
+ *     is held       it has passed all checks for the length of its hold              its hold ends
+ *
+ * The comparison is with the better half of the others, so a bad release on most servers does not hide itself. If the others become ill
+ * after an outlier has left, they probably lack its capacity. So a spared address is not ejected again for a while.
+ */
+import type { FormerOutlier, Outlier } from '../../events/health/outliers.ts';
+import { type Evidence, type Harm, harmShare, isClearlyWorse } from './evidence.ts';
+
+/** An address that clients may receive unless it fails. All members of a pool have one address family. */
+export interface Member {
+  readonly address: string;
+  readonly region: string;
+  /** Before any reduction by signals. */
+  readonly weight: number;
+  /** Whether all its ports are healthy. */
+  readonly isWorking: boolean;
+  /** False if a failure stands whatever the siblings do, such as an explicit one of its agent. */
+  readonly mayBeKept: boolean;
+  /** Whether a check of its agent times out. */
+  readonly isLateForAgent: boolean;
+  /** Whether the signals of its agent reduce its weight. */
+  readonly isShedding: boolean;
+  /** Of its worst port. */
+  readonly evidence: Evidence;
+  /** Also known for failures that the evidence omits; 0: none. */
+  readonly lastFailedAt: number;
+}
+
+export interface Holds {
+  readonly outliers: readonly Outlier[];
+  readonly former: readonly FormerOutlier[];
+}
+
+const holdMsMin = 180_000;
+const holdMsMax = 1_800_000;
+export const sparedMs = 600_000;
+/** A hold that begins so soon after the last one is a relapse. */
+export const relapseMs = 1_800_000;
+
+export function holdMsOf(relapses: number): number {
+  return Math.min(holdMsMax, holdMsMin * 2 ** relapses);
+}
+
+export function isTroubled({ evidence, isLateForAgent }: Member): boolean {
+  return evidence.isTroubled || isLateForAgent;
+}
+
+/** Whether the member serves at least some requests. A server in a single outage is not troubled, so it is left to the thresholds. */
+export function responds(member: Member): boolean {
+  return !member.evidence.isDead && (member.isWorking || (member.mayBeKept && isTroubled(member)));
+}
+
+/** Whether none of these members is a better choice than a server with this evidence. */
+export function areAllAsBad(others: readonly Member[], own: Harm): boolean {
+  return others.every(isTroubled) && 2 * harmShare(pooled(others)) >= harmShare(own);
+}
+
+/** Implements the table above. `before`: of these members, and of addresses that are out of use at present. */
+export function nextHolds(before: Holds, members: readonly Member[], now: number): Holds {
+  const byAddress = new Map(members.map((member) => [member.address, member]));
+  const held = new Set(before.outliers.map(({ address }) => address));
+  const others = members.filter((member) => responds(member) && !held.has(member.address));
+  const former = new Map(before.former.filter(({ endedAt }) => endedAt > now - relapseMs).map((each) => [each.address, each]));
+  const outliers: Outlier[] = [];
+  const betterHalf = betterHalfOf(others);
+  for (const outlier of before.outliers) {
+    const { address, relapses } = outlier;
+    const member = byAddress.get(address);
+    const lastBadAt = Math.max(member?.evidence.lastBadAt ?? 0, member?.lastFailedAt ?? 0);
+    const until = Math.max(outlier.until, lastBadAt + holdMsOf(relapses));
+    const isUndone = member !== undefined && responds(member) && others.length > 0 && areAllAsBad(others, member.evidence);
+    const sparedUntil = isUndone ? now + sparedMs : (former.get(address)?.sparedUntil ?? 0);
+    if (isUndone || until <= now) former.set(address, { address, endedAt: now, relapses, sparedUntil });
+    else outliers.push(until === outlier.until ? outlier : { ...outlier, until });
+  }
+  for (const member of members) {
+    const earlier = former.get(member.address);
+    // The results that led to the last hold prove no relapse.
+    if (held.has(member.address) || member.evidence.lastBadAt <= (earlier?.endedAt ?? 0)) continue;
+    const outlier = newOutlier(member, betterHalf, earlier === undefined ? 0 : earlier.relapses + 1, now);
+    if (outlier !== undefined) outliers.push(outlier);
+  }
+  return { outliers, former: [...former.values()] };
+}
+
+/** Of two members, the better one. */
+function betterHalfOf(members: readonly Member[]): Reference {
+  const best = members.toSorted((a, b) => harmShare(a.evidence) - harmShare(b.evidence)).slice(0, Math.max(1, members.length >> 1));
+  return { ...pooled(best), members: best, isTroubled: best.every(isTroubled) };
+}
+
+interface Reference extends ReturnType<typeof pooled> {
+  readonly members: readonly Member[];
+  readonly isTroubled: boolean;
+}
+
+function newOutlier({ address, evidence }: Member, reference: Reference, relapses: number, now: number): Outlier | undefined {
+  const { pattern, spanMs, checks, failed, slow, causes } = evidence;
+  if (pattern === undefined || !isClearlyWorse(evidence, reference)) return undefined;
+  if (reference.isTroubled && 2 * harmShare(reference) >= harmShare(evidence)) return undefined;
+  const others = { servers: reference.members.length, checks: reference.checks, failed: reference.failed, slow: reference.slow };
+  const until = now + holdMsOf(relapses);
+  return { address, since: now, until, relapses, pattern, spanMs, own: { checks, failed, slow }, others, causes: [...causes] };
+}
+
+/** The results of these members together. */
+export function pooled(members: readonly Member[]): Pick<Evidence, 'checks' | 'failed' | 'slow' | 'harm' | 'lost'> {
+  const sum = { checks: 0, failed: 0, slow: 0, harm: 0, lost: 0 };
+  for (const { evidence } of members) {
+    sum.checks += evidence.checks;
+    sum.failed += evidence.failed;
+    sum.slow += evidence.slow;
+    sum.harm += evidence.harm;
+    sum.lost += evidence.lost;
+  }
+  return sum;
+}

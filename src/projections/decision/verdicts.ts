@@ -1,0 +1,111 @@
+/**
+ * Decides which outliers of a pool are ejected, and which servers are kept although they fail in part. A pool has the addresses of one
+ * family that the same clients may receive. The first row that applies decides about an outlier, and the worst outlier comes first:
+ *
+ *     the outlier                                                        it
+ *     belongs to a name with `failback: manual`                          stays: `manual-failback`
+ *     is spared                                                          stays: `spared`
+ *     has no sibling that is better                                      stays: `nothing-better`
+ *     is out anyway by its status                                        is ejected
+ *     would take more than half of the weight out, and is not 1 of 2     stays: `half-of-weight`
+ *     would leave less than the stated `capacity` needs                  stays: `capacity`
+ *     any other                                                          is ejected
+ *
+ * Where the clients of a server go to the rest of its region, and that rest is ill too, the outliers of the region leave together or stay.
+ *
+ * A removal helps only if its clients get a better server. Otherwise the cause is common, such as overload, and each removal makes it worse:
+ *
+ *     a server that responds                     its siblings                                          it
+ *     is spared                                  any                                                   is kept
+ *     is troubled                                all that respond are troubled, none clearly better    is kept
+ *     sheds weight by the signals of its agent   all shed or are troubled, or more than half sheds     is kept
+ */
+import { groupBy } from '../../base/maps.ts';
+import type { StayReason, ViewVerdicts } from '../../events/health/outliers.ts';
+import { totalWeight } from '../routing/available-regions.ts';
+import { harmShare, isClearlyWorse } from './evidence.ts';
+import { areAllAsBad, isTroubled, type Member, responds } from './outliers.ts';
+
+export interface Pool {
+  readonly members: readonly Member[];
+  readonly held: ReadonlySet<string>;
+  readonly spared: ReadonlySet<string>;
+  readonly hasManualPrimary: boolean;
+  /** Whether the clients of a server that leaves go to the other servers of its region. */
+  readonly isRegional: boolean;
+  /** Whether the stated capacities allow that these members leave. */
+  hasCapacityWithout(leaving: readonly Member[]): boolean;
+}
+
+export interface Verdicts extends Omit<ViewVerdicts, 'allowed'> {
+  /** The members that have a common cause; empty: some are well. */
+  readonly common: readonly Member[];
+}
+
+export function verdictsOf(pool: Pool): Verdicts {
+  const responding = pool.members.filter(responds);
+  const { ejected, staying } = ejectionsOf(pool, responding);
+  const used = responding.filter(({ address }) => !ejected.has(address));
+  const common = new Set([...equallyTroubled(responding), ...sheddingTogether(used)]);
+  const isKept = (member: Member): boolean => common.has(member) || pool.spared.has(member.address);
+  const kept = pool.hasManualPrimary ? [] : used.filter(isKept).map(({ address }) => address);
+  return { ejected: [...ejected], staying, kept, common: [...common] };
+}
+
+/** Implements the first table. */
+function ejectionsOf(pool: Pool, responding: readonly Member[]): Pick<ViewVerdicts, 'staying'> & { readonly ejected: ReadonlySet<string> } {
+  const others = responding.filter(({ address }) => !pool.held.has(address));
+  const working = pool.members.filter(({ isWorking }) => isWorking);
+  const ejected = new Set<string>();
+  const staying: ViewVerdicts['staying'] = [];
+  const leaving: Member[] = [];
+
+  function reasonToStay(group: readonly Member[], worst: Member): StayReason | undefined {
+    if (pool.hasManualPrimary) return 'manual-failback';
+    if (group.some(({ address }) => pool.spared.has(address))) return 'spared';
+    if (others.length === 0 || (responds(worst) && areAllAsBad(others, worst.evidence))) return 'nothing-better';
+    const moved = group.filter(({ isWorking }) => isWorking);
+    if (moved.length === 0) return undefined;
+    const all = [...leaving, ...moved];
+    if (!isWithinHalf(all, working)) return 'half-of-weight';
+    return pool.hasCapacityWithout(all) ? undefined : 'capacity';
+  }
+
+  for (const group of outlierGroupsOf(pool, others)) {
+    const reason = reasonToStay(group, group[0] as Member);
+    for (const member of group) {
+      if (reason !== undefined && (member.isWorking || !isLimit(reason))) staying.push({ address: member.address, reason });
+      else ejected.add(member.address);
+      if (reason === undefined && member.isWorking) leaving.push(member);
+    }
+  }
+  return { ejected, staying };
+}
+
+const isLimit = (reason: StayReason): boolean => reason === 'half-of-weight' || reason === 'capacity';
+
+/** The outliers that leave together, the worst first. */
+function outlierGroupsOf({ members, held, isRegional }: Pool, others: readonly Member[]): readonly (readonly Member[])[] {
+  const outliers = members.filter(({ address }) => held.has(address)).sort((a, b) => harmShare(b.evidence) - harmShare(a.evidence));
+  const withOthers = new Set(others.map(({ region }) => region));
+  return [...groupBy(outliers, ({ address, region }) => [isRegional && !withOthers.has(region) ? `region ${region}` : address]).values()];
+}
+
+function isWithinHalf(part: readonly Member[], all: readonly Member[]): boolean {
+  return 2 * totalWeight(part) <= totalWeight(all) || (part.length === 1 && all.length === 2);
+}
+
+/** The second row of the second table. One server alone is no pool, so the timeouts of its agent stand. */
+function equallyTroubled(responding: readonly Member[]): readonly Member[] {
+  const [first] = responding;
+  if (first === undefined || !responding.every(isTroubled) || (responding.length === 1 && first.isLateForAgent)) return [];
+  const best = responding.reduce((one, other) => (harmShare(other.evidence) < harmShare(one.evidence) ? other : one));
+  return responding.filter(({ evidence }) => !isClearlyWorse(evidence, best.evidence));
+}
+
+/** The third row. */
+function sheddingTogether(used: readonly Member[]): readonly Member[] {
+  const shedding = used.filter(({ isShedding }) => isShedding);
+  const hasWell = used.some((member) => !member.isShedding && !isTroubled(member));
+  return hasWell && isWithinHalf(shedding, used) ? [] : shedding;
+}

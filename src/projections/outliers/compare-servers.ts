@@ -1,0 +1,207 @@
+/**
+ * The only writer of the comparisons. It compares the servers of a name with each other (`decision/outliers.ts`, `decision/verdicts.ts`)
+ * for as long as one of them is under observation. A comparison reads all servers of the name, so results only set a deadline for it.
+ *
+ * A freeze keeps the holds and verdicts as they are. A person or a tool that overrides or drains a server ends its hold, and deletes its record.
+ */
+
+import { isSame } from '../../base/plain-data.ts';
+import type { CommonCause, Comparison, ServerRecord, ViewVerdicts } from '../../events/health/outliers.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { families, familyOf } from '../answers/address-family.ts';
+import { candidatesWithin } from '../answers/answers.ts';
+import type { Candidate } from '../answers/candidate-tiers.ts';
+import { type ClientView, clientViewsOf } from '../clients/client-views.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { earliest, setDeadline } from '../deadlines.ts';
+import { deadAfterFailures, evidenceIn, lookMs, recentRemovals, removalsMs, resultsMs } from '../decision/evidence.ts';
+import { type Holds, type Member, nextHolds, pooled, relapseMs } from '../decision/outliers.ts';
+import { verdictsOf } from '../decision/verdicts.ts';
+import { effectiveStatusOf } from '../servers/effective-status.ts';
+import { serverOf, serversOf } from '../servers/registry.ts';
+import { administrativeOf } from '../servers/status.ts';
+import type { MutableState, State } from '../state.ts';
+import { memberOf, poolSettingsOf } from './pools.ts';
+import { detectsOutliers, forgetRecord, storeRecord } from './server-records.ts';
+
+/** The delay after a result. It grows by a millisecond for each record, so a large name is compared less often. */
+const delayMs = 200;
+/** A common cause is reported for this time after it was last seen, so that random failures do not end and begin it in turn. */
+const commonMs = 60_000;
+/** So many lost requests make a common cause severe. */
+const severeFrom = 4;
+
+type Result = Omit<Comparison, 'service' | 'dueAt'>;
+const nothing: Result = { outliers: [], former: [], views: [], common: null };
+
+/** Call it after a change of a record, or of the status of one server. */
+export function requestComparison(state: MutableState, service: string): void {
+  const known = state.comparisons.get(service);
+  if (known === undefined && !(state.serverRecords.has(service) && detectsOutliers(state.configuration, service))) return;
+  const dueAt = state.at + delayMs + (state.serverRecords.get(service)?.size ?? 0);
+  if (dueAt < (known?.dueAt ?? Number.POSITIVE_INFINITY)) store(state, service, known ?? nothing, dueAt);
+}
+
+/** Call it after any other change that may affect the answer of the service. Returns whether the verdicts have changed. */
+export function compareServers(state: MutableState, service: string): boolean {
+  const known = state.comparisons.get(service);
+  const before = known ?? nothing;
+  if (!detectsOutliers(state.configuration, service)) {
+    if (state.serverRecords.has(service)) for (const record of recordsOf(state, service)) endObservation(state, record);
+    return known !== undefined && store(state, service, nothing, null);
+  }
+  if (known === undefined && !state.serverRecords.has(service) && !hasAgentTrouble(state, service)) return false;
+  const current = withoutManaged(state, service, before);
+  if (state.holds.has(service)) return store(state, service, { ...current, common: null }, null);
+  endObservations(state, service, current);
+  const result = needsComparison(state, service, current) ? compare(state, service, current) : current;
+  return store(state, service, result, nextDueAt(state, service, result));
+}
+
+function store(state: MutableState, service: string, { outliers, former, views, common }: Result, dueAt: number | null): boolean {
+  const before = state.comparisons.get(service)?.views ?? [];
+  const isEmpty = dueAt === null && common === null && outliers.length + former.length + views.length === 0;
+  if (isEmpty) state.comparisons.delete(service);
+  else state.comparisons.set(service, { service, outliers, former, views, common, dueAt });
+  setDeadline(state.deadlines, 'comparison-due', service, dueAt);
+  return before !== views && !isSame(before, views);
+}
+
+const recordsOf = ({ serverRecords }: State, service: string): ServerRecord[] => [...(serverRecords.get(service)?.values() ?? [])];
+
+function hasAgentTrouble(state: State, service: string): boolean {
+  if (state.agentDrains.has(service)) return true;
+  if (state.weightReductions.size === 0) return false;
+  return [...serversOf(state.registry, service)].some(({ agent }) => agent !== undefined && state.weightReductions.has(agent));
+}
+
+/** Most records are those of one failure or of a dead server, and need no candidates. */
+function needsComparison(state: State, service: string, { outliers, former, views, common }: Result): boolean {
+  if (common !== null || outliers.length + former.length + views.length > 0 || hasAgentTrouble(state, service)) return true;
+  return recordsOf(state, service).some((record) => {
+    const { isTroubled, pattern } = evidenceIn(record, state.at);
+    return isTroubled || pattern !== undefined;
+  });
+}
+
+/** Forgets the servers that were removed, and those that a person or a tool has taken care of. */
+function withoutManaged(state: MutableState, service: string, result: Result): Result {
+  const managed = new Set<string>();
+  for (const record of recordsOf(state, service)) {
+    const server = serverOf(state.registry, service, record.address, record.port);
+    const administrative = server && administrativeOf(effectiveStatusOf(state, server));
+    if (administrative === 'none' || administrative === 'self-drained') continue;
+    managed.add(record.address);
+    forgetRecord(state, record);
+  }
+  const recorded = new Set(recordsOf(state, service).map(({ address }) => address));
+  const ended = new Set(result.outliers.map(({ address }) => address).filter((address) => managed.has(address) || !recorded.has(address)));
+  if (managed.size + ended.size === 0) return result;
+  const remains = (address: string): boolean => !managed.has(address) && !ended.has(address);
+  return {
+    ...result,
+    outliers: result.outliers.filter(({ address }) => remains(address)),
+    former: result.former.filter(({ address }) => remains(address)),
+    views: result.views.map((view) => ({ ...view, ejected: view.ejected.filter(remains) })),
+  };
+}
+
+function endObservations(state: MutableState, service: string, { outliers }: Result): void {
+  const held = new Set(outliers.map(({ address }) => address));
+  for (const record of recordsOf(state, service)) {
+    const endsAt = held.has(record.address) ? null : endOf(record);
+    if (endsAt !== null && endsAt <= state.at) endObservation(state, record, record.failedRun >= deadAfterFailures);
+  }
+}
+
+/** When the record loses its results, or else its removals. Null: it only remembers that the server is dead. */
+function endOf({ results, failedRun, noticedAt, removals }: ServerRecord): number | null {
+  if (results.length > 0 || (failedRun > 0 && failedRun < deadAfterFailures)) return noticedAt + resultsMs;
+  if (removals.length > 0) return (removals.at(-1) as number) + removalsMs;
+  return failedRun === 0 ? noticedAt : null;
+}
+
+/** A dead server keeps its record, so that its further failures begin no observation. */
+function endObservation(state: MutableState, record: ServerRecord, isDead = false): void {
+  const removals = recentRemovals(record, state.at);
+  if (removals.length === 0 && !isDead) forgetRecord(state, record);
+  else storeRecord(state, { ...record, results: [], failedRun: isDead ? record.failedRun : 0, removals });
+}
+
+function nextDueAt(state: State, service: string, { outliers, former, views, common }: Result): number | null {
+  const held = new Set(outliers.map(({ address }) => address));
+  const records = recordsOf(state, service);
+  const isDecided = views.length > 0 || common !== null;
+  const times = [
+    ...outliers.map(({ until }) => until),
+    ...former.flatMap(({ endedAt, sparedUntil }) => [endedAt + relapseMs, sparedUntil]),
+    ...records.map((record) => (held.has(record.address) ? null : endOf(record))),
+    // Trouble ends without a result if the interval is long.
+    ...(isDecided ? records.map(({ results }) => (results.findLast(({ harm }) => harm > 0)?.at ?? 0) + lookMs) : []),
+    common && common.seenAt + commonMs,
+  ];
+  return earliest(times.filter((at) => at !== null && at > state.at));
+}
+
+function compare(state: State, service: string, before: Result): Result {
+  const active = state.configuration as ActiveConfiguration;
+  const domain = active.domains.get(service) as Domain;
+  const firstAt = recordsOf(state, service).reduce((first, { results }) => Math.min(first, results[0]?.at ?? first), state.at);
+  const membersOf = (candidates: readonly Candidate[]) => candidates.flatMap((each) => memberOf(state, each, state.at - firstAt) ?? []);
+  const all = membersOf(candidatesWithin(state, service, undefined));
+  const holds = families.map((family) => {
+    const own = <T extends { readonly address: string }>(list: readonly T[]) => list.filter(({ address }) => familyOf(address) === family);
+    return nextHolds({ outliers: own(before.outliers), former: own(before.former) }, own(all), state.at);
+  });
+  const [outliers, former] = [holds.flatMap((each) => each.outliers), holds.flatMap((each) => each.former)];
+  const restricted = clientViewsOf(active, domain).flatMap(({ allowed }) => (allowed === undefined ? [] : [allowed]));
+  const decided = [undefined, ...restricted].map((allowed) => {
+    const members = allowed === undefined ? all : membersOf(candidatesWithin(state, service, allowed));
+    return decideView(state, domain, allowed, members, { outliers, former });
+  });
+  const views = decided.map(({ view }) => view).filter(({ ejected, staying, kept }) => ejected.length + staying.length + kept.length > 0);
+  const common = decided.flatMap((each) => each.common).find(isReported);
+  return { outliers, former, views, common: commonCauseOf(before.common, common, state.at) };
+}
+
+/** `common`: for each address family. */
+function decideView(
+  state: State,
+  domain: Domain,
+  allowed: ClientView['allowed'],
+  all: readonly Member[],
+  { outliers, former }: Holds,
+): { readonly view: ViewVerdicts; readonly common: readonly (readonly Member[])[] } {
+  const held = new Set(outliers.map(({ address }) => address));
+  const spared = new Set(former.filter(({ sparedUntil }) => sparedUntil > state.at).map(({ address }) => address));
+  const ofFamilies = families.map((family) => {
+    const members = all.filter(({ address }) => familyOf(address) === family);
+    return verdictsOf({ members, held, spared, ...poolSettingsOf(state.configuration as ActiveConfiguration, domain, members) });
+  });
+  const view = {
+    ...(allowed !== undefined && { allowed: [...allowed] }),
+    ejected: ofFamilies.flatMap(({ ejected }) => ejected).sort(),
+    staying: ofFamilies.flatMap(({ staying }) => staying).sort((a, b) => (a.address < b.address ? -1 : 1)),
+    kept: ofFamilies.flatMap(({ kept }) => kept),
+  };
+  return { view, common: ofFamilies.map(({ common }) => common) };
+}
+
+/** Two failures of each server may be noise. */
+function isReported(common: readonly Member[]): boolean {
+  return common.some(({ evidence, isWorking, isShedding }) => evidence.pattern !== undefined || !isWorking || isShedding);
+}
+
+function commonCauseOf(before: CommonCause | null, members: readonly Member[] | undefined, now: number): CommonCause | null {
+  const recent = before !== null && before.seenAt > now - commonMs ? before : null;
+  if (members === undefined) return recent;
+  const { checks, failed, slow, lost } = pooled(members);
+  const isSevere = lost >= severeFrom || members.some(({ isWorking }) => !isWorking);
+  const shedding = members.filter(({ isShedding, isLateForAgent }) => isShedding || isLateForAgent).length;
+  return {
+    since: recent?.since ?? now,
+    seenAt: now,
+    severeAt: isSevere ? now : (recent?.severeAt ?? null),
+    results: { checks, failed, slow, servers: members.length, shedding },
+  };
+}

@@ -1,0 +1,38 @@
+/** Reads the result of the last comparison of the servers of a name (`compare-servers.ts`). */
+
+import { memoize } from '../../base/memoize.ts';
+import type { Comparison, Outlier, StayReason, ViewVerdicts } from '../../events/health/outliers.ts';
+import { type ClientView, viewKey } from '../clients/client-views.ts';
+import type { Verdict } from '../decision/condition.ts';
+import type { State } from '../state.ts';
+
+/** service -> its comparison. A comparison is replaced, never changed. A name without any trouble has none. */
+export type Comparisons = ReadonlyMap<string, Comparison>;
+
+const verdictsIn = memoize(
+  ({ ejected, kept }: ViewVerdicts): ReadonlyMap<string, Verdict> =>
+    new Map([...ejected.map((address) => [address, 'ejected'] as const), ...kept.map((address) => [address, 'kept'] as const)]),
+);
+
+function viewOf(comparison: Comparison | undefined, allowed: ClientView['allowed']): ViewVerdicts | undefined {
+  return comparison?.views.find((view) => viewKey(view.allowed) === viewKey(allowed));
+}
+
+/** By address, for the clients with these allowed regions. Undefined: no address has one. */
+export function verdictsFor(state: State, service: string, allowed: ClientView['allowed']): ReadonlyMap<string, Verdict> | undefined {
+  const view = viewOf(state.comparisons.get(service), allowed);
+  return view && verdictsIn(view);
+}
+
+const outliersIn = memoize((outliers: readonly Outlier[]) => new Map(outliers.map((each) => [each.address, each])));
+
+/** Undefined: the address is not held. */
+export function outlierOf({ comparisons }: Pick<State, 'comparisons'>, service: string, address: string): Outlier | undefined {
+  const comparison = comparisons.get(service);
+  return comparison && outliersIn(comparison.outliers).get(address);
+}
+
+/** Why clients with these allowed regions may receive the outlier. Undefined: it is ejected, or out of use. */
+export function stayReasonOf(comparison: Comparison, address: string, allowed?: ClientView['allowed']): StayReason | undefined {
+  return viewOf(comparison, allowed)?.staying.find((each) => each.address === address)?.reason;
+}

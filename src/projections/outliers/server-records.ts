@@ -1,0 +1,127 @@
+/**
+ * Keeps the recent results of the servers that are under observation, and when checks have removed each server. An observation begins with a
+ * failed check or a closer look, and `compare-servers.ts` ends it. So a quiet server has no record, and its results stay routine.
+ *
+ *     a result                                                   counts
+ *     while the server is drained or overridden, or in a freeze  no
+ *     a further failure of a server that is dead                 no
+ *     a failure without a reply, where vantage points decide     only towards being dead: the path from this overwatch may be at fault
+ *     any other                                                  yes
+ *
+ * A removal counts also without `outlier_detection`, for the problem of a flapping server, but not if the overwatch is blind.
+ */
+
+import { getOrCreate } from '../../base/maps.ts';
+import type { DataOf, EventOf } from '../../events/event.ts';
+import type { RecentResult, ServerRecord } from '../../events/health/outliers.ts';
+import { isLateForAgent } from '../agents/agent-timeouts.ts';
+import { hasLeft } from '../answers/fallback.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { deadAfterFailures, harmOfTime, recentRemovals, resultsMs } from '../decision/evidence.ts';
+import { hasReply } from '../health/family-failures.ts';
+import { healthOf } from '../health/health.ts';
+import { needsVotes } from '../health/votes.ts';
+import { effectiveStatusOf } from '../servers/effective-status.ts';
+import { endpointText } from '../servers/endpoint.ts';
+import { type Server, serverOf } from '../servers/registry.ts';
+import { isReplacedServer } from '../servers/replaced-servers.ts';
+import { administrativeOf } from '../servers/status.ts';
+import type { MutableState, State } from '../state.ts';
+
+/** service -> endpoint -> record. A record is replaced, never changed. */
+export type ServerRecords = ReadonlyMap<string, ReadonlyMap<string, ServerRecord>>;
+
+type ServerKey = Pick<Server, 'service' | 'address' | 'port'>;
+
+/** Two minutes of closer looks, and of checks every two seconds. */
+const resultsMax = 180;
+const removalsMax = 20;
+/** So many siblings tell whether the overwatch is blind. */
+const siblingsMax = 16;
+
+export function detectsOutliers(active: ActiveConfiguration | undefined, service: string): boolean {
+  const validation = active?.configuration.overwatch.validation;
+  if (validation?.outlier_detection !== true || !validation.enabled) return false;
+  const domain = active?.domains.get(service);
+  return domain !== undefined && domain.outlier_detection !== false;
+}
+
+export function recordOf({ serverRecords }: Pick<State, 'serverRecords'>, { service, address, port }: ServerKey): ServerRecord | undefined {
+  return serverRecords.get(service)?.get(endpointText(address, port));
+}
+
+/** Whether the checks of the server say anything about its clients: no person, tool or agent has announced that they may fail. */
+export function isInUse(state: State, server: Server): boolean {
+  if (state.holds.has(server.service) || hasLeft(state, server)) return false;
+  const administrative = administrativeOf(effectiveStatusOf(state, server));
+  return administrative === 'none' || (administrative === 'self-drained' && isLateForAgent(state, server));
+}
+
+/** Whether such a result of a scheduled check may change a record. If not, neither does the next one of its kind. */
+export function mayChangeRecord(state: State, result: ServerKey & { readonly ok: boolean }): boolean {
+  const record = recordOf(state, result);
+  if (result.ok) return record !== undefined && (record.results.length > 0 || record.failedRun > 0);
+  if (!detectsOutliers(state.configuration, result.service) || (record?.failedRun ?? 0) >= deadAfterFailures) return false;
+  const server = serverOf(state.registry, result.service, result.address, result.port);
+  return server !== undefined && isInUse(state, server);
+}
+
+/** Implements the table above. Returns whether a record has changed. */
+export function evolveRecord(state: MutableState, event: EventOf<'validation.recorded' | 'look.recorded'>): boolean {
+  const { data, at, position } = event;
+  const look = event.type === 'look.recorded' ? event.data : undefined;
+  if (look === undefined ? !mayChangeRecord(state, data) : !detectsOutliers(state.configuration, data.service)) return false;
+  const server = serverOf(state.registry, data.service, data.address, data.port);
+  if (server === undefined || !isInUse(state, server)) return false;
+  const before = recordOf(state, server) ?? emptyRecord(server);
+  if (!data.ok && before.failedRun >= deadAfterFailures) return false;
+  const usualUs = look?.usualUs ?? before.usualUs;
+  const result = { at, position, ...outcomeOf(data, look?.late ?? false, usualUs) };
+  const counts = hasReply(data) || !needsVotes(state, data.service);
+  storeRecord(state, {
+    ...before,
+    results: counts ? [...before.results.slice(1 - resultsMax).filter((each) => each.at > at - resultsMs), result] : before.results,
+    failedRun: data.ok ? 0 : before.failedRun + 1,
+    noticedAt: look !== undefined || result.harm > 0 ? at : before.noticedAt,
+    usualUs,
+  });
+  return true;
+}
+
+function outcomeOf(data: DataOf<'validation.recorded'>, isLate: boolean, usualUs: number | null): Pick<RecentResult, 'outcome' | 'harm'> {
+  if (!data.ok || isLate) return { outcome: data.ok ? 'late' : 'failed', harm: 100 };
+  const harm = harmOfTime(data.totalUs, usualUs);
+  return { outcome: harm > 0 ? 'slow' : 'passed', harm };
+}
+
+/** Call it when checks have changed the status of a server. */
+export function noteRemoval(state: MutableState, server: Server): void {
+  const health = healthOf(state.health, server.service, server.address, server.port);
+  if (health?.status !== 'unhealthy' || health.lastOkAt === null || isReplacedServer(state, server)) return;
+  if (!isInUse(state, server) || isBlind(state, server)) return;
+  const before = recordOf(state, server) ?? emptyRecord(server);
+  storeRecord(state, { ...before, removals: [...recentRemovals(before, state.at), state.at].slice(-removalsMax) });
+}
+
+/** Whether neither the server nor any sibling has replied to its last check. */
+function isBlind({ health }: State, { service, address }: Server): boolean {
+  let siblings = 0;
+  for (const { last } of health.get(service)?.values() ?? []) {
+    if (hasReply(last)) return false;
+    if (last.address !== address && ++siblings === siblingsMax) break;
+  }
+  return siblings > 0;
+}
+
+function emptyRecord({ service, address, port }: ServerKey): ServerRecord {
+  return { service, address, port, results: [], failedRun: 0, noticedAt: 0, usualUs: null, removals: [] };
+}
+
+export function storeRecord({ serverRecords }: Pick<MutableState, 'serverRecords'>, record: ServerRecord): void {
+  getOrCreate(serverRecords, record.service, () => new Map<string, ServerRecord>()).set(endpointText(record.address, record.port), record);
+}
+
+export function forgetRecord({ serverRecords }: Pick<MutableState, 'serverRecords'>, { service, address, port }: ServerKey): void {
+  const records = serverRecords.get(service);
+  if (records?.delete(endpointText(address, port)) && records.size === 0) serverRecords.delete(service);
+}
