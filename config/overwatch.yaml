@@ -36,6 +36,8 @@ overwatch:
     tls_resumption: true
     # Peers vote before a standby with `failback: manual` takes over.
     confirm_takeovers: true
+    # Clients leave a server that fails in part, while another one is clearly better.
+    outlier_detection: true
     # Nodes in other datacenters that repeat failed checks: a server that only this node cannot reach stays in DNS.
     # vantage_points:
     #   - { name: va, url: "https://monitor.va.example.com:8443", token: "${PROBE_TOKEN}" }

@@ -78,6 +78,8 @@ export const ownSettings: readonly string[] = [
   'overwatch.validation.recheck_region_after',
   'overwatch.validation.tls_resumption',
   'overwatch.validation.confirm_takeovers',
+  'overwatch.validation.outlier_detection',
+  'domains[].outlier_detection',
   'overwatch.validation.failure_threshold',
   'overwatch.validation.success_threshold',
   'overwatch.validation.max_concurrent',

@@ -42,6 +42,7 @@ import {
   unmapped,
   updated,
 } from '../support/given.ts';
+import { resultOf } from '../support/ill-servers.ts';
 
 export const services = ['one.example.com', 'two.example.com', 'three.example.com'] as const;
 /** With one that only exists at run time. */
@@ -97,15 +98,16 @@ const configuration: fc.Arbitrary<Configuration> = fc
     rotating: fc.boolean(),
     repeats: fc.boolean(),
     proves: fc.boolean(),
+    compares: fc.boolean(),
     path: fc.constantFrom('/health', '/ready'),
     clients: fc.tuple(forClients, forClients),
     thresholds: fc.record({ failure_threshold: fc.integer({ min: 1, max: 3 }), success_threshold: fc.integer({ min: 1, max: 3 }) }),
   })
-  .map(({ domains, servers, usual, enabled, rotating, clients, repeats, thresholds, proves, path }) =>
+  .map(({ domains, servers, usual, enabled, rotating, clients, repeats, thresholds, proves, compares, path }) =>
     configurationOf({
       guards: proves ? { prove_checks: true } : {},
       overwatch: {
-        validation: { enabled, ...(repeats && { vantage_points: vantagePoints }) },
+        validation: { enabled, outlier_detection: compares, ...(repeats && { vantage_points: vantagePoints }) },
         dnssec: rotating ? { rotate_every: '1d' } : {},
         geolocation: { ...(usual !== null && { default_region: usual }), custom_mappings: [{ cidr: '10.0.0.0/8', region: 'us' }] },
       },
@@ -128,6 +130,17 @@ type Happening = (now: number) => readonly NewEvent[];
 const check: fc.Arbitrary<Happening> = fc
   .record({ ...backendFields, ok: fc.boolean(), firstByteUs: fc.constantFrom(900, 900, 20_000, 900_000, null) })
   .map(({ ok, ...of }) => () => [checked(of.address, ok ? 'ok' : 'failed', of)]);
+
+/** Enough results for a pattern of one server, beside siblings that are well or ill. */
+const illness: fc.Arbitrary<Happening> = fc
+  .record({ service: backendFields.service, signs: fc.array(fc.constantFrom('.', '.', '.x', 'x.x', 'l', 's', 'x'), { minLength: 4 }) })
+  .map(({ service, signs }) => () => {
+    const resultsAt = (round: number) =>
+      addresses.flatMap((address, index) =>
+        ports.map((port) => resultOf(address, signs[index][round % signs[index].length], round % 3 !== 0, { service, port })),
+      );
+    return Array.from({ length: 8 }, (_, round) => resultsAt(round)).flat();
+  });
 
 const vote: fc.Arbitrary<Happening> = fc
   .record({ ...backendFields, found: fc.tuple(...sites.map(() => fc.constantFrom(true, false, null))) })
@@ -327,6 +340,7 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   { weight: 4, arbitrary: ofKeys },
   { weight: 12, arbitrary: ofAgents },
   { weight: 12, arbitrary: check },
+  { weight: 2, arbitrary: illness },
   { weight: 6, arbitrary: vote },
   { weight: 6, arbitrary: override },
   { weight: 2, arbitrary: clearing },
@@ -338,7 +352,7 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
 );
 
 const step = fc.record({
-  waitMs: fc.oneof({ weight: 20, arbitrary: fc.constantFrom(0, 0, 1, 2, 5, 20) }, fc.constant(86_400_000)),
+  waitMs: fc.oneof({ weight: 20, arbitrary: fc.constantFrom(0, 0, 1, 2, 5, 20) }, fc.constantFrom(86_400_000, 300, 100_000)),
   happening,
   /** The idempotency key of the command that caused it. */
   key: fc.option(fc.constantFrom('first', 'second'), { freq: 3 }),

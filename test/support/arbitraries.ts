@@ -499,6 +499,7 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
     addresses: few(record({ address: backend.address, passes: few(sentence(100)), fails: few(sentence(100)) })),
   }),
   'balancer.reported': record({ ...backend, fails: few(sentence(100)) }),
+  'look.recorded': fc.tuple(measured, fc.boolean(), fc.option(microseconds)).map(([data, late, usualUs]) => ({ ...data, late, usualUs })),
   'check.tried': record({ ...backend, changedBy: fc.integer({ min: 1 }), error: fc.option(sentence(200)) }),
   'check.forced': record({ region: sentence(100), services: fc.array(backend.service, { maxLength: 3 }) }),
   'override.set': record(overrideWords),

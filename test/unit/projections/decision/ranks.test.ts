@@ -102,5 +102,33 @@ it('keeps the invariants of the ranks in every condition, and reaches every rule
         reached.add(alone.rule).add(beside.rule);
       }
     }
-  assert.deepEqual([...reached].sort(), [...rankRules].sort());
+  assert.deepEqual([...reached, 'kept', 'outlier'].sort(), [...rankRules].sort());
+});
+
+function brokenByVerdict(server: Condition, before: Standing, after: Standing): string | undefined {
+  if (after.rule === before.rule) return undefined;
+  if (server.verdict === 'ejected')
+    return before.rank === ranks.healthy && after.rank === ranks.healthy + 1 ? undefined : 'an outlier stands just below healthy';
+  if (after.rank !== ranks.healthy || server.weight === 0) return 'a kept server ranks as healthy, and has a weight';
+  if (server.administrative === 'down' || server.administrative === 'drained') return 'no server is kept against a request';
+  const observed = server.held ?? server.operational;
+  if ((server.administrative === 'self-drained' || observed === 'self-failed') && !server.isLateForAgent)
+    return 'no server is kept against an explicit report of its agent';
+  const lacksApplication = !server.isReady || server.identity !== 'proven' || server.reports.responds !== undefined;
+  return lacksApplication || observed === 'conflicting' || observed === 'unchecked' ? 'only a proven application is kept' : undefined;
+}
+
+it('changes a rank by a verdict only within its limits', () => {
+  const reached = new Set<string>();
+  const verdicts = combinations({ verdict: ['ejected', 'kept'], isLateForAgent: either });
+  for (const own of servers)
+    for (const responds of [undefined, 'inside', 'empty'])
+      for (const verdict of verdicts) {
+        const plain = { reports: { ...allReports[0], responds }, ...own };
+        const [before, after] = [plain, { ...plain, ...verdict }].map((server) => standingOf(server, fallbacks[0]));
+        const broken = brokenByVerdict({ ...plain, ...verdict }, before, after);
+        if (broken !== undefined) assert.fail(`${broken}: ${JSON.stringify({ plain, verdict, before, after })}`);
+        if (after.rule !== before.rule) reached.add(after.rule);
+      }
+  assert.deepEqual([...reached].sort(), ['kept', 'outlier']);
 });
