@@ -7,12 +7,15 @@
  *     failing        gets status 503, at random                     is unsteady
  *     flapping       is refused and answered in turn                is unsteady
  *     none           is answered within some milliseconds           works
+ *
+ * A server can also have a response time of its own, and a queue in which each request waits first.
  */
 
 import { assertNever } from '../../base/assert-never.ts';
 import { connectionRejected } from '../../events/health/health.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
+import type { RequestQueue } from './request-queue.ts';
 
 export interface Endpoint {
   readonly address: string;
@@ -48,6 +51,16 @@ export interface Response {
   readonly error: string | null;
 }
 
+/** How a server responds while nothing disturbs it. */
+export interface Profile {
+  /** The shortest response time, with the distance. */
+  readonly usualMs: number;
+  /** The mean of a further delay, which has an exponential distribution. */
+  readonly jitterMs: number;
+  /** Decides the jitter and the errors of a request at this time, instead of the sequence that all servers share. */
+  readonly randomAt: (now: number) => RandomSource;
+}
+
 export type Condition = 'works' | 'fails' | 'unsteady';
 
 export interface Servers {
@@ -59,9 +72,13 @@ export interface Servers {
   setPaths(server: Endpoint, hasPath: (path: string) => boolean): void;
   /** Makes it a reverse proxy: the function returns the status of each request with a host or a path. */
   setRoutes(server: Endpoint, statusOf: (request: Request) => number): void;
+  /** Default: a response takes 1 to 20 ms. */
+  setProfile(server: Endpoint, profile: Profile): void;
+  /** Default: no request waits. */
+  setQueue(server: Endpoint, queue: RequestQueue): void;
   /** Refuses the connection if no application was added at the endpoint. */
   respond(request: Request, now: number): Response;
-  /** `timeoutMs`: of the observer. */
+  /** By its disturbances, without its profile and queue. `timeoutMs`: of the observer. */
   conditionOf(server: Endpoint, timeoutMs: number): Condition;
   /** Returns a function that ends the disturbance. */
   disturb(servers: readonly Endpoint[], disturbance: Disturbance): () => void;
@@ -71,13 +88,15 @@ export const mistypedPath = '/helth';
 
 const usualMsMax = 20;
 
-export function createServers(random: RandomSource): Servers {
+export function createServers(sharedRandom: RandomSource): Servers {
   const all: Endpoint[] = [];
   const disturbances = new Map<string, Set<Disturbance>>();
   const missing: ReadonlySet<Disturbance> = new Set([{ kind: 'down' }]);
   const disturbancesOf = ({ address, port }: Endpoint) => disturbances.get(endpointText(address, port)) ?? missing;
   const paths = new Map<string, (path: string) => boolean>();
   const routes = new Map<string, (request: Request) => number>();
+  const profiles = new Map<string, Profile>();
+  const queues = new Map<string, RequestQueue>();
   const isFound = ({ address, port, path }: Request): boolean =>
     path === undefined || (paths.get(endpointText(address, port))?.(path) ?? path !== mistypedPath);
 
@@ -91,15 +110,20 @@ export function createServers(random: RandomSource): Servers {
     has: (server) => disturbancesOf(server) !== missing,
     setPaths: ({ address, port }, hasPath) => void paths.set(endpointText(address, port), hasPath),
     setRoutes: ({ address, port }, statusOf) => void routes.set(endpointText(address, port), statusOf),
+    setProfile: ({ address, port }, profile) => void profiles.set(endpointText(address, port), profile),
+    setQueue: ({ address, port }, queue) => void queues.set(endpointText(address, port), queue),
     respond(request, now) {
-      let afterMs = 1 + Math.floor(usualMsMax * random());
+      const endpoint = endpointText(request.address, request.port);
+      const profile = profiles.get(endpoint);
+      const random = profile?.randomAt(now) ?? sharedRandom;
+      let afterMs = responseMs(profile, random) + Math.round(queues.get(endpoint)?.waitMs(now) ?? 0);
       let status = 200;
       for (const disturbance of disturbancesOf(request)) {
         if (isRefusing(disturbance, now)) return { afterMs: 1, status: null, error: connectionRejected.ECONNREFUSED };
         if (disturbance.kind === 'slow') afterMs += disturbance.byMs;
         if (disturbance.kind === 'failing' && random() < disturbance.share) status = 503;
       }
-      const route = (request.host ?? request.path) === undefined ? undefined : routes.get(endpointText(request.address, request.port));
+      const route = (request.host ?? request.path) === undefined ? undefined : routes.get(endpoint);
       if (route !== undefined) return routedResponse(request, afterMs, status === 200 ? route(request) : status);
       if (!isFound(request)) status = 404;
       return { afterMs, status, error: status === 200 ? null : `status ${status}, expected 200-299` };
@@ -122,6 +146,11 @@ export function createServers(random: RandomSource): Servers {
       };
     },
   };
+}
+
+function responseMs(profile: Profile | undefined, random: RandomSource): number {
+  if (profile === undefined) return 1 + Math.floor(usualMsMax * random());
+  return Math.max(1, Math.round(profile.usualMs - profile.jitterMs * Math.log(1 - random())));
 }
 
 function routedResponse({ expectedStatus = [[200, 299]] }: Request, afterMs: number, status: number): Response {
