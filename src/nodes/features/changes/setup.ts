@@ -12,7 +12,7 @@ import { type History, openHistory } from '../../../history/open-history.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 
-const intervalMs = 5 * minuteMs;
+export const changeRecording = { everyMs: 5 * minuteMs } as const;
 /** After a failure, so that its problem ends soon after its cause. A slow attempt is followed by a pause of `retryFactor` times its duration. */
 const retryMs = 10_000;
 const retryFactor = 20;
@@ -90,7 +90,7 @@ function recordRepeatedly(
       if (!hasFailed) node.logger.warn({ reason }, 'cannot store changes');
       hasFailed = true;
       onResult(reason);
-      schedule(Math.min(intervalMs, Math.max(retryMs, retryFactor * (clock.now() - startedAt))));
+      schedule(Math.min(changeRecording.everyMs, Math.max(retryMs, retryFactor * (clock.now() - startedAt))));
     } finally {
       recordings.ended += 1;
     }
@@ -111,10 +111,10 @@ function recordRepeatedly(
     const { position } = log.synced;
     const isDue = position > recorded && (routine.current().since > recorded || position - recorded >= unrecordedEventsMax);
     // The log needs the space that becomes free.
-    if (node.engine.logError !== undefined) return schedule(hasFailed ? retryMs : intervalMs);
+    if (node.engine.logError !== undefined) return schedule(hasFailed ? retryMs : changeRecording.everyMs);
     if (isDue || hasFailed) await record(position);
     // A failure has scheduled its retry.
-    if (!hasFailed) schedule(intervalMs);
+    if (!hasFailed) schedule(changeRecording.everyMs);
   }
 
   function schedule(afterMs: number): void {
@@ -123,7 +123,7 @@ function recordRepeatedly(
   }
 
   node.host.addInvariant('the stored changes equal those of a replay', differences, { readsLog: true });
-  node.onStart(() => schedule(intervalMs));
+  node.onStart(() => schedule(changeRecording.everyMs));
   node.onStop(() => {
     isStopped = true;
     cancel?.();
