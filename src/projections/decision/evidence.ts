@@ -19,6 +19,7 @@ export const lookMs = 30_000;
 export const deadAfterFailures = 6;
 
 const troubleFrom = 2;
+const relapseFailures = 3;
 const patternFrom = { episodes: 4, removals: 2, slow: 8, slowMs: 15_000 } as const;
 
 /** A slow response takes so many times the usual time, and so much longer. From `lostUs`, the delay counts like a failure. */
@@ -69,10 +70,17 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
     spanMs: now - (results[0]?.at ?? now),
     isDead,
     isTroubled: !isDead && lastBadAt > now - lookMs && (episodes >= troubleFrom || slow.length >= troubleFrom),
-    pattern: patternOf(episodes, recentRemovals(record, now).length, slow),
+    pattern: patternOf(episodes, outagesIn(record, now), slow),
     lastBadAt,
     causes: bad.slice(-patternFrom.episodes).map(({ position }) => position),
   };
+}
+
+/** After a removal, a few failures in a row are the next outage. Clients need not wait for the threshold again. */
+function outagesIn(record: Parameters<typeof evidenceIn>[0], now: number): number {
+  const removals = recentRemovals(record, now);
+  const failingSince = record.failedRun < relapseFailures ? undefined : record.results.at(-record.failedRun)?.at;
+  return removals.length + Number(failingSince !== undefined && failingSince > (removals.at(-1) ?? now));
 }
 
 /** A late response interrupts no episode: to its client, the request has failed too. */

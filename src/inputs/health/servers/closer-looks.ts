@@ -6,7 +6,7 @@
  *     any, in the first two minutes of its hold as an outlier    the server and its siblings, which may become ill without it
  *     any scheduled one, later in its hold                       the server, every five seconds
  *     a further failure of a dead server                         nothing
- *     failed, late or slow                                       the server and its siblings
+ *     failed, late or slow; or the first success of a dead one   the server and its siblings
  *
  * An endpoint has at most one look open, and all looks share a budget, so neither an overloaded server nor a lost site gets a flood. A
  * look waits beyond the timeout, to tell a late server from a dead one.
@@ -103,8 +103,8 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
   /** Implements the table above. */
   function react(result: ServerCheckResult, isBad: boolean, isScheduled: boolean): void {
     const heldSince = outlierOf(state, result.service, result.address)?.since;
-    if ((!isBad && heldSince === undefined) || !isWatched(state, result)) return;
-    if (!result.ok && (recordOf(state, result)?.failedRun ?? 0) >= deadAfterFailures) return;
+    const isNotable = isDead(state, result) ? result.ok : isBad || heldSince !== undefined;
+    if (!isNotable || !isWatched(state, result)) return;
     if (heldSince === undefined || clock.now() < heldSince + resultsMs)
       for (const server of [result, ...siblingsOf(state, targets(), result)]) extend(server, 'fast');
     else if (isScheduled) extend(result, 'slow');
@@ -165,7 +165,7 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
       if (state.configuration?.configuration.overwatch.validation.outlier_detection !== true) return;
       const [first] = results;
       const isBad = !first.ok || usualTimes.add(target, first.totalUs, clock.now(), () => recordOf(state, first)?.usualUs);
-      if (isBad || state.comparisons.size > 0) for (const result of results) react(result, isBad, true);
+      if (isBad || state.serverRecords.size > 0) for (const result of results) react(result, isBad, true);
     },
     listener({ cause }) {
       if (!('event' in cause) || cause.event.type !== 'override.set' || cause.event.data.action !== 'up') return;
@@ -185,6 +185,8 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
 
 const nextTickAt = (now: number): number => (Math.floor(now / tickMs) + 1) * tickMs;
 
+const isDead = (state: State, server: ServerKey): boolean => (recordOf(state, server)?.failedRun ?? 0) >= deadAfterFailures;
+
 function isWatched(state: State, { service, address, port }: ServerKey): boolean {
   const server = detectsOutliers(state.configuration, service) ? serverOf(state.registry, service, address, port) : undefined;
   return server !== undefined && isInUse(state, server);
@@ -201,9 +203,8 @@ function siblingsOf(state: State, targets: readonly ScheduledCheck[], { service,
   const found: ServerKey[] = [];
   for (let step = 1; step < Math.min(all.length, searchedMax) && found.length < siblingsMax; step += 1) {
     const other = all[(place + step) % all.length] as ScheduledCheck;
-    const isLiving = (recordOf(state, other)?.failedRun ?? 0) < deadAfterFailures;
-    if (other.address !== address && familyOf(other.address) === familyOf(address) && isLiving && isWatched(state, other))
-      found.push(other);
+    const isPeer = other.address !== address && familyOf(other.address) === familyOf(address);
+    if (isPeer && !isDead(state, other) && isWatched(state, other)) found.push(other);
   }
   return found;
 }

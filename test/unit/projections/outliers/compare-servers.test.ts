@@ -47,7 +47,7 @@ describe('an outlier', () => {
     ['four episodes', fifth, 17, 'failures'],
     ['slowness', 's', 17, 'slowness'],
     ['moderate slowness', 'm', 17, 'slowness'],
-    ['a second removal', `${'x'.repeat(15)}${'.'.repeat(30)}`, 57, 'removals'],
+    ['a second removal', `${'x'.repeat(15)}${'.'.repeat(30)}`, 48, 'removals'],
   ];
   for (const [title, signs, seconds, pattern] of table) {
     it(`is found by ${title}, and not earlier`, () => {
