@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { forAllTypes } from '../../../../../src/inputs/health/checks/check-kinds.ts';
+import { createCloserLooks } from '../../../../../src/inputs/health/servers/closer-looks.ts';
+import { validationTargets } from '../../../../../src/inputs/health/servers/scheduled-checks.ts';
+import { createUsualTimes } from '../../../../../src/inputs/health/servers/usual-times.ts';
+import { backendKeyOf, createSharedChecks } from '../../../../../src/inputs/health/shared-checks.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { a, app, b, c, checked, oneDomain, overridden } from '../../../../support/given.ts';
+import { detecting, illInstallation } from '../../../../support/ill-servers.ts';
+
+const d = '192.0.2.4';
+
+/** `respond` gives the milliseconds and the outcome of a request. A request that takes too long fails at its timeout. */
+function looking(servers, respond, { validation = {}, logError = undefined } = {}) {
+  const { state, record, pass } = illInstallation(oneDomain(servers, {}, detecting(validation)));
+  const clock = virtualClock(state.at);
+  const targets = validationTargets(state, () => new Map())();
+  const shared = createSharedChecks({ clock, left() {}, removed() {} });
+  shared.replace(targets);
+  const [started, events] = [[], []];
+  const check = (target) =>
+    new Promise((resolve) => {
+      started.push(target.address);
+      const [ms, ok] = respond(target.address);
+      const afterMs = Math.min(ms, target.timeoutMs);
+      const { data } = checked(target.address, ok && ms < target.timeoutMs ? 'ok' : 'failed', { totalUs: 1_000 * afterMs });
+      clock.schedule(clock.now() + afterMs, () => resolve(data));
+    });
+  const observe = (...observed) => {
+    events.push(...observed.map(({ data }) => data));
+    record(...observed);
+  };
+  const checkOf = (server) => shared.backends.get(backendKeyOf(server))?.check;
+  const engine = { state, observe, logError };
+  const looks = createCloserLooks({ engine, clock, checks: forAllTypes(check), checkOf, targets: () => targets, openMax: 256 });
+  return {
+    started,
+    events,
+    record,
+    count: (address) => started.filter((each) => each === address).length,
+    scheduled(address, outcome, totalUs = 1_000) {
+      const event = checked(address, outcome, { totalUs });
+      looks.notice([event.data], checkOf(event.data).target);
+      record(event);
+    },
+    async wait(seconds) {
+      for (let step = 0; step < 20 * seconds; step += 1) {
+        await clock.moveTo(clock.now() + 50);
+        pass(50);
+        for (let turn = 0; turn < 3; turn += 1) await undefined;
+      }
+    },
+  };
+}
+
+const well = () => [1, true];
+
+describe('a closer look', () => {
+  it('checks the server and two siblings every second for 30 s after a failure', async () => {
+    const node = looking([a, b, c, d], well);
+    node.scheduled(b, 'ok');
+    await node.wait(2);
+    assert.deepEqual(node.started, []);
+    node.scheduled(b, 'failed');
+    await node.wait(40);
+    assert.deepEqual([a, b, c, d].map(node.count), [0, 30, 30, 30]);
+  });
+
+  it('follows a slow check, but not a distant one', async () => {
+    const node = looking([a, b], well);
+    for (const totalUs of [900_000, 1_500_000]) node.scheduled(a, 'ok', totalUs);
+    await node.wait(1);
+    assert.deepEqual(node.started, []);
+    node.scheduled(a, 'ok', 3_000_000);
+    await node.wait(1);
+    assert.deepEqual([node.started, node.events[0].usualUs], [[a, b], 900_000]);
+  });
+
+  it('waits beyond the timeout, with one check open at a time', async () => {
+    const node = looking([a, b], (address) => [address === a ? 7_000 : 1, true]);
+    node.scheduled(a, 'failed');
+    await node.wait(15);
+    const late = node.events.filter((each) => each.late).map(({ address }) => address);
+    assert.deepEqual([node.count(a), late], [3, [a, a]]);
+  });
+
+  it('ends at a dead server, and begins again when it returns', async () => {
+    const node = looking([a, b], (address) => [1, address !== a]);
+    node.scheduled(a, 'failed');
+    await node.wait(40);
+    const before = node.count(a);
+    node.scheduled(a, 'failed');
+    await node.wait(5);
+    assert.equal(node.count(a), before);
+    node.scheduled(a, 'ok');
+    await node.wait(1);
+    assert.equal(node.count(a), before + 1);
+  });
+
+  it('is not taken at a drained server, without the setting, or without a disk', async () => {
+    const nodes = [{}, { validation: { outlier_detection: false } }, { logError: new Error('full') }].map((each) =>
+      looking([a, b], well, each),
+    );
+    nodes[0].record(overridden(a, 'drain'));
+    for (const node of nodes) {
+      node.scheduled(a, 'failed');
+      await node.wait(2);
+      assert.deepEqual(node.started, []);
+    }
+  });
+
+  it('shares a budget with all others, in turn', async () => {
+    const servers = Array.from({ length: 250 }, (_, index) => `198.51.100.${index + 1}`);
+    const node = looking(servers, well);
+    for (const address of servers) node.scheduled(address, 'failed');
+    await node.wait(5);
+    assert.deepEqual([node.started.length, new Set(servers.map(node.count))], [500, new Set([2])]);
+  });
+});
+
+describe('the usual time', () => {
+  const target = { service: app };
+  function usualAfter(firstUs, thenUs, minutes) {
+    const times = createUsualTimes();
+    times.add(target, firstUs, 0, () => undefined);
+    let isSlow = false;
+    for (let at = 5_000; at <= minutes * 60_000; at += 5_000) isSlow = times.add(target, thenUs, at, () => undefined);
+    return { isSlow, usualUs: times.get(target) };
+  }
+
+  it('follows a lasting change within an hour, unless that is as bad as a failure', () => {
+    assert.deepEqual(
+      [usualAfter(10_000, 900_000, 5), usualAfter(10_000, 900_000, 60), usualAfter(10_000, 3_000_000, 600)].map(({ isSlow }) => isSlow),
+      [true, false, true],
+    );
+  });
+
+  it('forgets a slow first check within minutes', () => {
+    assert.ok(usualAfter(2_000_000, 10_000, 5).usualUs < 20_000);
+  });
+
+  it('begins with the recorded one', () => {
+    assert.equal(
+      createUsualTimes().add(target, 3_000_000, 0, () => 10_000),
+      true,
+    );
+  });
+});
