@@ -28,7 +28,7 @@ import type { ZoneKey } from './keys/key-rotation.ts';
 import { type Override, overrideKey } from './overrides/overrides.ts';
 import { setPendingDeadlines } from './pending-deadlines.ts';
 import { endpointText } from './servers/endpoint.ts';
-import { allServers, registryOf } from './servers/registry.ts';
+import { allServers, registryOf, type Server } from './servers/registry.ts';
 import type { MutableState, State } from './state.ts';
 import { addressDrainName } from './traffic-moves/address-drains.ts';
 import { allServices } from './traffic-moves/traffic-moves.ts';
@@ -76,28 +76,12 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (backends) =>
       byService(backends, ({ last: { service, address, port } }) => [service, endpointText(address, port)], restoredHealth),
   },
-  serverRecords: {
-    restate: (records) => flat(records),
-    restore: (records) =>
-      byService(
-        records ?? [],
-        ({ service, address, port }) => [service, endpointText(address, port)],
-        (record) => record,
-      ),
-  },
+  serverRecords: { restate: flat, restore: byEndpoint },
   comparisons: {
     restate: (comparisons) => [...comparisons.values()],
     restore: (comparisons) => new Map(comparisons?.map((comparison) => [comparison.service, comparison])),
   },
-  pendingChecks: {
-    restate: (checks) => flat(checks),
-    restore: (checks) =>
-      byService(
-        checks ?? [],
-        ({ service, address, port }) => [service, endpointText(address, port)],
-        (check) => check,
-      ),
-  },
+  pendingChecks: { restate: flat, restore: byEndpoint },
   replacedServers: {
     restate: (replaced) => [...replaced.values()].flat().map(restatedServer),
     restore: (servers) => new Map(groupBy(servers?.map(restoredServer) ?? [], ({ service }) => [service])),
@@ -359,6 +343,14 @@ function byService<E, V>(
     getOrCreate(maps, service, () => new Map<string, V>()).set(key, restored(entry));
   }
   return maps;
+}
+
+function byEndpoint<E extends Pick<Server, 'service' | 'address' | 'port'>>(entries: readonly E[] = []): Map<string, Map<string, E>> {
+  return byService(
+    entries,
+    ({ service, address, port }) => [service, endpointText(address, port)],
+    (entry) => entry,
+  );
 }
 
 /** The state as an event. Applying it leaves every answer, deadline and explanation unchanged. */

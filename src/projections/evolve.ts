@@ -5,7 +5,6 @@
  */
 
 import assert from 'node:assert/strict';
-import { assertNever } from '../base/assert-never.ts';
 import type { DataOf, Event, EventOf, EventType } from '../events/event.ts';
 import { evolveAgentDrain } from './agents/agent-drains.ts';
 import { extendDuringStall } from './agents/agent-status.ts';
@@ -19,9 +18,7 @@ import {
   evolveHeartbeats,
   evolveNodeStarted,
   evolveTrusted,
-  expireAgent,
   removePin,
-  stepAgentWeight,
 } from './agents/evolve-agents.ts';
 import {
   deferFailoverState,
@@ -43,8 +40,9 @@ import { evolveActive } from './configuration/evolve-configuration.ts';
 import { wildcardDomainsOf } from './configuration/wildcards.ts';
 import { type Deadline, dueAt, takeDue } from './deadlines.ts';
 import { olderRulesOf } from './decision/older-rules.ts';
-import { evolveExecutedCommands, removeExecutedCommand } from './executed-commands.ts';
-import { endFreeze, evolveFreezes } from './freezes/freezes.ts';
+import { evolveExecutedCommands } from './executed-commands.ts';
+import { fireDeadline } from './fire-deadline.ts';
+import { evolveFreezes } from './freezes/freezes.ts';
 import { holdAfterCheck, updateHolds } from './freezes/update-holds.ts';
 import { evolveCheckResult, evolveCheckVotes } from './health/evolve-checks.ts';
 import { evolveBalancerReport } from './health/outside-checks.ts';
@@ -55,17 +53,17 @@ import { evolveMonitors } from './monitors/monitors.ts';
 import { evolveLeases } from './node/leases.ts';
 import { compareServers, requestComparison } from './outliers/compare-servers.ts';
 import { evolveRecord } from './outliers/server-records.ts';
-import { evolveOverrides, expireOverride } from './overrides/overrides.ts';
+import { evolveOverrides } from './overrides/overrides.ts';
 import { evolveDnsNames } from './servers/dns-names.ts';
 import type { Endpoint } from './servers/endpoint.ts';
 import { endReplacedPrimaries } from './servers/evolve-replacements.ts';
 import { evolveDeregistered, evolveServer } from './servers/evolve-servers.ts';
 import { serverOf, serversOf } from './servers/registry.ts';
 import type { MutableState, State } from './state.ts';
-import { endAddressDrain, evolveAddressDrains } from './traffic-moves/address-drains.ts';
+import { evolveAddressDrains } from './traffic-moves/address-drains.ts';
 import { evolveMeasuredDrains } from './traffic-moves/drain-decay.ts';
 import { updateStoppedTargets } from './traffic-moves/shift-targets.ts';
-import { evolveRegionDrains, evolveShifts, stepDrain, stepShift } from './traffic-moves/traffic-moves.ts';
+import { evolveRegionDrains, evolveShifts } from './traffic-moves/traffic-moves.ts';
 
 type Target = Pick<DataOf<'override.set'>, 'service' | 'address' | 'port'>;
 
@@ -347,7 +345,7 @@ export function advanceOnce(state: MutableState, to: number): Fired | undefined 
     return undefined;
   }
   if (deadline.at > state.at) state.at = deadline.at;
-  const services = fire(state, deadline);
+  const services = fireDeadline(state, deadline);
   for (const service of services) touch(state, service);
   const again = dueAt(state.deadlines, deadline.kind, deadline.key);
   assert(
@@ -355,37 +353,6 @@ export function advanceOnce(state: MutableState, to: number): Fired | undefined 
     `I2: ${deadline.kind} ${deadline.key} is due again at the moment at which it fired, so time would never pass it`,
   );
   return { deadline, services: withYieldingNames(state, services) };
-}
-
-function fire(state: MutableState, { kind, key }: Deadline): Services {
-  switch (kind) {
-    case 'override-expires':
-      return [expireOverride(state.overrides, key)];
-    case 'idempotency-key-expires':
-      removeExecutedCommand(state.executedCommands, key);
-      return none;
-    case 'answer-due':
-      return [key];
-    case 'agent-stale':
-      return expireAgent(state, key);
-    case 'weight-step':
-      return stepAgentWeight(state, key);
-    case 'drain-step':
-      return stepDrain(state, key);
-    case 'shift-step':
-      return stepShift(state, key);
-    case 'freeze-expires':
-      return endFreeze(state, key);
-    case 'address-drain-expires':
-      return endAddressDrain(state, key);
-    case 'comparison-due':
-      return compareServers(state, key) ? [key] : none;
-    case 'key-due':
-      // The key manager receives this deadline; its action is recorded as a separate event.
-      return none;
-    default:
-      return assertNever(kind);
-  }
 }
 
 /** Records that the answer of a service may have changed; ignores services that are not served. */

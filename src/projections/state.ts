@@ -5,6 +5,7 @@
 
 import type { Mutable } from '../base/mutable.ts';
 import type { PendingCheck } from '../events/health/health.ts';
+import type { Comparison, ServerRecord } from '../events/health/outliers.ts';
 import type { ViewPrimaries, ViewTakeovers } from '../events/traffic-moves/primaries.ts';
 import type { AgentDrains } from './agents/agent-drains.ts';
 import type { Livenesses, MutableLivenesses } from './agents/agent-status.ts';
@@ -34,8 +35,6 @@ import { type ChangeHistory, type Intent, noHistory } from './intent/intent.ts';
 import type { Keys } from './keys/key-rotation.ts';
 import type { Monitors } from './monitors/monitors.ts';
 import type { OwnTerms } from './node/leases.ts';
-import type { Comparisons } from './outliers/comparisons.ts';
-import type { ServerRecords } from './outliers/server-records.ts';
 import type { Overrides } from './overrides/overrides.ts';
 import type { DnsNames } from './servers/dns-names.ts';
 import type { Registry, Server } from './servers/registry.ts';
@@ -142,8 +141,10 @@ export interface State {
   readonly dnsNames: DnsNames;
   readonly aliasTargets: AliasTargets;
   readonly health: Health;
-  readonly serverRecords: ServerRecords;
-  readonly comparisons: Comparisons;
+  /** service -> endpoint -> record. A record is replaced, never changed. */
+  readonly serverRecords: ReadonlyMap<string, ReadonlyMap<string, ServerRecord>>;
+  /** By service; a name without any trouble has none. A comparison is replaced, never changed. */
+  readonly comparisons: ReadonlyMap<string, Comparison>;
   readonly pendingChecks: PendingChecks;
   readonly replacedServers: ReplacedServers;
   readonly reach: Reach;

@@ -112,5 +112,7 @@ export function harmShare({ harm, checks }: Harm): number {
 export function isClearlyWorse(own: Harm, other: Harm): boolean {
   const checks = Math.min(own.checks, 2 * other.checks);
   const expected = harmShare(other) * checks;
-  return harmShare(own) * checks >= 1.5 * expected + 3 * Math.sqrt(expected) + patternFrom.episodes - 1e-9;
+  const excess = harmShare(own) * checks - 1.5 * expected - patternFrom.episodes + 1e-9;
+  // The excess must be three standard deviations of the expected number.
+  return excess >= 0 && excess * excess >= 9 * expected;
 }

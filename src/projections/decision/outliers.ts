@@ -37,14 +37,15 @@ export interface Holds {
   readonly former: readonly FormerOutlier[];
 }
 
-const holdMsMin = 180_000;
-const holdMsMax = 1_800_000;
-export const sparedMs = 600_000;
+/** By the number of relapses. */
+const holdMinutes = [3, 6, 12, 24];
+const holdMinutesMax = 30;
+const sparedMs = 600_000;
 /** A hold that begins so soon after the last one is a relapse. */
 export const relapseMs = 1_800_000;
 
-export function holdMsOf(relapses: number): number {
-  return Math.min(holdMsMax, holdMsMin * 2 ** relapses);
+function holdMsOf(relapses: number): number {
+  return 60_000 * (holdMinutes[relapses] ?? holdMinutesMax);
 }
 
 export function isTroubled({ evidence, isLateForAgent }: Member): boolean {

@@ -6,9 +6,6 @@ import { type ClientView, viewKey } from '../clients/client-views.ts';
 import type { Verdict } from '../decision/condition.ts';
 import type { State } from '../state.ts';
 
-/** service -> its comparison. A comparison is replaced, never changed. A name without any trouble has none. */
-export type Comparisons = ReadonlyMap<string, Comparison>;
-
 const verdictsIn = memoize(
   ({ ejected, kept }: ViewVerdicts): ReadonlyMap<string, Verdict> =>
     new Map([...ejected.map((address) => [address, 'ejected'] as const), ...kept.map((address) => [address, 'kept'] as const)]),

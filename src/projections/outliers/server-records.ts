@@ -28,9 +28,6 @@ import { isReplacedServer } from '../servers/replaced-servers.ts';
 import { administrativeOf } from '../servers/status.ts';
 import type { MutableState, State } from '../state.ts';
 
-/** service -> endpoint -> record. A record is replaced, never changed. */
-export type ServerRecords = ReadonlyMap<string, ReadonlyMap<string, ServerRecord>>;
-
 type ServerKey = Pick<Server, 'service' | 'address' | 'port'>;
 
 /** Two minutes of closer looks, and of checks every two seconds. */
