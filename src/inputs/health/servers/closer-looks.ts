@@ -91,7 +91,8 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
 
   function extend(server: ServerKey, pace: keyof typeof paceMs): void {
     const check = checkOf(server);
-    if (check === undefined || check.intervalMs <= paceMs[pace] || isStopped) return;
+    // Only a look finds a slow or late server, so the fast pace applies at any interval.
+    if (check === undefined || (pace === 'slow' && check.intervalMs <= paceMs.slow) || isStopped) return;
     const now = clock.now();
     const look = looks.get(check) ?? { fastUntil: 0, until: 0, nextAt: now + (pace === 'slow' ? paceMs.slow : 0) };
     if (pace === 'fast') look.fastUntil = now + lookMs;

@@ -67,8 +67,8 @@ describe('a closer look', () => {
     assert.deepEqual([a, b, c, d].map(node.count), [0, 30, 30, 30]);
   });
 
-  it('follows a slow check, but not a distant one', async () => {
-    const node = looking([a, b], well);
+  it('follows a slow check, but not a distant one, also at a short interval', async () => {
+    const node = looking([a, b], well, { validation: { check_interval: '1s' } });
     for (const totalUs of [900_000, 1_500_000]) node.scheduled(a, 'ok', totalUs);
     await node.wait(1);
     assert.deepEqual(node.started, []);
