@@ -31,6 +31,16 @@ groups:
           runbook: docs/runbooks/answers-fail.md
           manual: opengslb manual runbooks/answers-fail
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/answers-fail.html
+      - alert: OpengslbServiceOverloaded
+        expr: opengslb_problems{code="service-overloaded",severity="critical"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: All servers of a name of {{ $labels.instance }} are overloaded or fail in part, and requests fail
+          runbook: docs/runbooks/partial-failures.md
+          manual: opengslb manual runbooks/partial-failures
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/partial-failures.html
       - alert: OpengslbLogNotWritable
         expr: opengslb_log_unsynced_events > 0
         for: 2m
@@ -61,6 +71,36 @@ groups:
           runbook: docs/runbooks/server-unhealthy.md
           manual: opengslb manual runbooks/server-unhealthy
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/server-unhealthy.html
+      - alert: OpengslbServiceSlow
+        expr: opengslb_problems{code="service-overloaded",severity="warning"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: All servers of a name of {{ $labels.instance }} are slow, or report load
+          runbook: docs/runbooks/partial-failures.md
+          manual: opengslb manual runbooks/partial-failures
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/partial-failures.html
+      - alert: OpengslbServerOutlier
+        expr: opengslb_problems{code="server-outlier"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} finds a server that fails in part or is slow"
+          runbook: docs/runbooks/partial-failures.md
+          manual: opengslb manual runbooks/partial-failures
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/partial-failures.html
+      - alert: OpengslbServerFlapping
+        expr: opengslb_problems{code="server-flapping"} > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} finds a server that fails again and again"
+          runbook: docs/runbooks/partial-failures.md
+          manual: opengslb manual runbooks/partial-failures
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/partial-failures.html
       - alert: OpengslbOverwatchesDisagree
         expr: max by (service) (opengslb_service_candidates{tier="healthy"}) != min by (service) (opengslb_service_candidates{tier="healthy"})
         for: 5m

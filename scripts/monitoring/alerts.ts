@@ -17,7 +17,7 @@ export interface Alert {
   readonly for?: string;
   /** `$service` is replaced by this label. */
   readonly summary: string;
-  /** The alert whose runbook this one shares. Default: it has its own. */
+  /** The alert whose runbook this one shares, or the name of a runbook of several alerts. Default: it has its own. */
   readonly sharesRunbookOf?: string;
   /** Series that make the alert fire, with a value for each minute. The first one has the labels of the alert. */
   readonly fires: Readonly<Record<string, string>>;
@@ -71,6 +71,16 @@ export const alerts: readonly Alert[] = [
     quiet: { [series('dns_queries_total', 'domain="app",type="A",status="NOERROR"')]: '0+5x20' },
   },
   {
+    name: 'ServiceOverloaded',
+    severity: 'critical',
+    expression: 'opengslb_problems{code="service-overloaded",severity="critical"} > 0',
+    for: '1m',
+    summary: 'All servers of a name of $instance are overloaded or fail in part, and requests fail',
+    sharesRunbookOf: 'PartialFailures',
+    fires: { [series('problems', 'code="service-overloaded",severity="critical"')]: '0 1x20' },
+    quiet: { [series('problems', 'code="service-overloaded",severity="critical"')]: '0 1 0x20' },
+  },
+  {
     name: 'LogNotWritable',
     severity: 'critical',
     expression: 'opengslb_log_unsynced_events > 0',
@@ -96,6 +106,36 @@ export const alerts: readonly Alert[] = [
     summary: 'A server of $service is unhealthy',
     fires: { [series('unhealthy_servers', 'service="app"')]: '0 1x20' },
     quiet: { [series('unhealthy_servers', 'service="app"')]: '0 1 1 0x20' },
+  },
+  {
+    name: 'ServiceSlow',
+    severity: 'warning',
+    expression: 'opengslb_problems{code="service-overloaded",severity="warning"} > 0',
+    for: '5m',
+    summary: 'All servers of a name of $instance are slow, or report load',
+    sharesRunbookOf: 'PartialFailures',
+    fires: { [series('problems', 'code="service-overloaded",severity="warning"')]: '0 1x20' },
+    quiet: { [series('problems', 'code="service-overloaded",severity="warning"')]: '0 1 0x20' },
+  },
+  {
+    name: 'ServerOutlier',
+    severity: 'warning',
+    expression: 'opengslb_problems{code="server-outlier"} > 0',
+    for: '5m',
+    summary: '$instance finds a server that fails in part or is slow',
+    sharesRunbookOf: 'PartialFailures',
+    fires: { [series('problems', 'code="server-outlier",severity="warning"')]: '0 1x20' },
+    quiet: { [series('problems', 'code="server-outlier",severity="warning"')]: '0 1 0x20' },
+  },
+  {
+    name: 'ServerFlapping',
+    severity: 'warning',
+    expression: 'opengslb_problems{code="server-flapping"} > 0',
+    for: '2m',
+    summary: '$instance finds a server that fails again and again',
+    sharesRunbookOf: 'PartialFailures',
+    fires: { [series('problems', 'code="server-flapping",severity="warning"')]: '0 1x20' },
+    quiet: { [series('problems', 'code="server-flapping",severity="warning"')]: '0 1 0x20' },
   },
   {
     name: 'OverwatchesDisagree',

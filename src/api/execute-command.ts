@@ -10,6 +10,7 @@ import { zoneWarnings } from '../commands/configuration/zone-warnings.ts';
 import { personalWarnings } from '../commands/intent/personal-entries.ts';
 import { movedPrimaries, type NotedPrimaries, notePrimaries } from '../commands/primaries/moved-primaries.ts';
 import { agentWarnings } from '../commands/servers/agent-warnings.ts';
+import { outlierWarnings } from '../commands/servers/outlier-warnings.ts';
 import { shiftWarnings } from '../commands/traffic-moves/shift-warnings.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
@@ -116,12 +117,19 @@ async function executeShared(
   const { trial } = outcome;
   // A removal is what the command asked for, and has no remedy now.
   const warnings = zoneWarnings(envelope.command, outcome.events, before, recentQueries).filter(({ kind }) => kind !== 'removed-name');
+  const ofOutliers = outlierWarnings(engine.state, before.position);
   const gradual = outcome.events.filter((event) => completed(event) !== event);
   const moved = encodeMovedPrimaries(movedPrimaries(primaries, engine.state, gradual, recorded?.entries));
   const change = recorded && {
     id: recorded.id,
     overwatches: [...(await sharing.confirm(recorded))],
-    ...encodeZoneWarnings([...ofPeople(outcome.events), ...ofAgent, ...shiftWarnings(outcome.events, engine.state), ...warnings]),
+    ...encodeZoneWarnings([
+      ...ofPeople(outcome.events),
+      ...ofAgent,
+      ...shiftWarnings(outcome.events, engine.state),
+      ...ofOutliers,
+      ...warnings,
+    ]),
     ...moved,
     ...(trial && { trial: [...trial] }),
   };
@@ -168,10 +176,13 @@ export async function executeBoundedDryRun(
   envelope: CommandEnvelope,
   changesMax: number,
 ): Promise<{ readonly dryRun: z.output<typeof dryRunSchema>; readonly changed: number }> {
+  const { position } = engine.state;
   const outcome = await engine.dryRun(withPeers(envelope, sharing), changesMax);
   if (isRejection(outcome)) throw rejectionError(outcome);
   const { shift, changes, changed, trial } = outcome;
   const warnings = zoneWarnings(envelope.command, outcome.newEvents, engine.state, recentQueries);
+  const candidatesAfter = new Map(changes.map(({ service, after }) => [service, after?.candidates]));
+  const ofOutliers = outlierWarnings(engine.state, position, (service) => candidatesAfter.get(service) ?? []);
   const readiness = (await previewReadiness?.(outcome.newEvents)) ?? [];
   const dryRun = {
     events: outcome.newEvents.map(({ type, data, cause }) => ({ type, data, ...(cause !== undefined && { cause }) })),
@@ -179,6 +190,7 @@ export async function executeBoundedDryRun(
       ...personalWarnings(envelope, engine.state)(outcome.newEvents),
       ...agentWarnings(envelope.command, engine.state),
       ...shiftWarnings(outcome.newEvents, engine.state),
+      ...ofOutliers,
       ...warnings,
     ]),
     ...encodeMovedPrimaries(movedPrimaries(primariesBefore(envelope.command, engine), engine.state, outcome.newEvents)),

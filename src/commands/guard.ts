@@ -191,7 +191,8 @@ function restrictedViews({ configuration }: State, service: string): readonly Cl
   return configuration && domain ? clientViewsOf(configuration, domain).filter(({ allowed }) => allowed !== undefined) : [];
 }
 
-const hasHealthyTier: IsHealthy = ({ tier }) => tier === 'healthy';
+/** A kept server whose checks fail does not count, so the rule is the same with and without `outlier_detection`. */
+const hasHealthyTier: IsHealthy = ({ tier, rule }) => tier === 'healthy' && rule !== 'kept';
 
 function healthyServers(candidates: readonly Candidate[], allowed: ClientView['allowed'], isHealthy: IsHealthy): number {
   const isAllowed = ({ servers }: Candidate) => allowed === undefined || servers.every(({ server }) => allowed.includes(server.region));

@@ -1,12 +1,14 @@
 /**
  * The events that decide an answer, besides those that define services, servers and agents: with these alone, a replay gives the same
  * answer. Tested with generated logs. Rare exceptions are an agent's claim that a drain hides, and votes without a majority that began the
- * minute after which this overwatch decides alone.
+ * minute after which this overwatch decides alone. The verdict on an outlier or a kept server rests on hundreds of results, of which
+ * only the last bad ones are cited.
  */
 
 import { claimOn } from '../projections/agents/claims.ts';
 import type { ServiceAnswer } from '../projections/answers/answers.ts';
 import { decidingReportOf } from '../projections/answers/candidate-tiers.ts';
+import { comparedOf } from '../projections/explain/outliers.ts';
 import { isValidationEnabled } from '../projections/health/check-settings.ts';
 import { healthOf } from '../projections/health/health.ts';
 import { isPassing, withVotedChecks } from '../projections/health/votes.ts';
@@ -15,7 +17,7 @@ import type { Server } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 
 /** In the order of the log. */
-export function decidingEvents(state: State, { candidates }: ServiceAnswer): number[] {
+export function decidingEvents(state: State, { service, candidates }: ServiceAnswer): number[] {
   const positions = candidates.flatMap(({ servers }) =>
     servers.flatMap(({ server, effectiveStatus: { status, causes }, rule, condition }) => [
       ...causes,
@@ -28,7 +30,8 @@ export function decidingEvents(state: State, { candidates }: ServiceAnswer): num
       (server.agent === undefined ? undefined : state.weightReductions.get(server.agent)?.position) ?? 0,
     ]),
   );
-  return [...new Set(positions)].filter((position) => position > 0).sort((a, b) => a - b);
+  const compared = candidates.flatMap((candidate) => comparedOf(state, service, candidate)?.evidence.causes ?? []);
+  return [...new Set([...positions, ...compared])].filter((position) => position > 0).sort((a, b) => a - b);
 }
 
 /** With the check of another server, which decides whether the address family is withheld: see `family-failures.ts`. */

@@ -29,6 +29,7 @@ import type { ActiveConfiguration } from '../projections/configuration/configura
 import { explainCandidate, isSelected, isStandby } from '../projections/explain/candidates.ts';
 import { explainClientAnswer } from '../projections/explain/client-answer.ts';
 import { clientLatencyOf, explorationText } from '../projections/explain/client-latency.ts';
+import { type Compared, comparedOf } from '../projections/explain/outliers.ts';
 import { explainStages } from '../projections/explain/routing-stages.ts';
 import { overruledClaimOf } from '../projections/explain/statuses.ts';
 import { type AnswerSet, type AnswerVariant, contentsOf, variantAt } from '../projections/routing/answer-variants.ts';
@@ -39,7 +40,7 @@ import { clientLocationOf, queryFrom } from './client-location.ts';
 import { decidingEvents } from './deciding-events.ts';
 import { encodeFamilies, encodeStatus, encodeVariants } from './encode-answers.ts';
 import { encodePrimary } from './encode-primary.ts';
-import type { candidateSchema, clientFamily, clientSchema, explanationSchema } from './shapes/explanation.ts';
+import type { candidateSchema, clientFamily, clientSchema, comparisonSchema, explanationSchema } from './shapes/explanation.ts';
 
 /** Why the addresses of a DNS name may be outdated. Only the running node knows it. */
 export interface DnsNameProblem {
@@ -211,8 +212,20 @@ function encodeDnsName(state: State, name: string, problem: DnsNameProblem | und
   };
 }
 
+function encodeComparison({ verdict, reason, outlier, evidence }: Compared): z.output<typeof comparisonSchema> {
+  return {
+    verdict,
+    ...(reason !== undefined && { reason }),
+    ...(outlier && { since: formatTime(outlier.since), until: formatTime(outlier.until), others: outlier.others }),
+    results: evidence.own,
+    seconds: Math.round(evidence.spanMs / 1_000),
+    causes: evidence.causes,
+  };
+}
+
 function encodeCandidate(state: State, candidate: Candidate, answer: ServiceAnswer): z.output<typeof candidateSchema> {
   const standby = isStandby(candidate, answer);
+  const compared = comparedOf(state, answer.service, candidate);
   return {
     address: candidate.address,
     family: candidate.family,
@@ -221,7 +234,8 @@ function encodeCandidate(state: State, candidate: Candidate, answer: ServiceAnsw
     answers: isSelected(candidate, answer),
     standby,
     weight: candidate.weight,
-    explanation: explainCandidate(candidate, answer),
+    explanation: explainCandidate(candidate, answer, compared?.text),
+    ...(compared && { comparison: encodeComparison(compared) }),
     servers: candidate.servers.map((evaluated) => {
       const { server, effectiveStatus } = evaluated;
       const failure = decidingReportOf(evaluated);

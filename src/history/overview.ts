@@ -17,7 +17,17 @@ import { suspendedChanges } from '../projections/configuration/runtime-changes.t
 import { isSelected } from '../projections/explain/candidates.ts';
 import { createKeptViews, type KeptViews } from '../projections/kept-views.ts';
 import { originOfOverride } from '../projections/overrides/override-origin.ts';
-import { allProblemsOf, type Ranking, type Rankings, rankingOf, rankingsOf, withPeerResults } from '../projections/problems/rankings.ts';
+import { comparisonProblems } from '../projections/problems/partial-failure-rules.ts';
+import {
+  allProblemsOf,
+  type Ranking,
+  type Rankings,
+  rankingOf,
+  rankingsOf,
+  rankOf,
+  withPeerResults,
+  worstFirst,
+} from '../projections/problems/rankings.ts';
 import { causeDetails, serviceCodes } from '../projections/problems/service-rules.ts';
 import { severities } from '../projections/problems/severities.ts';
 import type { State } from '../projections/state.ts';
@@ -64,7 +74,8 @@ export function lazyOverviewOf(
   const only = service === undefined ? undefined : (active?.aliases.get(service) ?? service);
   const judged = known ?? runSteps(causesOf(state, {}, views));
   const { causes: all, keysOfNames, reachedNames } = judged;
-  const { impaired: found, services, templates } = rankingsFor(views, only, reachedNames);
+  const { impaired, services, templates } = rankingsFor(views, only, reachedNames);
+  const found = withComparisons(views, impaired, only);
   const worst = (severity: (typeof severities)[number]) => found.filter(({ rank }) => rank === severities.indexOf(severity)).length;
   const causes = only === undefined ? all : all.filter(({ key }) => keysOfNames.get(only)?.has(key));
   const onlyDrained = found.filter(({ name, isOnlyDrained }) => isOnlyDrained && !keysOfNames.has(name)).length;
@@ -88,7 +99,7 @@ export function lazyOverviewOf(
       causes: causes.length,
       services: [...keysOfNames.keys()].filter((name) => (only === undefined ? active?.domains.has(name) : name === only)).length,
     },
-    ...encodeOtherProblems(state, found, { ...judged, causes }),
+    ...encodeOtherProblems(state, impaired, { ...judged, causes }),
     suspended_changes: encodeSuspended(state),
     ...encodeSuspendedRecords(state),
     ...(isFiltered && { matching: matching.length }),
@@ -122,6 +133,19 @@ function rankingsFor(
   const own = [views.of(rankingOf, only) ?? []].flat().map((ranking) => withPeerResults(ranking, reachedNames));
   const templates = own.filter(({ name }) => isOnlyTemplate(views.state, name)).length;
   return { impaired: own.filter(({ rank }) => rank < severities.length), services: own.length, templates };
+}
+
+/** Outliers and overload count for the order and the totals, so that the list shows no such service as fine. */
+function withComparisons(views: KeptViews, impaired: readonly Ranking[], only: string | undefined): readonly Ranking[] {
+  const { state } = views;
+  if (state.comparisons.size === 0) return impaired;
+  const byName = new Map(impaired.map((ranking) => [ranking.name, ranking]));
+  for (const name of only === undefined ? state.comparisons.keys() : [only]) {
+    const [worst] = comparisonProblems(state, name);
+    const own = worst && (byName.get(name) ?? views.of(rankingOf, name));
+    if (own) byName.set(name, { ...own, rank: Math.min(own.rank, rankOf(worst)), isOnlyDrained: false });
+  }
+  return [...byName.values()].sort(worstFirst);
 }
 
 const sortedNames = memoize((domains: ReadonlyMap<string, unknown>): readonly string[] => [...domains.keys()].sort());
@@ -178,7 +202,7 @@ function encodeService(state: State, answer: ServiceAnswer, { keysOfNames, reach
     algorithm: received.algorithm,
     ttl: received.ttlSeconds,
     regions: [...(state.configuration?.domains.get(service)?.regions ?? [])],
-    problems: [...allProblemsOf(state, answer, reachedNames)],
+    problems: [...comparisonProblems(state, service), ...allProblemsOf(state, answer, reachedNames)].sort((a, b) => rankOf(a) - rankOf(b)),
     ...(causes !== undefined && { causes: [...causes] }),
     families: encodeFamilies(received),
     servers: candidates.flatMap((candidate) =>

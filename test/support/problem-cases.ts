@@ -8,6 +8,7 @@ import type { State } from '../../src/projections/state.ts';
 import { configurationWith, overwatchesWith, settingText } from './applied-files.ts';
 import { frozen } from './freezes.ts';
 import * as given from './given.ts';
+import { crashes, healthyPair, illness } from './partial-failures.ts';
 import { database, failingWithVotes } from './takeovers.ts';
 import { overwatchState, regionDrained, shiftAborted, shifted } from './traffic-moves.ts';
 
@@ -195,6 +196,22 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     facts: { overloads: [{ region: 'eu', load: 600, capacity: 500 }] },
     line: 'region eu: its load at peak is 120 % of the capacity',
     row: 'Region eu is above its capacity',
+  },
+  'service-overloaded': {
+    state: () => stateOf(...healthyPair(), ...illness([a, b])),
+    severity: 'critical',
+    line: `${app}: 2 servers are overloaded or ill`,
+    row: `${app} is overloaded, or all its servers fail in part`,
+  },
+  'server-outlier': {
+    state: () => stateOf(...healthyPair(), ...illness([a])),
+    line: `server ${a}: for ${app}, it is an outlier: failed 4 of 7 checks`,
+    row: `${a} fails in part, and has left the answers`,
+  },
+  'server-flapping': {
+    state: () => stateOf(...healthyPair({}, {}), ...crashes(10_000, 100_000)),
+    line: `server ${a}: for ${app}, ${a}:80 became unhealthy 2 times in 10 minutes`,
+    row: `${a} fails again and again`,
   },
   'change-suspended': {
     state: () =>

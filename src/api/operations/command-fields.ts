@@ -53,6 +53,7 @@ export const zoneWarningFields = {
           'agent-server',
           'removed-key',
           'set-by-person',
+          'ill-server',
         ]),
         name: z.string(),
         message: z.string(),

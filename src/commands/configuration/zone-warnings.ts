@@ -43,8 +43,8 @@ import {
 } from './name-findings.ts';
 
 export interface ZoneWarning extends Pick<Finding, 'name' | 'message' | 'remedy' | 'isGuarded'> {
-  /** The others are from `traffic-moves/shift-warnings.ts`, `servers/agent-warnings.ts` and `intent/personal-entries.ts`. */
-  readonly kind: Finding['kind'] | 'ended-shift' | 'lost-family' | 'two-primaries' | 'agent-server' | 'set-by-person';
+  /** The others are from `traffic-moves/shift-warnings.ts`, `servers/*-warnings.ts` and `intent/personal-entries.ts`. */
+  readonly kind: Finding['kind'] | 'ended-shift' | 'lost-family' | 'two-primaries' | 'agent-server' | 'ill-server' | 'set-by-person';
   /** The recent queries that this node answered with addresses. null: unknown. */
   readonly queries: number | null;
 }

@@ -74,6 +74,7 @@ const kindTexts: Readonly<Record<string, string>> = {
   'drain.ended': 'agents ended drains',
   'agent-stale': 'agents stopped sending heartbeats',
   'agent.left': 'agents left',
+  'comparison-due': 'servers that fail in part were ejected, kept or returned',
 };
 
 function mixedText({ key, check }: ChangeGroup): string {

@@ -11,7 +11,7 @@ export interface ChartStep {
   readonly values: readonly number[] | undefined;
   /** Why the measurement failed. */
   readonly failure?: string | undefined;
-  /** Why the values may be too low. */
+  /** Why the values may be too low, or that a check was slow. */
   readonly warning?: string;
 }
 
@@ -66,6 +66,9 @@ export interface ServerChecks {
   /** Of the checks that succeeded; undefined: none did. */
   readonly meanMs: number | undefined;
   readonly failed: number;
+  /** With the late ones. */
+  readonly slow: number;
+  readonly looks: number;
   /** The error of the newest check. */
   readonly error: string | undefined;
 }
@@ -82,19 +85,30 @@ export function checksByServer(checks: readonly CheckResult[]): readonly ServerC
       steps: checkSteps(results),
       meanMs: passed.length === 0 ? undefined : passed.reduce((sum, { totalMs }) => sum + totalMs, 0) / passed.length,
       failed: results.length - passed.length,
+      slow: results.filter(({ delay }) => delay !== undefined).length,
+      looks: results.filter(({ isLook }) => isLook).length,
       error: results.at(-1)?.error ?? undefined,
     };
   }).sort((a, b) => rank(b) - rank(a) || (b.meanMs ?? 0) - (a.meanMs ?? 0));
 }
 
-/** A result lasts until the next one, unless that is later than three usual intervals. */
+const delayTexts = { slow: 'Much slower than usual', late: 'Passed only after the timeout' };
+
+/** A result lasts until the next one, unless that is later than three usual intervals of the scheduled checks. */
 function checkSteps(results: readonly CheckResult[]): readonly ChartStep[] {
-  const intervals = results.slice(1).map(({ at }, index) => at - (results[index] as CheckResult).at);
+  const scheduled = results.filter(({ isLook }) => !isLook);
+  const intervals = scheduled.slice(1).map(({ at }, index) => at - (scheduled[index] as CheckResult).at);
   const usualMs = intervals.sort((a, b) => a - b)[Math.floor(intervals.length / 2)] || 1_000;
-  return results.flatMap(({ at, error, connectMs, tlsMs, firstByteMs }, index) => {
+  return results.flatMap(({ at, error, connectMs, tlsMs, firstByteMs, delay }, index) => {
     const next = results[index + 1]?.at ?? Number.POSITIVE_INFINITY;
     if (next === at) return [];
     const values = error === null ? [connectMs ?? 0, tlsMs ?? 0, firstByteMs ?? 0] : undefined;
-    return { from: at, to: next - at > 3 * usualMs ? at + usualMs : next, values, failure: error ?? undefined };
+    return {
+      from: at,
+      to: next - at > 3 * usualMs ? at + usualMs : next,
+      values,
+      failure: error ?? undefined,
+      ...(delay && { warning: delayTexts[delay] }),
+    };
   });
 }

@@ -64,6 +64,7 @@ const links: Readonly<Record<string, (subject: string) => Finding['link']>> = {
   'peer-has-local-override': () => overwatches,
   'peer-clock-wrong': () => overwatches,
   'standby-unusable': ofService,
+  'service-overloaded': ofService,
   'dns-name-unresolved': ofService,
   'publisher-failing': () => ({ to: { page: 'publishers' }, text: 'Open publishers' }),
   'agent-stale': () => agents,

@@ -31,3 +31,15 @@ export function StatusMark({ of, label }: { readonly of: Mark; readonly label?: 
     </svg>
   );
 }
+
+const verdictTexts: Readonly<Record<string, string>> = { ejected: 'outlier', staying: 'outlier, not ejected', kept: 'kept, fails in part' };
+
+/** What the comparison with its siblings has found about an address. */
+export function VerdictMark({ verdict }: { readonly verdict: string | undefined }) {
+  if (verdict === undefined) return null;
+  return (
+    <small class="reservation">
+      <StatusMark of="warning" /> {verdictTexts[verdict] ?? verdict}
+    </small>
+  );
+}

@@ -27,6 +27,9 @@ export interface CheckResult {
   readonly tlsMs: number | null;
   readonly firstByteMs: number | null;
   readonly totalMs: number;
+  readonly isLook: boolean;
+  /** Of a check that passed. `late`: a closer look passed after the timeout. */
+  readonly delay: 'slow' | 'late' | undefined;
 }
 
 /** Times are in milliseconds since 1970; undefined is now, or the end of the recording. */

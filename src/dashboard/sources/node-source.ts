@@ -5,6 +5,7 @@ import { compatibilityHeader, noCompatibility } from '../../base/compatibility/m
 import type { Event } from '../../events/event.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { Features } from '../../history/used-features.ts';
+import { harmOfTime } from '../../projections/decision/evidence.ts';
 import { checksOf } from './checks.ts';
 import { type HistorySource, type LiveNode, RequestError } from './history-source.ts';
 import { type Call, type ChangeRequest, type Route, requestTargetOf } from './routes.ts';
@@ -55,7 +56,7 @@ export async function openNode(token: string | undefined): Promise<HistorySource
   const [{ mode }, { name: user, role, by_token: byToken }] = await Promise.all([call('GET /version'), call('GET /identity')]);
   const [{ node }, features] = await Promise.all([call('GET /events/start'), mode === 'monitor' ? noFeatures : call('GET /features')]);
 
-  /** service -> how many of the newest events contain a page of its checks; only if those of `checkedMs` need several pages. */
+  /** type and service -> how many of the newest events contain a page of its checks; only if those of `checkedMs` need several pages. */
   const eventsPerPage = new Map<string, number>();
 
   return {
@@ -93,18 +94,24 @@ export async function openNode(token: string | undefined): Promise<HistorySource
       call('GET /availability', { query: { services: services.join(), from: timeText(from), to: timeText(to), steps } }),
     whatIf: (from, to, set) => call('POST /what-if', { body: { from: timeText(from), to: timeText(to), set, limit: entriesMax } }),
     async checks(service, at) {
-      const read = () => {
-        const count = eventsPerPage.get(service);
-        const beginning = count === undefined ? { since: timeText((at ?? now()) - checkedMs) } : { from: -count };
-        return call('GET /events', {
-          query: { type: 'validation.recorded', service, ...beginning, until: timeText(at), limit: checksMax },
-        });
-      };
-      const { events, next, last } = await read();
-      if (next > last || events[0] === undefined) return checksOf(events as Event[]);
-      // A page has the oldest events of its period. The positions that it covers tell how far back the newest ones begin.
-      eventsPerPage.set(service, Math.ceil((next - events[0].position) * 0.9));
-      return checksOf((await read()).events as Event[]);
+      async function newest(type: 'validation.recorded' | 'look.recorded'): Promise<readonly Event[]> {
+        const key = `${type} ${service}`;
+        const read = () => {
+          const count = eventsPerPage.get(key);
+          const beginning = count === undefined ? { since: timeText((at ?? now()) - checkedMs) } : { from: -count };
+          return call('GET /events', { query: { type, service, ...beginning, until: timeText(at), limit: checksMax } });
+        };
+        const { events, next, last } = await read();
+        if (next > last || events[0] === undefined) return events as Event[];
+        // A page has the oldest events of its period. The positions that it covers tell how far back the newest ones begin.
+        eventsPerPage.set(key, Math.ceil((next - events[0].position) * 0.9));
+        return (await read()).events as Event[];
+      }
+      const scheduled = await newest('validation.recorded');
+      // Closer looks follow a failed or slow check, so the node need not read its log twice for a quiet service.
+      const isQuiet = checksOf(scheduled).every(({ error, totalMs }) => error === null && harmOfTime(1_000 * totalMs, 0) === 0);
+      const looks = isQuiet ? [] : (await newest('look.recorded')).filter((look) => look.at >= (scheduled[0]?.at ?? 0));
+      return checksOf([...scheduled, ...looks].sort((a, b) => a.position - b.position));
     },
   };
 }

@@ -72,7 +72,10 @@ export async function openRecording(file: Blob, name: string): Promise<HistorySo
     whatIf: (from, to, settings) => history.whatIf({ at: from }, momentOf(to), settings, entriesMax),
     async checks(service, at = last.at) {
       const isShown = (event: Event) =>
-        event.at <= at && event.at > at - checkedMs && event.type === 'validation.recorded' && event.data.service === service;
+        event.at <= at &&
+        event.at > at - checkedMs &&
+        (event.type === 'validation.recorded' || event.type === 'look.recorded') &&
+        event.data.service === service;
       return checksOf(events.filter(isShown).slice(-checksMax));
     },
   };

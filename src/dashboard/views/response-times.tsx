@@ -1,9 +1,12 @@
 /** How long the health checks of each server took, by phase, and which of them failed, until the moment of the page. */
+
 import { useMemo } from 'preact/hooks';
+import type { Explanation } from '../../history/explanation.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import { checksByServer, type ServerChecks } from '../parts/chart-steps.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useLoaded } from '../parts/loaded.ts';
-import { StatusMark } from '../parts/marks.tsx';
+import { StatusMark, VerdictMark } from '../parts/marks.tsx';
 import { msText, msTickText } from '../parts/monitor-elements.tsx';
 import { useTick } from '../parts/tick.ts';
 import { Legend, TimeChart } from '../parts/time-chart.tsx';
@@ -23,8 +26,11 @@ const phases = [
   { name: 'First byte', color: 'var(--phase-first_byte)' },
 ];
 
-/** `statuses`: a text that changes with the status of any server. */
-export function ResponseTimes({ service, statuses }: { readonly service: string; readonly statuses: string }) {
+export function ResponseTimes({ explanation: { name: service, candidates } }: { readonly explanation: Explanation }) {
+  const statuses = candidates.flatMap(({ servers }) => servers.map(({ health }) => health.status)).join();
+  const verdicts = new Map(
+    candidates.flatMap(({ servers, comparison }) => servers.map(({ address, port }) => [endpointText(address, port), comparison?.verdict])),
+  );
   const { source, address } = useDashboard();
   const tick = useTick(refreshMs);
   const dependencies = [address.at, statuses, address.at === undefined && tick];
@@ -34,6 +40,7 @@ export function ResponseTimes({ service, statuses }: { readonly service: string;
   const shown = all.slice(0, chartsMax).sort((a, b) => a.server.localeCompare(b.server, 'en', { numeric: true }));
   const steps = shown.flatMap((each) => each.steps);
   const layers = phases.map((phase, index) => (steps.some(({ values }) => values?.[index]) ? phase : undefined));
+  const slow = shown.some((each) => each.slow > 0) ? { name: 'Slow or late', color: 'var(--degraded)' } : undefined;
   const durations = steps.flatMap(({ values }) => values?.reduce((sum, ms) => sum + ms) ?? []).sort((a, b) => a - b);
   const scales = {
     from: Math.min(...steps.map(({ from }) => from)),
@@ -44,13 +51,13 @@ export function ResponseTimes({ service, statuses }: { readonly service: string;
     <section class="card">
       <header class="section">
         <h2>Response times of health checks</h2>
-        <Legend entries={[...layers, { name: 'Failed check', color: 'var(--down)' }]} />
+        <Legend entries={[...layers, slow, { name: 'Failed check', color: 'var(--down)' }]} />
       </header>
       <div class="charts">
         {shown.map((each) => (
           <figure key={each.server}>
             <figcaption>
-              <code>{each.server}</code> <Result {...each} />
+              <code>{each.server}</code> <VerdictMark verdict={verdicts.get(each.server)} /> <Result {...each} />
             </figcaption>
             <TimeChart
               label={`Response times of ${each.server}`}
@@ -73,7 +80,7 @@ export function ResponseTimes({ service, statuses }: { readonly service: string;
   );
 }
 
-function Result({ error, failed, meanMs }: ServerChecks) {
+function Result({ error, failed, slow, looks, meanMs }: ServerChecks) {
   if (error !== undefined || meanMs === undefined)
     return (
       <em class="critical">
@@ -82,7 +89,9 @@ function Result({ error, failed, meanMs }: ServerChecks) {
     );
   return (
     <span>
-      {failed > 0 && <em class="critical">{countText(failed, 'failed check')}, </em>}mean {msText(meanMs)}
+      {failed > 0 && <em class="critical">{countText(failed, 'failed check')}, </em>}
+      {slow > 0 && `${slow} slow, `}
+      {looks > 0 && `${countText(looks, 'closer look')}, `}mean {msText(meanMs)}
     </span>
   );
 }

@@ -9,7 +9,7 @@ import { endpointText } from '../../projections/servers/endpoint.ts';
 import { rateText } from '../parts/chart-steps.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useCurrent } from '../parts/loaded.ts';
-import { StatusMark } from '../parts/marks.tsx';
+import { StatusMark, VerdictMark } from '../parts/marks.tsx';
 import { usePeerAnswers } from '../parts/peers.tsx';
 import { localOverrideOf, reservationsOf } from '../parts/reservations.ts';
 import { StopStatus } from '../parts/stop-status.tsx';
@@ -68,6 +68,7 @@ export function ServerTable({ explanation: { name, behind, candidates, at } }: {
               <td data-label="Region">{server.region}</td>
               <td class="used" data-label={used}>
                 {placeOf(candidate)}
+                <VerdictMark verdict={candidate.comparison?.verdict} />
                 {[...(localOf(server) ? ['override only on this overwatch'] : []), ...reservationsOf(candidate, server, peers)].map(
                   (text) => (
                     <small key={text} class="reservation">

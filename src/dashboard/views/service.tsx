@@ -56,10 +56,7 @@ export function ServicePage({ name }: { readonly name: string }) {
         />
       )}
       <DrainDecay service={explanation.name} />
-      <ResponseTimes
-        service={explanation.name}
-        statuses={explanation.candidates.flatMap(({ servers }) => servers.map(({ health }) => health.status)).join()}
-      />
+      <ResponseTimes explanation={explanation} />
       <ClientLatency explanation={explanation} />
       <section class="card">
         <header class="section">

@@ -77,7 +77,7 @@ export function writeExplanations(state: State, from: number, withAll: boolean):
 
 /** Release 0.3 reads these files too, and does not know the other fields. */
 function storedPart({ primary_wait: _wait, missing_clusters: _clusters, ...stored }: Explanation): Explanation {
-  return { ...stored, candidates: stored.candidates.map(({ rule: _rule, ...candidate }) => candidate) };
+  return { ...stored, candidates: stored.candidates.map(({ rule: _rule, comparison: _comparison, ...candidate }) => candidate) };
 }
 
 /** The last one up to a time. `blocks`: from the first of a file on. `name`: a service or an alias. Undefined: there was none. */

@@ -36,6 +36,19 @@ export const clientSchema = clientLocationSchema.extend({
   families: z.strictObject({ A: clientFamily.optional(), AAAA: clientFamily.optional() }),
 });
 
+const tally = z.strictObject({ checks: z.int(), failed: z.int(), slow: z.int().describe('With those that passed after the timeout.') });
+
+export const comparisonSchema = z.strictObject({
+  verdict: z.enum(['ejected', 'staying', 'kept']).describe('`staying`: an outlier that is not ejected for at least some clients.'),
+  reason: z.string().optional().describe('Why it is `staying`, such as `half-of-weight`.'),
+  since: isoTime.optional().describe('When the hold of an outlier began.'),
+  until: isoTime.optional().describe('When the hold ends if all further checks pass.'),
+  results: tally.describe('Of the address: when its hold began, or else now.'),
+  seconds: z.int().describe('The time that these results cover.'),
+  others: tally.extend({ servers: z.int() }).optional().describe('Of the better half of the other servers, when the hold began.'),
+  causes: z.array(z.int()).describe('Positions of the last failed or slow checks among the results.'),
+});
+
 export const candidateSchema = z.strictObject({
   address: z.string(),
   family,
@@ -45,6 +58,7 @@ export const candidateSchema = z.strictObject({
   standby: z.boolean().describe('Whether it is in the active tier, but the algorithm selects others.'),
   weight: z.int(),
   explanation: z.string().describe('Why the address is returned or not.'),
+  comparison: comparisonSchema.optional().describe('Set for an outlier or a kept address. Omitted for a moment before the log.'),
   servers: z
     .array(
       z.strictObject({

@@ -8,6 +8,7 @@ import { activeChanges, listOfChanges } from '../../projections/configuration/ru
 import { type CheckSettings, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
 import { type Subject, subjectKey } from '../../projections/intent/intent.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
+import { detectsOutliers } from '../../projections/outliers/server-records.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { allServers, serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
@@ -21,6 +22,7 @@ export function limitsBetween(recorded: State, other: State, unrecorded: readonl
     ...overruledDefaults(was, is),
     ...overruledChanges(recorded, other),
     ...limitsOfChecks(recorded, other),
+    ...limitsOfOutliers(recorded, other),
     ...limitsOfVotes(was, is),
     ...limitsOfAgents(recorded, was, is),
     ...limitsOfServers(unrecorded),
@@ -87,6 +89,19 @@ function* limitsOfChecks(recorded: State, other: State): Iterable<string> {
     yield `${servers(counts.timeout)} would be checked with another timeout. Recorded results are used, although slow checks might have another one.`;
   if (counts.check > 0)
     yield `${servers(counts.check)} would be checked in another way. Recorded results are used, although these checks might have another one.`;
+}
+
+function* limitsOfOutliers({ configuration: was }: State, { configuration: is }: State): Iterable<string> {
+  if (was === undefined || is === undefined) return;
+  const names = [...is.domains.keys()].filter((name) => was.domains.has(name));
+  const added = names.filter((name) => detectsOutliers(is, name) && !detectsOutliers(was, name));
+  if (added.length > 0)
+    yield `The recording has no closer looks for ${listed(added)}. Only scheduled checks count, so outliers are found later or not at all, and slow or late responses are not recognized.`;
+  if (added.length > 0 || names.some((name) => detectsOutliers(was, name) && !detectsOutliers(is, name)))
+    yield 'With another outlier_detection, servers would get another load. Their recorded results are used, and only outages count as wrong answers.';
+  const asked = names.filter((name) => is.domains.get(name)?.outlier_detection && !was.domains.get(name)?.outlier_detection);
+  if (asked.some((name) => !detectsOutliers(is, name)))
+    yield 'outlier_detection of a domain has no effect without overwatch.validation.outlier_detection.';
 }
 
 function isValidated({ overwatch }: Configuration): boolean {

@@ -2,9 +2,18 @@
  * The problems of a node in the form of causes, for webhooks with `problems: true`: one for each code and subject. Notices are left out,
  * and so is what the causes tell.
  */
+
 import type { Level } from '../../projections/causes/causes.ts';
-import { type Problem, type ProblemCode, type Problems, problemCodes, problemRules } from '../../projections/problems/problems.ts';
+import {
+  overloadProblemsOf,
+  type Problem,
+  type ProblemCode,
+  type Problems,
+  problemCodes,
+  problemRules,
+} from '../../projections/problems/problems.ts';
 import { counted, thisNode } from '../../projections/problems/words.ts';
+import type { State } from '../../projections/state.ts';
 import type { NotifiableCause, NotifiedCause } from './cause-changes.ts';
 import { type SentCauses, shortenedCause } from './sent-causes.ts';
 
@@ -18,6 +27,9 @@ const commonCodes: readonly ProblemCode[] = [
   'service-impaired',
   'service-emptied',
   'standby-unusable',
+  'service-overloaded',
+  'server-outlier',
+  'server-flapping',
   'apply-conflict',
   'region-overloaded',
   'peer-unreachable',
@@ -69,6 +81,11 @@ export function missingCauses(sender: Omit<Sender, 'sent'>): NotifiableCause {
   return causeOf({ code: incompleteCode, severity: 'warning', subject: thisNode, title: 'Failures may not be reported', text }, sender);
 }
 
+/** For a webhook without `problems`. The servers of an overloaded name are kept, so no cause tells it that clients fail. */
+export function overloadCauses(state: State, sender: Omit<Sender, 'sent'>): readonly NotifiableCause[] {
+  return causesOfCode('service-overloaded', overloadProblemsOf(state, problemLimits.namedMax), { ...sender, sent: new Map() });
+}
+
 function keyOfCode(code: ProblemCode, node: string): string {
   return commonCodes.includes(code) ? `problem:${code}` : `problem:${code}@${node}`;
 }
@@ -89,7 +106,11 @@ export function runbookOfCause(cause: NamedCause): string {
 }
 
 /** Problems that were sent keep their keys, and warnings take no room from critical ones. The rest becomes one. */
-function causesOfCode(code: ProblemCode, { problems, counts }: Problems, sender: Sender): readonly NotifiableCause[] {
+function causesOfCode(
+  code: ProblemCode,
+  { problems, counts }: Pick<Problems, 'problems' | 'counts'>,
+  sender: Sender,
+): readonly NotifiableCause[] {
   const listed = problems.filter((each) => each.code === code && each.severity !== 'notice').map((each) => causeOf(each, sender));
   const isOpen = ({ key }: NotifiableCause) => (sender.sent.get(key)?.level ?? 0) > 0;
   const named = new Map<string, NotifiableCause>();

@@ -20,7 +20,7 @@ import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { percentAt, type TrafficShift } from '../traffic-moves/traffic-moves.ts';
 import { commonFactors, type Factor, type OwnView } from './factors.ts';
-import { type Effect, type FailedServer, type Failures, failuresOf } from './failed-servers.ts';
+import { type Effect, type FailedServer, type Failures, failuresOf, groupsOf } from './failed-servers.ts';
 import { type CauseEvent, namesMax } from './kinds.ts';
 
 /** 0: not worth a notification. 1: a warning. 2: critical. */
@@ -51,7 +51,7 @@ export interface Causes extends Pick<Failures, 'doubted' | 'reachedNames'> {
   readonly keysOfRegions: ReadonlyMap<string, ReadonlySet<string>>;
   /**
    * key -> level, of all that is not over. That includes a host whose region has failed too, servers that were drained after they failed,
-   * and those that were removed because their agent is gone.
+   * those that were removed because their agent is gone, and ejected outliers.
    */
   readonly lasting: ReadonlyMap<string, Level>;
 }
@@ -111,6 +111,7 @@ export function* causesOf(state: State, view: OwnView, views: KeptViews = create
     yield;
   }
   for (const key of keysOfAbsentAgents(state, failures)) keep(key, 2);
+  for (const key of keysOfEjected(state, failures)) keep(key, 1);
   const rollbacks = [...state.shifts.values()].flatMap(rollbackOf);
   for (const { key, level, names } of rollbacks) {
     keep(key, level);
@@ -131,6 +132,21 @@ function* keysOfAbsentAgents({ trust, liveness, registry }: State, { tallies }: 
     yield* [`agent:${agent}`, `hosts:${region}`, ...emptied.map((service) => `name:${service}`)];
     if ((tallies.get(`region:${region}`)?.healthy ?? 0) === 0) yield `region:${region}`;
   }
+}
+
+/** An ejected server that passes its checks again has not returned to the answers, so its failover is not over. */
+function* keysOfEjected({ comparisons, registry }: State, { tallies }: Failures): Iterable<string> {
+  const byRegion = new Map<string, number>();
+  for (const { service, views } of comparisons.values()) {
+    const ejected = new Set(views.flatMap((view) => view.ejected));
+    for (const server of ejected.size === 0 ? [] : serversOf(registry, service)) {
+      if (!ejected.has(server.address)) continue;
+      const { host, endpoint, region } = groupsOf(server);
+      yield* [`name:${service}`, host, endpoint, ...(server.agent === undefined ? [] : [`agent:${server.agent}`])];
+      byRegion.set(region, (byRegion.get(region) ?? 0) + 1);
+    }
+  }
+  for (const [region, count] of byRegion) if ((tallies.get(region)?.healthy ?? 0) <= count) yield region;
 }
 
 function rollbackOf(shift: TrafficShift): readonly Cause[] {

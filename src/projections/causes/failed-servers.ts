@@ -14,6 +14,7 @@
  * A freeze announces that checks may fail, so a server that stays healthy during one fails only by outside evidence (`outside-evidence.ts`).
  * If clients receive it, its effect is `held_dead` by the report of its agent, and `held_failing` by the checks of a peer.
  * With the algorithm `failover`, a server behind the one that answers is a standby, and has no effect.
+ * A server that is kept (`decision/verdicts.ts`) has not failed: clients receive it, and `service-overloaded` reports it.
  *
  * A server that was taken out is planned, unless it had failed before, its effect is `no_healthy_server`, and no server of its name that
  * was taken out works: a drain does not repair such a name. An unready server of a cluster has failed, whatever its checks find.
@@ -28,12 +29,14 @@ import { answerOf, isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { activeFallbackOf, hasStrandedClients, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { servicesOf } from '../configuration/configuration.ts';
+import { ranks } from '../decision/ranks.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { outsideFailureOf } from '../health/outside-checks.ts';
 import { latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { KeptViews } from '../kept-views.ts';
+import { isKept } from '../outliers/comparisons.ts';
 import { decidingOverride } from '../overrides/overrides.ts';
 import { agentDrainStatusOf, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -172,7 +175,8 @@ function countServers(state: State, domain: Domain, peers: PeerResults | undefin
     const effective = effectiveStatusOf(state, server);
     const isDecided = isManual(effective);
     const status = isDecided || isFrozen ? hiddenStatusOf(state, server) : effective;
-    const own = status.status === 'healthy' || status.status === 'unknown' ? status.status : 'failed';
+    const found = status.status === 'healthy' || status.status === 'unknown' ? status.status : 'failed';
+    const own = found === 'failed' && !isFrozen && isKept(state, domain.name, server.address) ? 'healthy' : found;
     if ((isDecided || server.weight === 0) && own === 'unknown') continue;
     const evidence = own === 'failed' && !status.unready ? outsideEvidenceOf(state, server, peers) : undefined;
     const isHeld = own === 'failed' && isFrozen && effective.failing === true;
@@ -283,7 +287,9 @@ function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (ser
   const isAwaited = ({ servers }: Candidate) => servers.some(({ effectiveStatus }) => effectiveStatus.status === 'unknown');
   if (healthy.length === 0 && isValidationEnabled(state.configuration) && candidates.some(isAwaited)) return () => 'none';
   if (healthy.length === 0 || hasStrandedClients(state, answer)) return () => 'no_healthy_server';
-  const regions = new Set(healthy.flatMap((candidate) => (candidate.leftAtShare === undefined ? candidate.regions : [])));
+  const hasClients = ({ leftAtShare, tierRank, answers }: Candidate) =>
+    leftAtShare === undefined && (answers || tierRank !== ranks.outlier);
+  const regions = new Set(healthy.flatMap((candidate) => (hasClients(candidate) ? candidate.regions : [])));
   if (domain.routing_algorithm !== 'failover') return ({ region }) => (regions.has(region) ? 'none' : 'failover');
   const places = new Map(candidates.map(({ address }, place) => [address, place]));
   // A standby that waits for its takeover counts, because clients fail meanwhile.

@@ -9,6 +9,7 @@ import { decidingReportOf } from '../answers/candidate-tiers.ts';
 import { isWithheld, variantsOf } from '../answers/client-answers.ts';
 import { latencyOfAddress } from '../answers/latency-selection.ts';
 import { yieldingText } from '../answers/wildcard-answer.ts';
+import { ranks } from '../decision/ranks.ts';
 import { statusText } from './statuses.ts';
 
 interface SelectedAddresses {
@@ -51,13 +52,13 @@ export function isStandby(candidate: Candidate, answer: ServiceAnswer): boolean 
  *
  * If the family is withheld, the sentence adds that clients receive the other one only.
  * A server that is unhealthy by its checks is in the tier `unknown` only beside a healthy family: its own family may be
- * unreachable from this node.
+ * unreachable from this node. `compared`: the text of `outliers.ts`.
  */
-export function explainCandidate(candidate: Candidate, answer: ServiceAnswer): string {
+export function explainCandidate(candidate: Candidate, answer: ServiceAnswer, compared?: string): string {
   const { algorithm, families } = answer;
   const family = families[candidate.family];
   const asCname = candidate.cname === undefined ? '' : `; answered as a CNAME to ${candidate.cname}`;
-  const status = `${explainStatus(candidate)}${asCname}${algorithm === 'latency' ? `; ${explainLatency(candidate)}` : ''}`;
+  const status = `${explainStatus(candidate)}${compared === undefined ? '' : `; ${compared}`}${asCname}${algorithm === 'latency' ? `; ${explainLatency(candidate)}` : ''}`;
   if (answer.fromWildcard !== undefined) return `excluded: ${status}; ${yieldingText(answer.fromWildcard)}`;
   const clients = restrictedClientsOf(candidate, family);
   if (clients.length > 0) return `active for clients of ${clients.join(', ')}: ${status}`;
@@ -68,6 +69,7 @@ export function explainCandidate(candidate: Candidate, answer: ServiceAnswer): s
   const deciding = family?.tier === undefined ? families[other] : family;
   if (!candidate.answers && isSelected(candidate, answer)) return `active: ${status}; the target of a shift`;
   if (candidate.isDecidedByPrimary && !candidate.answers) return `standby: ${status}; only the primary is answered (failback: manual)`;
+  if (!candidate.answers && compared !== undefined && candidate.tierRank === ranks.outlier) return `excluded: ${status}`;
   if (!candidate.answers) return `excluded: ${status}; ${precedenceText(candidate, deciding)}${withheld}`;
   if (isStandby(candidate, answer) && candidate.leftAtShare !== undefined) {
     const region = candidate.servers[0].server.region;

@@ -22,6 +22,7 @@ import { endpointText } from '../servers/endpoint.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { describeDeadline, describeEvent } from './events.ts';
+import { comparisonText } from './outliers.ts';
 
 /** An address that clients may receive, with the share (0 to 1) of the answers that contain it. */
 interface ShownAddress {
@@ -314,7 +315,10 @@ export function causeOf(
   service: string,
   cause: { readonly event: Event } | { readonly deadline: Deadline },
 ): TimelineEntry['cause'] {
-  if ('deadline' in cause) return { kind: cause.deadline.kind, position: null, sentence: describeDeadline(cause.deadline) };
+  if ('deadline' in cause) {
+    const { kind, key } = cause.deadline;
+    return { kind, position: null, sentence: kind === 'comparison-due' ? comparisonText(state, key) : describeDeadline(cause.deadline) };
+  }
   const { event } = cause;
   const described = { kind: event.type, position: event.position, sentence: describeEvent(event, { service }) };
   if (event.type !== 'validation.recorded' && event.type !== 'vote.recorded') return described;

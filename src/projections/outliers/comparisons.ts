@@ -33,3 +33,17 @@ export function outlierOf({ comparisons }: Pick<State, 'comparisons'>, service: 
 export function stayReasonOf(comparison: Comparison, address: string, allowed?: ClientView['allowed']): StayReason | undefined {
   return viewOf(comparison, allowed)?.staying.find((each) => each.address === address)?.reason;
 }
+
+/** The first view in which the outlier is not ejected, and why. Undefined: no client receives it while a better server is left. */
+export function stayOf(comparison: Comparison, address: string): { reason: StayReason; allowed: ClientView['allowed'] } | undefined {
+  for (const { allowed } of comparison.views) {
+    const reason = stayReasonOf(comparison, address, allowed);
+    if (reason !== undefined) return { reason, allowed };
+  }
+  return undefined;
+}
+
+/** Whether the address is kept for any clients. */
+export function isKept({ comparisons }: Pick<State, 'comparisons'>, service: string, address: string): boolean {
+  return comparisons.get(service)?.views.some((view) => verdictsIn(view).get(address) === 'kept') ?? false;
+}

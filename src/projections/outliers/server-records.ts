@@ -85,7 +85,11 @@ export function evolveRecord(state: MutableState, event: EventOf<'validation.rec
   return true;
 }
 
-function outcomeOf(data: DataOf<'validation.recorded'>, isLate: boolean, usualUs: number | null): Pick<RecentResult, 'outcome' | 'harm'> {
+export function outcomeOf(
+  data: DataOf<'validation.recorded'>,
+  isLate: boolean,
+  usualUs: number | null,
+): Pick<RecentResult, 'outcome' | 'harm'> {
   if (!data.ok || isLate) return { outcome: data.ok ? 'late' : 'failed', harm: 100 };
   const harm = harmOfTime(data.totalUs, usualUs);
   return { outcome: harm > 0 ? 'slow' : 'passed', harm };

@@ -14,6 +14,7 @@ import { dependencyRules } from './dependency-rules.ts';
 import { expiryRules } from './expiry-rules.ts';
 import type { Facts, Fault } from './facts.ts';
 import { faultRules, nodeRules } from './node-rules.ts';
+import { partialFailureRules } from './partial-failure-rules.ts';
 import { peerRules } from './peer-rules.ts';
 import { proxyRules } from './proxy-rules.ts';
 import { rankingOf, rankingsOf } from './rankings.ts';
@@ -26,6 +27,7 @@ import { takeoverRules } from './takeover-rules.ts';
 const table = {
   ...nodeRules,
   ...serviceRules,
+  ...partialFailureRules,
   ...proxyRules,
   ...peerRules,
   ...takeoverRules,
@@ -88,6 +90,12 @@ export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, 
   if (errors.length > 0) faults.push({ part: 'services', error: errors[0] });
   const evidence: Evidence = { ...facts, state, causes, impaired, unusableStandbys, emptied, faults };
   return { ...applyRules(evidence, faults, limit), services: services - templates, faults };
+}
+
+/** Only those of the code `service-overloaded`, which need nothing but the state. */
+export function overloadProblemsOf(state: State, limit: number): Pick<Problems, 'problems' | 'counts'> {
+  const groups = applyRule('service-overloaded', { state, causes: noCauses, impaired: [], unusableStandbys: [], emptied: [] }, limit);
+  return { problems: groups.flatMap(({ problems }) => problems), counts: groups.map(({ count }) => count) };
 }
 
 /** The search for emptied names reads all shared changes, and finds only names without a healthy server. */

@@ -71,7 +71,8 @@ export function withPeerResults(ranking: Ranking, reachedNames: ReadonlySet<stri
   return reachedNames.has(ranking.name) ? { ...ranking, rank: rankOf(reachedProblem), isOnlyDrained: false } : ranking;
 }
 
-const rankOf = (problem: ServiceProblem | undefined) => (problem === undefined ? severities.length : severities.indexOf(problem.severity));
+export const rankOf = (problem: ServiceProblem | undefined) =>
+  problem === undefined ? severities.length : severities.indexOf(problem.severity);
 
 function ownRankingsOf(views: KeptViews): Rankings {
   const own = { impaired: [] as Ranking[], unusableStandbys: [] as UnusableStandbys[], services: 0, templates: 0, errors: [] as unknown[] };
@@ -108,6 +109,6 @@ export function rankingOf(state: State, name: string): Ranking | undefined {
   };
 }
 
-function worstFirst(a: Ranking, b: Ranking): number {
+export function worstFirst(a: Ranking, b: Ranking): number {
   return a.rank - b.rank || Number(a.isOnlyDrained) - Number(b.isOnlyDrained) || (a.name < b.name ? -1 : 1);
 }

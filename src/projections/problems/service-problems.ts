@@ -99,7 +99,8 @@ export function answerProblems(answer: ServiceAnswer, wait?: PrimaryWait): reado
   const idle = tiers.includes('healthy') ? undefined : answer.candidates.find(isDrainedWithoutTier);
   if (idle !== undefined)
     problems.push({ severity: 'warning', text: `${idle.address} is drained, and no fallback: if it still runs, end its drain to use it` });
-  const servers = answer.candidates.flatMap((candidate) => candidate.servers);
+  // The status of a kept server changes often, and `partial-failure-rules.ts` reports it.
+  const servers = answer.candidates.flatMap((candidate) => candidate.servers).filter(({ rule }) => rule !== 'kept');
   const drained = servers.filter(({ effectiveStatus }) => effectiveStatus.decidedBy === 'region-drain');
   for (const region of inactiveRegionsOf(answer))
     if (!drained.some(({ server }) => server.region === region))

@@ -12,6 +12,7 @@
  *     in a return, a port of the address                    finding
  *     is drained, set down or unready                       drained
  *     is not healthy, or has failed its last check          not-healthy
+ *     is an ejected outlier                                 not-healthy
  *     is in a gradual return, slow start or failback delay  none yet: progress
  *     has a weight that its agent reduces                   reduced-weight
  *     is in no answer                                       weight-zero, standby or not-selected
@@ -136,6 +137,7 @@ export function returningStatus(name: AnsweredName, candidate: Candidate): Addre
   const failing = servers.find((each) => !works(state, each));
   if (failing !== undefined) return { finding: found.notHealthy(described(failing)) };
   const [server] = servers;
+  if (server.rule === 'outlier' && !candidate.answers) return { finding: found.heldAsOutlier(described(server)) };
   const { moving } = regionProgress(name, server);
   if (moving !== undefined) return { moving };
   const reduced = servers.find(({ weight, baseWeight }) => weight < baseWeight);

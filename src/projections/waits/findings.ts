@@ -81,6 +81,11 @@ export function notHealthy(server: ServerStatus): Finding {
   return about(server, 'not-healthy', 'waits', text, `repair the server, or give it more time with --timeout; ${explain(server)}`);
 }
 
+export function heldAsOutlier(server: ServerStatus): Finding {
+  const remedy = `repair the server, or give it more time with --timeout; ${explain(server)}`;
+  return about(server, 'not-healthy', 'waits', `${subject(server)} gets no clients: it is held as an outlier`, remedy);
+}
+
 export function weightReduced(server: ServerStatus, percent: number): Finding {
   const text = `${subject(server)} has ${percent} % of its weight, because its agent reports load or errors`;
   return about(server, 'reduced-weight', percent === 0 ? 'waits' : 'note', text);

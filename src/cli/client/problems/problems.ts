@@ -47,6 +47,8 @@ export interface NodeProblems {
   /** The number of all services, and of those with a problem, listed or not. */
   readonly services: number;
   readonly serviceCounts: Counts;
+  /** The number of services with the problem `service-overloaded`. Omitted by older nodes. */
+  readonly overloaded?: number;
   /** Problems that are not listed, and neither services nor causes. */
   readonly unlistedCounts: Counts;
   /** Whatever is not listed and would have a line of its own, and the warnings and critical problems among that. */
@@ -132,6 +134,7 @@ export function readProblemList(endpoint: string, list: ProblemList): NodeProble
     causes: causes.flatMap(({ cause, code, remedy, runbook }) => (cause === undefined ? [] : { ...cause, code, remedy, runbook })),
     services: list.services,
     serviceCounts: sums(list.counts.filter(({ code }) => serviceCodes.includes(code))),
+    overloaded: list.counts.reduce((sum, { code, count }) => (code === 'service-overloaded' ? sum + count : sum), 0),
     unlistedCounts: sums(unlisted.filter(({ code }) => !serviceCodes.includes(code) && !causeCodes.includes(code))),
     unlistedLines: lines.reduce((sum, { count }) => sum + count, 0),
     unlistedWarnings: sums(lines).warning,
@@ -164,6 +167,8 @@ function shownProblem(endpoint: string, { title, cause, ...problem }: ListedProb
   };
 }
 
+/** Their texts have numbers of checks, which differ between nodes. */
+const countingCodes = ['service-overloaded', 'server-outlier', 'server-flapping'];
 const times = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z/g;
 /** Each node has its own copy of the expiry of a shared entry. */
 const sameTimeMs = 5_000;
@@ -174,8 +179,9 @@ const sameTimeMs = 5_000;
  */
 export function createProblemKeys(): (problem: Problem) => string {
   const known = new Map<string, (readonly number[])[]>();
-  return ({ severity, subject, text, command, isService }) => {
+  return ({ code = '', severity, subject, text, command, isService }) => {
     if (isService) return subject;
+    if (countingCodes.includes(code)) return `${code} ${subject}`;
     const key = JSON.stringify([severity, subject, text.replace(times, ''), command]);
     const own = Array.from(text.match(times) ?? [], Date.parse);
     const variants = getOrCreate(known, key, () => []);

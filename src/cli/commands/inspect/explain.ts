@@ -126,8 +126,8 @@ function aliasText(asked: string, { name }: ServiceAnswers): string {
   return asked === name ? '' : `${plain(asked)} is an alias of ${plain(name)}\n`;
 }
 
-function causePositions({ servers }: AnswersCandidate): readonly number[] {
-  return servers.flatMap(({ health }) => health.causes.slice(-eventsShownMax));
+function causePositions({ servers, comparison }: AnswersCandidate): readonly number[] {
+  return [...servers.flatMap(({ health }) => health.causes.slice(-eventsShownMax)), ...(comparison?.causes ?? [])];
 }
 
 function explanation(
@@ -190,7 +190,8 @@ function explanation(
       ? withoutServersText(answers)
       : filledColumns(['address', 'DNS name', 'region', behind === undefined ? 'answered' : 'for proxies', 'tier', 'reason'], rows),
   ];
-  for (const candidate of candidates) parts.push('', ...serverDetails(name, candidate, events));
+  for (const candidate of candidates)
+    parts.push('', ...serverDetails(name, candidate, events), ...comparisonLines(name, candidate, events));
   return `${parts.join('\n')}\n`;
 }
 
@@ -257,6 +258,17 @@ function serverDetails(service: string, { servers }: AnswersCandidate, events: R
       ];
     },
   );
+}
+
+function comparisonLines(service: string, candidate: AnswersCandidate, events: ReadonlyMap<number, ShownEvent>): readonly string[] {
+  const { address, comparison } = candidate;
+  if (comparison === undefined || comparison.causes.length === 0) return [];
+  const title = comparison.since === undefined ? 'kept' : `outlier since ${momentOf(comparison.since)}`;
+  const lines = comparison.causes.map((position) => {
+    const event = events.get(position);
+    return `  ${causeText(position, event, { service, address, port: Number(event?.data.port), agent: undefined })}`;
+  });
+  return [`${style.strong(plain(address))}: ${title}, after these failed or slow checks`, ...lines];
 }
 
 function voteText({ site, ok, error }: AnswersCandidate['servers'][number]['health']['votes'][number]): string {

@@ -214,8 +214,10 @@ function statusText(
 
 function failedServices(problems: readonly SeenProblem[], nodes: readonly NodeProblems[]): number {
   const isOfName = ({ isService, code }: SeenProblem) => isService || code === 'route-failing' || code === 'certificate-missing';
-  const listed = new Set(problems.filter((problem) => problem.severity === 'critical' && isOfName(problem)).map(({ subject }) => subject));
-  return Math.max(listed.size, ...nodes.map(({ serviceCounts }) => serviceCounts.critical));
+  const hasFailed = (problem: SeenProblem) =>
+    (problem.severity === 'critical' && isOfName(problem)) || problem.code === 'service-overloaded';
+  const listed = new Set(problems.filter(hasFailed).map(({ subject }) => subject));
+  return Math.max(listed.size, ...nodes.flatMap(({ serviceCounts, overloaded = 0 }) => [serviceCounts.critical, overloaded]));
 }
 
 function summary(

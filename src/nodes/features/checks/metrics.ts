@@ -5,6 +5,7 @@ import type { DataOf } from '../../../events/event.ts';
 import { labelling, merged } from '../../../outputs/metrics/detail.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
+import { outcomeOf } from '../../../projections/outliers/server-records.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { allServers, serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -27,6 +28,7 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
   /** `servers`: by endpoint. */
   const byRegion = new Map<string, Timed & { readonly servers: Map<string, Results> }>();
   const bySite = createLabelledCounter();
+  const looks = { passed: 0, slow: 0, late: 0, failed: 0 };
   const labelOf = labelling(exposition.detail);
   let mayHaveLostServers = false;
   exposition.counter(
@@ -69,6 +71,10 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
     },
     bySite.samples,
   );
+  exposition.counter(
+    { name: 'overwatch_closer_looks_total', help: 'Recorded closer looks: passed, slow, late or failed.', labels: ['result'] },
+    () => Object.entries(looks).map(([result, count]): Sample => [count, result]),
+  );
   const help = 'Duration of health checks.';
   const ofServices = exposition.histogram({ name: 'overwatch_validation_latency_seconds', help, labels: ['service'], buckets });
   const ofRegions = exposition.histogram({ name: 'health_check_duration_seconds', help, labels: ['region'], buckets });
@@ -89,6 +95,7 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
   return {
     onEvent({ type, data }) {
       if (type === 'validation.recorded') count(data);
+      if (type === 'look.recorded') looks[outcomeOf(data, data.late, data.usualUs).outcome] += 1;
       mayHaveLostServers ||= type === 'server.deregistered' || type === 'server.updated';
       if (type !== 'vote.recorded') return;
       for (const { site, ok } of data.votes) bySite.add(site, voteLabel(ok));

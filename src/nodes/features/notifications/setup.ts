@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { durationMs } from '../../../base/values/duration.ts';
 import { type CauseNotifierOptions, createCauseNotifier } from '../../../outputs/notifications/cause-notifier.ts';
 import { type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-records.ts';
+import { overloadCauses } from '../../../outputs/notifications/notified-problems.ts';
 import { withSharedWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
 import type { Files } from '../../../platform/host/files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
@@ -38,6 +39,7 @@ export function setupNotifications(
     logger,
     version,
     ...sources,
+    overloads: () => overloadCauses(engine.state, { node: log.node, now: clock.now() }),
     webhooks: () => withSharedWebhooks(ofFile(), engine.state.intent, secrets),
     zones: () => engine.state.configuration?.zones ?? [],
     isInformed: () => isReady() || clock.now() - startedAt > uninformedMsMax,

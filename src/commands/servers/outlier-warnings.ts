@@ -1,0 +1,29 @@
+/** Servers that fail in part have the tier `healthy`, so the guard may count on them. A change that does so is accepted, and gets a warning. */
+import { shellCommand } from '../../base/shell-command.ts';
+import { candidatesWithin } from '../../projections/answers/answers.ts';
+import { type Candidate, isLeaving } from '../../projections/answers/candidate-tiers.ts';
+import { isKept, outlierOf } from '../../projections/outliers/comparisons.ts';
+import { firstThree } from '../../projections/problems/service-problems.ts';
+import { isDrainedOrDown } from '../../projections/servers/status.ts';
+import type { State } from '../../projections/state.ts';
+import type { ZoneWarning } from '../configuration/zone-warnings.ts';
+
+/** `position`: the last one before the change. `candidatesAfter`: needed if `state` does not contain the change. */
+export function outlierWarnings(
+  state: State,
+  position: number,
+  candidatesAfter = (service: string): readonly Candidate[] => candidatesWithin(state, service, undefined),
+): readonly ZoneWarning[] {
+  const minimum = Math.max(1, state.configuration?.configuration.guards.min_healthy_servers ?? 0);
+  const isTakenOut = ({ servers }: Candidate) =>
+    servers.some(({ effectiveStatus: own }) => (isDrainedOrDown(own) || own.leaving) && own.causes.some((cause) => cause > position));
+  return [...state.comparisons.values()].flatMap(({ service, views }) => {
+    const candidates = views.length === 0 ? [] : candidatesAfter(service);
+    const left = candidates.filter((each) => each.tier === 'healthy' && !isLeaving(each)).map(({ address }) => address);
+    const ill = left.filter((address) => outlierOf(state, service, address) !== undefined || isKept(state, service, address));
+    if (ill.length === 0 || left.length - ill.length >= minimum || !candidates.some(isTakenOut)) return [];
+    const message = `${service} now relies on servers that fail in part: ${firstThree(ill)}`;
+    const remedy = `see "${shellCommand`opengslb explain ${service}`}", and postpone the work if clients would fail`;
+    return { kind: 'ill-server', name: service, message, remedy, isGuarded: false, queries: null };
+  });
+}

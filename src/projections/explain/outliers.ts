@@ -1,0 +1,100 @@
+/** The comparison of the servers of a name (`outliers/compare-servers.ts`) in words, for `explain`, the timeline and problems. */
+
+import { formatTime } from '../../base/format-time.ts';
+import type { Comparison, Outlier, StayReason, Tally } from '../../events/health/outliers.ts';
+import type { Candidate } from '../answers/candidate-tiers.ts';
+import { evidenceIn } from '../decision/evidence.ts';
+import { isKept, outlierOf, stayOf } from '../outliers/comparisons.ts';
+import { recordOf } from '../outliers/server-records.ts';
+import { counted, firstOf } from '../problems/words.ts';
+import { serversOf } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+
+export interface Compared {
+  /** `staying`: it is an outlier, but not ejected for at least some clients. */
+  readonly verdict: 'ejected' | 'staying' | 'kept';
+  readonly reason: StayReason | undefined;
+  /** Undefined: the address is not held. */
+  readonly outlier: Outlier | undefined;
+  /** Its results: when the hold began, or else now. */
+  readonly evidence: Pick<Outlier, 'own' | 'spanMs' | 'causes'>;
+  /** One sentence without a full stop, which follows "the address is". */
+  readonly text: string;
+}
+
+const stayTexts: Readonly<Record<StayReason, string>> = {
+  'manual-failback': 'only an outage or a person moves the primary (failback: manual)',
+  'nothing-better': 'no other server is better',
+  spared: 'the other servers became ill without it',
+  'half-of-weight': 'outliers may take out at most half of the weight',
+  capacity: 'the other servers lack the capacity for its clients',
+};
+
+/** Undefined: the address is neither held nor kept. */
+export function comparedOf(state: State, service: string, { address, servers }: Candidate): Compared | undefined {
+  const comparison = state.comparisons.get(service);
+  if (comparison === undefined) return undefined;
+  const outlier = outlierOf(state, service, address);
+  if (outlier !== undefined) {
+    const reason = stayOf(comparison, address)?.reason;
+    const text = outlierText(state, comparison, outlier);
+    return { verdict: reason === undefined ? 'ejected' : 'staying', reason, outlier, evidence: outlier, text };
+  }
+  if (!isKept(state, service, address)) return undefined;
+  const ofPorts = servers.map(({ server }) => evidenceIn(recordOf(state, server) ?? { results: [], failedRun: 0, removals: [] }, state.at));
+  const { checks, failed, slow, spanMs, causes } = ofPorts.reduce((one, other) => (other.harm > one.harm ? other : one));
+  const own = { checks, failed, slow };
+  const isSpared = comparison.former.some((each) => each.address === address && each.sparedUntil > state.at);
+  const all = comparison.common?.results;
+  const together = all === undefined || all.servers === 1 ? '' : `, the ${all.servers} servers together ${shareText(all)}`;
+  const results = checks === 0 ? '' : `: ${resultsText(own)} in ${spanText(spanMs)}${together}`;
+  const text = `kept, because ${stayTexts[isSpared ? 'spared' : 'nothing-better']}${results}`;
+  return { verdict: 'kept', reason: undefined, outlier, evidence: { own, spanMs, causes: [...causes] }, text };
+}
+
+/** Such as `an outlier: failed 9 of 41 checks in 2 minutes, the other server 0 of 40; returns at TIME if its checks pass`. */
+export function outlierText(state: State, comparison: Comparison, { address, own, spanMs, others, until }: Outlier): string {
+  const [, , third] = serversOf(state.registry, comparison.service);
+  const siblings =
+    others.servers === 1 ? `the ${third === undefined ? '' : 'best '}other server` : `the ${others.servers} best other servers`;
+  const evidence = `an outlier: ${resultsText(own)} in ${spanText(spanMs)}, ${siblings} ${shareText(others)}`;
+  const stay = stayOf(comparison, address);
+  const clients = stay?.allowed === undefined ? '' : ` for clients that may use only ${stay.allowed.join(', ')}`;
+  if (stay !== undefined) return `${evidence}; not ejected${clients}, because ${stayTexts[stay.reason]}`;
+  if (state.holds.has(comparison.service)) return `${evidence}; held until the freeze ends`;
+  return `${evidence}; returns at ${formatTime(until)} if its checks pass`;
+}
+
+/** Such as `failed 9 of 41 checks`. */
+export function resultsText({ checks, failed, slow }: Tally): string {
+  if (slow === 0) return `failed ${failed} of ${counted(checks, 'check')}`;
+  return `${failed === 0 ? '' : `failed ${failed} and `}responded slowly to ${slow} of ${counted(checks, 'check')}`;
+}
+
+const shareText = ({ checks, failed, slow }: Tally): string => `${failed + slow} of ${checks}`;
+
+export function spanText(ms: number): string {
+  return ms < 90_000 ? counted(Math.max(1, Math.round(ms / 1_000)), 'second') : counted(Math.round(ms / 60_000), 'minute');
+}
+
+/** What the comparison that has just run has found. Of many outliers, only the newest has its evidence. */
+export function comparisonText(state: State, service: string): string {
+  const comparison = state.comparisons.get(service);
+  if (comparison === undefined) return 'no server is an outlier or kept any more';
+  const { outliers, former, views } = comparison;
+  const newest = outliers.at(-1);
+  const ended = former.filter(({ endedAt }) => endedAt === state.at);
+  const kept = [...new Set(views.flatMap((view) => view.kept))];
+  const listed = (what: string, list: readonly { readonly address: string }[]) =>
+    list.length === 0 ? [] : [`${what}: ${firstOf(list.map(({ address }) => address))}`];
+  const [spared, passed] = [true, false].map((wanted) => ended.filter(({ sparedUntil }) => sparedUntil > state.at === wanted));
+  const positions = newest?.causes.length ? ` (checks #${newest.causes.join(', #')})` : '';
+  const parts = [
+    ...listed('the hold ended, because all checks passed', passed ?? []),
+    ...listed(`the hold ended, because ${stayTexts.spared}`, spared ?? []),
+    ...(newest === undefined ? [] : [`${newest.address} is ${outlierText(state, comparison, newest)}${positions}`]),
+    ...listed('further outliers', outliers.slice(0, -1)),
+    ...(kept.length === 0 ? [] : [`kept, because ${stayTexts['nothing-better']}: ${firstOf(kept)}`]),
+  ];
+  return parts.join('; ') || 'no server is an outlier or kept any more';
+}

@@ -1,0 +1,179 @@
+/**
+ * Problems of servers that fail in part. The first row that applies decides, so a server has one of them:
+ *
+ *     the server                                                                    code
+ *     is held as an outlier                                                         server-outlier
+ *     belongs to a name whose servers have a common cause                           service-overloaded
+ *     has failed no check since its last hold ended                                 none
+ *     became unhealthy twice in ten minutes, or has another pattern that goes on    server-flapping
+ *
+ * One ill host may have hundreds of names, so an address is one problem. No command is more than `explain`: the other servers may lack
+ * the capacity for a drain, and the end of a hold sends clients to the outlier.
+ */
+
+import { groupBy } from '../../base/maps.ts';
+import { shellCommand } from '../../base/shell-command.ts';
+import type { CommonCause, Comparison, Outlier, ServerRecord } from '../../events/health/outliers.ts';
+import { evidenceIn, recentRemovals, removalsMs } from '../decision/evidence.ts';
+import { outlierText, resultsText, spanText } from '../explain/outliers.ts';
+import { outlierOf, stayOf } from '../outliers/comparisons.ts';
+import { detectsOutliers, isInUse } from '../outliers/server-records.ts';
+import { endpointText } from '../servers/endpoint.ts';
+import { serverOf } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+import type { Description, Occurrence, Rule } from './rule.ts';
+import { firstThree, type ServiceProblem } from './service-problems.ts';
+import type { Severity } from './severities.ts';
+import { counted } from './words.ts';
+
+/** A failure counts as present for this time. */
+const recentMs = 60_000;
+
+const flappingRemedy = 'Find out why the server fails repeatedly, such as a crash loop or packet loss.';
+
+export const partialFailureRules = {
+  'service-overloaded': {
+    meaning: 'All servers of a name fail in part or are slow, so no removal helps. Critical while requests fail or take seconds',
+    severities: ['warning', 'critical'],
+    remedy: 'Add capacity, reduce the load, or repair what the servers have in common. Drain nothing: the others would get more load.',
+    runbook: 'runbooks/partial-failures.md#service-overloaded',
+    find: ({ state }) =>
+      [...state.comparisons.values()].flatMap(({ service, common, views }) =>
+        common === null ? [] : { severity: severityOf(common, state.at), describe: () => describeOverload(service, common, views) },
+      ),
+  },
+  'server-outlier': {
+    meaning: 'A server fails in part or is slow, and other servers of its name are clearly better. The text says if it is not ejected',
+    severities: ['warning'],
+    remedy: 'Repair the server. It returns by itself when its checks have passed for some minutes.',
+    runbook: 'runbooks/partial-failures.md#server-outlier',
+    find: ({ state }) => byAddress(heldIn(state), (held, names) => describeOutlier(state, held, names)),
+  },
+  'server-flapping': {
+    meaning: 'A server became unhealthy twice in ten minutes, or fails checks again and again, and clients receive it in between',
+    severities: ['warning'],
+    remedy: flappingRemedy,
+    runbook: 'runbooks/partial-failures.md#server-flapping',
+    find: ({ state }) => byAddress(flappingIn(state), (record, names) => describeFlapping(state, record, names)),
+  },
+} satisfies Record<string, Rule>;
+
+/** For the page of a service. They have codes of their own, so `rankings.ts` omits them. The worst first. */
+export function comparisonProblems(state: State, service: string): readonly ServiceProblem[] {
+  const comparison = state.comparisons.get(service);
+  if (comparison === undefined) return [];
+  const { common, outliers, views } = comparison;
+  const problems: ServiceProblem[] = [];
+  if (common !== null) problems.push({ severity: severityOf(common, state.at), text: describeOverload(service, common, views).text });
+  const addresses = firstThree(outliers.map(({ address }) => address));
+  if (outliers.length > 0)
+    problems.push({ severity: 'warning', text: `${addresses} ${outliers.length === 1 ? 'is an outlier' : 'are outliers'}` });
+  return problems;
+}
+
+function severityOf({ severeAt }: CommonCause, now: number): Severity {
+  return severeAt !== null && severeAt > now - recentMs ? 'critical' : 'warning';
+}
+
+function describeOverload(service: string, { since, results }: CommonCause, views: Comparison['views']): Description {
+  const { servers, shedding, failed, slow } = results;
+  const kept = [...new Set(views.flatMap((view) => view.kept))];
+  const evidence = [
+    ...(failed + slow === 0 ? [] : [resultsText(results)]),
+    ...(shedding === 0 ? [] : [`the agents of ${counted(shedding, 'server')} report load, errors or timeouts`]),
+  ];
+  const subject = servers === 1 ? 'its only responding server is' : `${servers} servers are`;
+  const keeps = kept.length === 0 ? '' : `; kept in the answers, also while checks fail: ${firstThree(kept)}`;
+  return {
+    subject: service,
+    title: `${service} is overloaded, or all its servers fail in part`,
+    text: `${subject} overloaded or ill, and no other can take the clients: ${evidence.join(', and ')}${keeps}`,
+    since,
+    command: shellCommand`opengslb explain ${service}`,
+  };
+}
+
+/** One occurrence for each address, which its first item describes. `names`: the words for all its services. */
+function byAddress<T extends { readonly address: string; readonly service: string }>(
+  items: readonly T[],
+  describe: (first: T, names: string) => Description,
+): readonly Occurrence[] {
+  return Array.from(groupBy(items, ({ address }) => [address]).values(), (own) => ({
+    describe() {
+      const first = own[0] as T;
+      const others = new Set(own.map(({ service }) => service)).size - 1;
+      return describe(first, others === 0 ? first.service : `${first.service} and ${counted(others, 'more name')}`);
+    },
+  }));
+}
+
+interface Held extends Outlier {
+  readonly service: string;
+  readonly comparison: Comparison;
+  readonly stay: ReturnType<typeof stayOf>;
+}
+
+/** Those that are not ejected come first, because their clients fail. */
+function heldIn({ comparisons }: State): readonly Held[] {
+  const held = [...comparisons.values()].flatMap((comparison) =>
+    comparison.outliers.map((each) => ({ ...each, service: comparison.service, comparison, stay: stayOf(comparison, each.address) })),
+  );
+  return held.sort((a, b) => Number(a.stay === undefined) - Number(b.stay === undefined) || a.since - b.since);
+}
+
+const stayRemedies = {
+  manual: 'Repair the server. If it is the primary and a standby is ready for its clients, move them with "opengslb failover".',
+  other: 'Repair the server, or add servers that can take its clients.',
+};
+
+function describeOutlier(state: State, held: Held, names: string): Description {
+  const { address, service, comparison, stay, since } = held;
+  return {
+    subject: `server ${address}`,
+    title: `${address} fails in part, and ${stay === undefined ? 'has left the answers' : 'clients may still receive it'}`,
+    text: `for ${names}, it is ${outlierText(state, comparison, held)}`,
+    since,
+    remedy: stay && stayRemedies[stay.reason === 'manual-failback' ? 'manual' : 'other'],
+    command: shellCommand`opengslb explain ${service}`,
+  };
+}
+
+/** Implements the table above. */
+function flappingIn(state: State): readonly ServerRecord[] {
+  return [...state.serverRecords].flatMap(([service, records]) => {
+    const comparison = state.comparisons.get(service);
+    if (comparison?.common) return [];
+    return [...records.values()].filter((record) => {
+      const { address, port, results, removals } = record;
+      if ((results.length === 0 && removals.length < 2) || outlierOf(state, service, address) !== undefined) return false;
+      const { pattern, lastBadAt } = evidenceIn(record, state.at);
+      const goesOn = recentRemovals(record, state.at).length >= 2 || lastBadAt > state.at - recentMs;
+      const endedAt = comparison?.former.find((each) => each.address === address)?.endedAt ?? 0;
+      if (pattern === undefined || !goesOn || Math.max(lastBadAt, removals.at(-1) ?? 0) <= endedAt) return false;
+      const server = serverOf(state.registry, service, address, port);
+      return server !== undefined && isInUse(state, server);
+    });
+  });
+}
+
+function describeFlapping(state: State, record: ServerRecord, names: string): Description {
+  const { service, address, port } = record;
+  const removals = recentRemovals(record, state.at);
+  const evidence = evidenceIn(record, state.at);
+  const found =
+    removals.length >= 2
+      ? `became unhealthy ${removals.length} times in ${spanText(removalsMs)}`
+      : `${resultsText(evidence)} in ${spanText(evidence.spanMs)}`;
+  const isOptedOut = state.configuration?.domains.get(service)?.outlier_detection === false;
+  const setting = isOptedOut ? `"outlier_detection: false" of ${service}` : 'overwatch.validation.outlier_detection';
+  const isOff = !detectsOutliers(state.configuration, service);
+  const advice = `To keep such a server out of the answers, ${isOptedOut ? `remove ${setting}` : `set ${setting} to true`}.`;
+  return {
+    subject: `server ${address}`,
+    title: `${address} fails again and again`,
+    text: `for ${names}, ${endpointText(address, port)} ${found}${isOff ? `; it returns each time, ${isOptedOut ? 'because of' : 'without'} ${setting}` : ''}`,
+    since: removals[0],
+    remedy: isOff ? `${flappingRemedy} ${advice}` : undefined,
+    command: shellCommand`opengslb explain ${service}`,
+  };
+}

@@ -1,0 +1,99 @@
+/** The table of `partial-failure-rules.ts`, and that the other reports agree with it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
+import { outlierWarnings } from '../../../../src/commands/servers/outlier-warnings.ts';
+import { overviewOf } from '../../../../src/history/overview.ts';
+import { notifiedProblems, overloadCauses } from '../../../../src/outputs/notifications/notified-problems.ts';
+import { answerOf } from '../../../../src/projections/answers/answers.ts';
+import { causesOf } from '../../../../src/projections/causes/causes.ts';
+import { problemsOf } from '../../../../src/projections/problems/problems.ts';
+import { contentsOfAnswer, returningStatus } from '../../../../src/projections/waits/address-status.ts';
+import * as given from '../../../support/given.ts';
+import { crashes, detecting, healthyPair, illness } from '../../../support/partial-failures.ts';
+
+const { a, app, at, b, checked, configured, failing, overridden, stateOf } = given;
+const listed = (state) => runSteps(problemsOf(state, {}, 100));
+const problems = (...moments) => listed(stateOf(...moments)).problems.filter(({ severity }) => severity !== 'notice');
+const codes = (...moments) => problems(...moments).map(({ severity, code }) => `${severity} ${code}`);
+const tick = (time) => at(time, checked(b, 'ok'));
+const manual = { routing_algorithm: 'failover', failback: 'manual', answers: undefined };
+const sender = { node: 'one', now: 0, sent: new Map() };
+
+test('reports an outlier with its evidence and its return', () => {
+  const [problem, ...others] = problems(...healthyPair(), ...illness([a]));
+  assert.deepEqual([problem.code, problem.command, others], ['server-outlier', `opengslb explain ${app}`, []]);
+  assert.match(problem.text, /an outlier: failed 4 of 7 checks in 6 seconds, the other server 0 of 7; returns at 1970-01-01T00:03:28/);
+});
+
+test('tells why an outlier stays, and leaves the takeover from a manual primary to a person', () => {
+  const [{ title, text, remedy, command }] = problems(...healthyPair(manual), ...illness([a]));
+  assert.match(`${title} ${text} ${remedy}`, /may still receive it.*not ejected, because .*failback: manual.*opengslb failover/);
+  assert.equal(command, `opengslb explain ${app}`);
+});
+
+test('reports a second removal without the setting, for ten minutes, and names the setting', () => {
+  const history = [...healthyPair({}, {}), ...crashes(10_000, 100_000)];
+  const [{ code, text, remedy }] = problems(...history);
+  assert.equal(code, 'server-flapping');
+  assert.match(text, /became unhealthy 2 times in 10 minutes/);
+  assert.match(remedy, /set overwatch\.validation\.outlier_detection to true/);
+  assert.deepEqual(codes(...history, tick(611_000)), []);
+  assert.deepEqual(codes(...history, at(102_000, overridden(a, 'drain'))), []);
+  assert.deepEqual(codes(...healthyPair({}, {}), ...crashes(10_000)), []);
+});
+
+test('names the opt-out of a domain', () => {
+  const [{ remedy }] = problems(...healthyPair({ outlier_detection: false }), ...crashes(10_000, 100_000));
+  assert.match(remedy, /remove "outlier_detection: false" of app\.example\.com/);
+});
+
+test('does not report a server as flapping during its hold, or after it', () => {
+  const history = [...healthyPair(), ...illness([a]), ...crashes(30_000, 40_000)];
+  assert.deepEqual(codes(...history), ['warning server-outlier']);
+  assert.deepEqual(codes(...history, tick(300_000)), []);
+});
+
+test('reports a common cause alone, also while its kept servers are unhealthy', () => {
+  const state = stateOf(...healthyPair(), ...illness([a, b]), at(30_000, ...failing(a), ...failing(b)));
+  const [problem, ...others] = listed(state).problems;
+  assert.deepEqual([problem.severity, problem.code, others], ['critical', 'service-overloaded', []]);
+  assert.match(problem.text, /2 servers are overloaded.*kept in the answers.*192\.0\.2\.1 and 192\.0\.2\.2/);
+  assert.equal(overviewOf(state).totals.critical, 1);
+  assert.deepEqual(
+    overloadCauses(state, sender).map(({ key, level }) => [key, level]),
+    [[`problem:service-overloaded:${app}`, 2]],
+  );
+});
+
+test('a common cause is a warning if the servers are only slower than usual', () => {
+  assert.deepEqual(codes(...healthyPair(), ...illness([a, b], 'slow')), ['warning service-overloaded']);
+});
+
+test('one ill host of 500 names is one problem and one notification', () => {
+  const names = Array.from({ length: 500 }, (_, index) => `n${index}.example.com`);
+  const regions = [{ name: 'eu', servers: names.flatMap((service) => [a, b].map((address) => ({ service, address }))) }];
+  const file = given.configurationOf({ regions, domains: names.map((name) => ({ name, regions: ['eu'] })), ...detecting });
+  const passed = names.flatMap((service) => [a, b].map((address) => checked(address, 'ok', { service })));
+  const state = stateOf(at(1_000, ...configured(file)), at(2_000, ...passed), ...illness([a], 'failed', names).slice(0, 9));
+  const [cause, ...others] = notifiedProblems(listed(state), sender).causes;
+  assert.deepEqual([cause.key, others], [`problem:server-outlier:server ${a}`, []]);
+  assert.match(cause.text, /and 499 more names/);
+});
+
+test('an ejected outlier that passes its checks has not recovered: for notifications, the overview and a wait', () => {
+  const state = stateOf(...healthyPair(), ...illness([a]));
+  assert.equal(runSteps(causesOf(state, {})).lasting.get(`name:${app}`), 1);
+  assert.deepEqual(overviewOf(state).services[0].problems, [{ severity: 'warning', text: `${a} is an outlier` }]);
+  const answer = answerOf(state, app);
+  const name = { state, now: state.at, domain: state.configuration.domains.get(app), answer, contents: contentsOfAnswer(answer) };
+  assert.equal(returningStatus(name, answer.candidates[0]).finding.effect, 'waits');
+});
+
+test('warns about a drain that leaves only an outlier', () => {
+  const history = [...healthyPair(), ...illness([a])];
+  const { position } = stateOf(...history);
+  const warnings = (address, from) => outlierWarnings(stateOf(...history, at(30_000, overridden(address, 'drain'))), from);
+  assert.equal(warnings(b, position)[0].message, `${app} now relies on servers that fail in part: ${a}`);
+  assert.deepEqual([warnings(a, position), warnings(b, position + 1)], [[], []]);
+});
