@@ -1,5 +1,7 @@
 /** Small shapes with a meaning. Each status has a shape of its own, so that none depends on colour alone. */
+
 import type { ComponentChildren } from 'preact';
+import { verdictTexts } from '../../projections/problems/words.ts';
 
 export type Mark = 'healthy' | 'unhealthy' | 'draining' | 'stale' | 'unknown' | 'critical' | 'warning' | 'notice' | 'fine';
 
@@ -31,8 +33,6 @@ export function StatusMark({ of, label }: { readonly of: Mark; readonly label?: 
     </svg>
   );
 }
-
-const verdictTexts: Readonly<Record<string, string>> = { ejected: 'outlier', staying: 'outlier, not ejected', kept: 'kept, fails in part' };
 
 /** What the comparison with its siblings has found about an address. */
 export function VerdictMark({ verdict }: { readonly verdict: string | undefined }) {

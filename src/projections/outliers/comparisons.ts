@@ -47,3 +47,9 @@ export function stayOf(comparison: Comparison, address: string): { reason: StayR
 export function isKept({ comparisons }: Pick<State, 'comparisons'>, service: string, address: string): boolean {
   return comparisons.get(service)?.views.some((view) => verdictsIn(view).get(address) === 'kept') ?? false;
 }
+
+/** `staying`: an outlier that is not ejected for at least some clients. Undefined: the address is neither held nor kept. */
+export function shownVerdictOf(state: State, service: string, address: string): Verdict | 'staying' | undefined {
+  if (outlierOf(state, service, address) === undefined) return isKept(state, service, address) ? 'kept' : undefined;
+  return stayOf(state.comparisons.get(service) as Comparison, address) === undefined ? 'ejected' : 'staying';
+}

@@ -10,3 +10,10 @@ export function counted(count: number, what: string): string {
 export function firstOf(texts: readonly string[]): string {
   return (texts.length > 5 ? [...texts.slice(0, 5), `${texts.length - 5} more`] : texts).join(', ');
 }
+
+/** By the verdict on an address. A later release may have others. */
+export const verdictTexts: Readonly<Record<string, string>> = {
+  ejected: 'outlier, ejected',
+  staying: 'outlier, not ejected',
+  kept: 'kept, fails in part',
+};

@@ -2,8 +2,10 @@
  * `opengslb servers`: lists the servers of services with their status, and adds, changes or removes them on every
  * node.
  */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseNamedEndpoint, parseTarget } from '../../../api/operations/targets.ts';
+import { verdictTexts } from '../../../projections/problems/words.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
 import {
@@ -69,7 +71,7 @@ function listCommand(io: Io): Command {
 }
 
 function serverRows(servers: readonly ShownServer[]): string {
-  const rows = servers.map(({ service, address, port, dns_name: dnsName = '', region, weight, source, health }) => [
+  const rows = servers.map(({ service, address, port, dns_name: dnsName = '', region, weight, source, health, verdict }) => [
     plain(service),
     plain(endpointText(address, port)),
     plain(dnsName),
@@ -78,7 +80,7 @@ function serverRows(servers: readonly ShownServer[]): string {
     String(weight),
     plain(source),
     plain(health.decided_by),
-    plain(health.reason),
+    plain(verdict === undefined ? health.reason : `${verdictTexts[verdict] ?? verdict}; ${health.reason}`),
   ]);
   return filledColumns(['service', 'server', 'DNS name', 'region', 'status', 'weight', 'source', 'decided by', 'reason'], rows);
 }

@@ -25,6 +25,7 @@ import { unknownService } from '../../../commands/configuration/unknown-service.
 import { withoutFileOnlySettings } from '../../../events/settings/connection.ts';
 import { encodeStatus } from '../../../history/encode-answers.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
+import { shownVerdictOf } from '../../../projections/outliers/comparisons.ts';
 import { effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../../../projections/servers/registry.ts';
@@ -60,6 +61,7 @@ const narrowed = {
 
 function encodeServer(state: State, server: Server): z.output<typeof checkedServer> {
   const { service, address, port, region, weight, host, healthCheck: check, dnsName, source, position } = server;
+  const verdict = shownVerdictOf(state, server.service, address);
   return {
     service,
     address,
@@ -74,6 +76,7 @@ function encodeServer(state: State, server: Server): z.output<typeof checkedServ
     updated_at: formatTime(server.updatedAt),
     position,
     health: encodeStatus(effectiveStatusOf(state, server)),
+    ...(verdict !== undefined && { verdict }),
   };
 }
 

@@ -7,6 +7,7 @@ import { explainService } from '../../../../src/history/explanation.ts';
 import { explanationSchema } from '../../../../src/history/shapes/explanation.ts';
 import { limitsBetween } from '../../../../src/history/what-if/what-if-limits.ts';
 import { causeOf } from '../../../../src/projections/explain/timeline.ts';
+import { shownVerdictOf } from '../../../../src/projections/outliers/comparisons.ts';
 import { a, app, at, b, events, failing, stateOf } from '../../../support/given.ts';
 import { healthyPair, illness } from '../../../support/partial-failures.ts';
 
@@ -55,4 +56,9 @@ test('what-if states that a recording has no closer looks', () => {
 test('the dashboard draws closer looks, and marks slow ones', () => {
   const [{ server, looks, slow, steps }] = checksByServer(checksOf(events(...healthyPair(), ...illness([a], 'slow'))));
   assert.deepEqual([server, looks, slow, steps.filter(({ warning }) => warning).length], [`${a}:80`, 20, 10, 10]);
+});
+
+test('the list of servers has the verdict', () => {
+  const verdicts = (ill) => [a, b].map((address) => shownVerdictOf(stateOf(...healthyPair(), ...illness(ill)), app, address));
+  assert.deepEqual([...verdicts([a]), ...verdicts([a, b])], ['ejected', undefined, 'kept', 'kept']);
 });

@@ -1,9 +1,12 @@
 /** The table of `partial-failure-rules.ts`, and that the other reports agree with it. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
+import { problemsOfNodes, readProblemList } from '../../../../src/cli/client/problems/problems.ts';
 import { outlierWarnings } from '../../../../src/commands/servers/outlier-warnings.ts';
 import { overviewOf } from '../../../../src/history/overview.ts';
+import { encodeProblems } from '../../../../src/history/problems/problem-shapes.ts';
 import { notifiedProblems, overloadCauses } from '../../../../src/outputs/notifications/notified-problems.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
@@ -96,4 +99,12 @@ test('warns about a drain that leaves only an outlier', () => {
   const warnings = (address, from) => outlierWarnings(stateOf(...history, at(30_000, overridden(address, 'drain'))), from);
   assert.equal(warnings(b, position)[0].message, `${app} now relies on servers that fail in part: ${a}`);
   assert.deepEqual([warnings(a, position), warnings(b, position + 1)], [[], []]);
+});
+
+test('the command line shows one line for overwatches that count other numbers of checks', () => {
+  const outcomes = [15, 20].map((seconds) => {
+    const [endpoint, state] = [`ns${seconds}`, stateOf(...healthyPair(), ...illness([a, b]).slice(0, seconds))];
+    return { ok: true, endpoint, value: readProblemList(endpoint, encodeProblems(listed(state))) };
+  });
+  assert.deepEqual([problemsOfNodes(outcomes).length, outcomes[0].value.overloaded], [1, 1]);
 });
