@@ -60,7 +60,7 @@ const outlier = z.strictObject({
   until: timestamp,
   /** The number of holds that shortly preceded this one. */
   relapses: count,
-  /** The evidence when the hold began: the pattern, and the results in `spanMs` of the address and of so many other servers. */
+  /** The newest evidence for the hold: the pattern, and the results in `spanMs` of the address and of so many other servers. */
   pattern: z.enum(['failures', 'removals', 'slowness']),
   spanMs: count,
   own: tally,
@@ -112,6 +112,8 @@ export const comparison = z.strictObject({
   /** Only those with a verdict. */
   views: z.array(viewVerdicts),
   common: commonCause.nullable(),
+  /** Until when slowness counts as the aftermath of an overload; null: there was none. */
+  recoveringUntil: timestamp.nullable(),
   /** When the servers are compared again; null: after the next change. */
   dueAt: timestamp.nullable(),
 });

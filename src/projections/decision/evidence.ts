@@ -43,6 +43,10 @@ export interface Evidence extends Tally, Harm {
   readonly spanMs: number;
   readonly isDead: boolean;
   readonly isTroubled: boolean;
+  /** Whether it has two slow results, so that load may explain its timeouts too. */
+  readonly isSlow: boolean;
+  /** The part of its results of the last seconds that were slow. */
+  readonly slowShareNow: number;
   readonly pattern: Outlier['pattern'] | undefined;
   /** 0: no recent result is bad. */
   readonly lastBadAt: number;
@@ -61,20 +65,25 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
   const episodes = episodesIn(results);
   const lastBadAt = bad.at(-1)?.at ?? 0;
   const isDead = record.failedRun >= deadAfterFailures;
+  const isNew = ({ at }: RecentResult): boolean => at > now - patternFrom.slowMs;
   return {
     checks: results.length,
     failed: bad.length - slow.length,
     slow: slow.length,
-    harm: bad.reduce((sum, { harm }) => sum + harm, 0) / 100,
+    harm: harmOf(bad),
     lost: bad.filter(({ harm }) => harm === 100).length,
     spanMs: now - (results[0]?.at ?? now),
     isDead,
     isTroubled: !isDead && lastBadAt > now - lookMs && (episodes >= troubleFrom || slow.length >= troubleFrom),
+    isSlow: slow.length >= troubleFrom,
+    slowShareNow: harmShare({ harm: harmOf(slow.filter(isNew)), checks: results.filter(isNew).length }),
     pattern: patternOf(episodes, outagesIn(record, now), slow),
     lastBadAt,
     causes: bad.slice(-patternFrom.episodes).map(({ position }) => position),
   };
 }
+
+const harmOf = (results: readonly RecentResult[]): number => results.reduce((sum, { harm }) => sum + harm, 0) / 100;
 
 /** After a removal, a few failures in a row are the next outage. Clients need not wait for the threshold again. */
 function outagesIn(record: Parameters<typeof evidenceIn>[0], now: number): number {

@@ -2,12 +2,14 @@
  * Finds the outliers of a name, and decides how long each is held. `verdicts.ts` decides what that means for the answers.
  *
  *     the address   and                                                              then
+ *     is not held   it is spared and slow                                            nothing: the load may be the cause
  *     is not held   it has a pattern, and is clearly worse than the better half      its hold begins
  *     is held       all others are troubled, and are at least half as bad            its hold ends, and it is spared
  *     is held       it has passed all checks for the length of its hold              its hold ends
  *
  * The comparison is with the better half of the others, so a bad release on most servers does not hide itself. If the others become ill
- * after an outlier has left, they probably lack its capacity. So a spared address is not ejected again for a while.
+ * after an outlier has left, they probably lack its capacity. So a spared address is not ejected again for a while. After an
+ * overload, the servers recover at different times, so the slow ones are spared too.
  */
 import type { FormerOutlier, Outlier } from '../../events/health/outliers.ts';
 import { type Evidence, type Harm, harmShare, isClearlyWorse } from './evidence.ts';
@@ -59,11 +61,20 @@ export function responds(member: Member): boolean {
 
 /** Whether none of these members is a better choice than a server with this evidence. */
 export function areAllAsBad(others: readonly Member[], own: Harm): boolean {
-  return others.every(isTroubled) && 2 * harmShare(pooled(others)) >= harmShare(own);
+  if (!others.every(isTroubled)) return false;
+  // Their good results from before a removal must not delay its end.
+  const slowShare = others.reduce((sum, { evidence }) => sum + evidence.slowShareNow, 0) / others.length;
+  return 2 * Math.max(harmShare(pooled(others)), slowShare) >= harmShare(own);
+}
+
+/** `isRecovering`: whether the name was overloaded a short time ago. */
+export function sparedOf({ former }: Holds, members: readonly Member[], isRecovering: boolean, now: number): ReadonlySet<string> {
+  const slow = members.filter(({ evidence }) => isRecovering && evidence.isSlow);
+  return new Set([...former.filter(({ sparedUntil }) => sparedUntil > now), ...slow].map(({ address }) => address));
 }
 
 /** Implements the table above. `before`: of these members, and of addresses that are out of use at present. */
-export function nextHolds(before: Holds, members: readonly Member[], now: number): Holds {
+export function nextHolds(before: Holds, members: readonly Member[], isRecovering: boolean, now: number): Holds {
   const byAddress = new Map(members.map((member) => [member.address, member]));
   const held = new Set(before.outliers.map(({ address }) => address));
   const others = members.filter((member) => responds(member) && !held.has(member.address));
@@ -78,14 +89,18 @@ export function nextHolds(before: Holds, members: readonly Member[], now: number
     const isUndone = member !== undefined && responds(member) && others.length > 0 && areAllAsBad(others, member.evidence);
     const sparedUntil = isUndone ? now + sparedMs : (former.get(address)?.sparedUntil ?? 0);
     if (isUndone || until <= now) former.set(address, { address, endedAt: now, relapses, sparedUntil });
-    else outliers.push(until === outlier.until ? outlier : { ...outlier, until });
+    else if (member === undefined || until === outlier.until) outliers.push(outlier);
+    else outliers.push({ ...outlier, ...findingOf(member, betterHalf), until });
   }
+  const spared = sparedOf({ outliers, former: [...former.values()] }, members, isRecovering, now);
   for (const member of members) {
     const earlier = former.get(member.address);
     // The results that led to the last hold prove no relapse.
     if (held.has(member.address) || member.evidence.lastBadAt <= (earlier?.endedAt ?? 0)) continue;
-    const outlier = newOutlier(member, betterHalf, earlier === undefined ? 0 : earlier.relapses + 1, now);
-    if (outlier !== undefined) outliers.push(outlier);
+    const finding = spared.has(member.address) && member.evidence.isSlow ? undefined : findingOf(member, betterHalf);
+    const relapses = earlier === undefined ? 0 : earlier.relapses + 1;
+    if (finding !== undefined)
+      outliers.push({ address: member.address, since: now, until: now + holdMsOf(relapses), relapses, ...finding });
   }
   return { outliers, former: [...former.values()] };
 }
@@ -101,13 +116,15 @@ interface Reference extends ReturnType<typeof pooled> {
   readonly isTroubled: boolean;
 }
 
-function newOutlier({ address, evidence }: Member, reference: Reference, relapses: number, now: number): Outlier | undefined {
+type Finding = Pick<Outlier, 'pattern' | 'spanMs' | 'own' | 'others' | 'causes'>;
+
+/** Undefined: the present results show no outlier. */
+function findingOf({ evidence }: Member, reference: Reference): Finding | undefined {
   const { pattern, spanMs, checks, failed, slow, causes } = evidence;
   if (pattern === undefined || !isClearlyWorse(evidence, reference)) return undefined;
   if (reference.isTroubled && 2 * harmShare(reference) >= harmShare(evidence)) return undefined;
   const others = { servers: reference.members.length, checks: reference.checks, failed: reference.failed, slow: reference.slow };
-  const until = now + holdMsOf(relapses);
-  return { address, since: now, until, relapses, pattern, spanMs, own: { checks, failed, slow }, others, causes: [...causes] };
+  return { pattern, spanMs, own: { checks, failed, slow }, others, causes: [...causes] };
 }
 
 /** The results of these members together. */

@@ -11,7 +11,7 @@
  *     would leave less than the stated `capacity` needs                  stays: `capacity`
  *     any other                                                          is ejected
  *
- * Where the clients of a server go to the rest of its region, and that rest is ill too, the outliers of the region leave together or stay.
+ * A slow server may only carry the load of failed siblings, so their weight counts as taken out too. Where the clients of a server go to the rest of its region, and that rest is ill too, the outliers of the region leave together or stay.
  *
  * A removal helps only if its clients get a better server. Otherwise the cause is common, such as overload, and each removal makes it worse:
  *
@@ -19,20 +19,25 @@
  *     is spared                                  any                                                   is kept
  *     is troubled                                all that respond are troubled, none clearly better    is kept
  *     sheds weight by the signals of its agent   all shed or are troubled, or more than half sheds     is kept
+ *
+ * With `failover`, a kept server would get all clients instead of its share. So it is kept only beside a working server of its own group, or
+ * if no server works.
  */
 import { groupBy } from '../../base/maps.ts';
-import type { StayReason, ViewVerdicts } from '../../events/health/outliers.ts';
+import type { Outlier, StayReason, ViewVerdicts } from '../../events/health/outliers.ts';
 import { totalWeight } from '../routing/available-regions.ts';
 import { harmShare, isClearlyWorse } from './evidence.ts';
 import { areAllAsBad, isTroubled, type Member, responds } from './outliers.ts';
 
 export interface Pool {
   readonly members: readonly Member[];
-  readonly held: ReadonlySet<string>;
+  readonly held: ReadonlyMap<string, Outlier>;
   readonly spared: ReadonlySet<string>;
   readonly hasManualPrimary: boolean;
   /** Whether the clients of a server that leaves go to the other servers of its region. */
   readonly isRegional: boolean;
+  /** With `failover`: the servers that are answered together have the same key. Undefined for other algorithms. */
+  readonly groupOf: ((member: Member) => string) | undefined;
   /** Whether the stated capacities allow that these members leave. */
   hasCapacityWithout(leaving: readonly Member[]): boolean;
 }
@@ -48,14 +53,21 @@ export function verdictsOf(pool: Pool): Verdicts {
   const used = responding.filter(({ address }) => !ejected.has(address));
   const common = new Set([...equallyTroubled(responding), ...sheddingTogether(used)]);
   const isKept = (member: Member): boolean => common.has(member) || pool.spared.has(member.address);
-  const kept = pool.hasManualPrimary ? [] : used.filter(isKept).map(({ address }) => address);
+  const kept = pool.hasManualPrimary ? [] : besideWorking(used.filter(isKept), used, pool).map(({ address }) => address);
   return { ejected: [...ejected], staying, kept, common: [...common] };
+}
+
+function besideWorking(kept: readonly Member[], used: readonly Member[], { groupOf }: Pool): readonly Member[] {
+  if (groupOf === undefined) return kept;
+  const working = new Set(used.filter(({ isWorking }) => isWorking).map(groupOf));
+  return working.size === 0 ? kept : kept.filter((member) => working.has(groupOf(member)));
 }
 
 /** Implements the first table. */
 function ejectionsOf(pool: Pool, responding: readonly Member[]): Pick<ViewVerdicts, 'staying'> & { readonly ejected: ReadonlySet<string> } {
   const others = responding.filter(({ address }) => !pool.held.has(address));
   const working = pool.members.filter(({ isWorking }) => isWorking);
+  const notWorking = pool.members.filter(({ isWorking }) => !isWorking);
   const ejected = new Set<string>();
   const staying: ViewVerdicts['staying'] = [];
   const leaving: Member[] = [];
@@ -67,7 +79,8 @@ function ejectionsOf(pool: Pool, responding: readonly Member[]): Pick<ViewVerdic
     const moved = group.filter(({ isWorking }) => isWorking);
     if (moved.length === 0) return undefined;
     const all = [...leaving, ...moved];
-    if (!isWithinHalf(all, working)) return 'half-of-weight';
+    const failed = worst.evidence.isSlow && !pool.isRegional ? notWorking : [];
+    if (!isWithinHalf([...all, ...failed], [...working, ...failed])) return 'half-of-weight';
     return pool.hasCapacityWithout(all) ? undefined : 'capacity';
   }
 
@@ -86,7 +99,12 @@ const isLimit = (reason: StayReason): boolean => reason === 'half-of-weight' || 
 
 /** The outliers that leave together, the worst first. */
 function outlierGroupsOf({ members, held, isRegional }: Pool, others: readonly Member[]): readonly (readonly Member[])[] {
-  const outliers = members.filter(({ address }) => held.has(address)).sort((a, b) => harmShare(b.evidence) - harmShare(a.evidence));
+  // An overloaded server recovers while it is out, so its present results would bring it back in turn.
+  const badShareOf = ({ address }: Member): number => {
+    const { checks, failed, slow } = (held.get(address) as Outlier).own;
+    return (failed + slow) / checks;
+  };
+  const outliers = members.filter(({ address }) => held.has(address)).sort((a, b) => badShareOf(b) - badShareOf(a));
   const withOthers = new Set(others.map(({ region }) => region));
   return [...groupBy(outliers, ({ address, region }) => [isRegional && !withOthers.has(region) ? `region ${region}` : address]).values()];
 }

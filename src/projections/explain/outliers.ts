@@ -16,7 +16,7 @@ export interface Compared {
   readonly reason: StayReason | undefined;
   /** Undefined: the address is not held. */
   readonly outlier: Outlier | undefined;
-  /** Its results: when the hold began, or else now. */
+  /** Its results: when the hold was last extended, or else now. */
   readonly evidence: Pick<Outlier, 'own' | 'spanMs' | 'causes'>;
   /** One sentence without a full stop, which follows "the address is". */
   readonly text: string;
@@ -48,8 +48,13 @@ export function comparedOf(state: State, service: string, { address, servers }: 
   const all = comparison.common?.results;
   const together = all === undefined || all.servers === 1 ? '' : `, the ${all.servers} servers together ${shareText(all)}`;
   const results = checks === 0 ? '' : `: ${resultsText(own)} in ${spanText(spanMs)}${together}`;
-  const text = `kept, because ${stayTexts[isSpared ? 'spared' : 'nothing-better']}${results}`;
+  const text = `kept, because ${keptBecause(comparison, isSpared, state.at)}${results}`;
   return { verdict: 'kept', reason: undefined, outlier, evidence: { own, spanMs, causes: [...causes] }, text };
+}
+
+function keptBecause({ common, recoveringUntil }: Comparison, isSpared: boolean, now: number): string {
+  if (isSpared) return stayTexts.spared;
+  return common === null && (recoveringUntil ?? 0) > now ? 'the name is recovering from an overload' : stayTexts['nothing-better'];
 }
 
 /** Such as `an outlier: failed 9 of 41 checks in 2 minutes, the other server 0 of 40; returns at TIME if its checks pass`. */

@@ -15,8 +15,8 @@ import { type ClientView, clientViewsOf } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { earliest, setDeadline } from '../deadlines.ts';
 import { deadAfterFailures, evidenceIn, lookMs, recentRemovals, removalsMs, resultsMs } from '../decision/evidence.ts';
-import { type Holds, type Member, nextHolds, pooled, relapseMs } from '../decision/outliers.ts';
-import { verdictsOf } from '../decision/verdicts.ts';
+import { type Member, nextHolds, pooled, relapseMs, sparedOf } from '../decision/outliers.ts';
+import { type Pool, verdictsOf } from '../decision/verdicts.ts';
 import { effectiveStatusOf } from '../servers/effective-status.ts';
 import { serverOf, serversOf } from '../servers/registry.ts';
 import { administrativeOf } from '../servers/status.ts';
@@ -32,7 +32,7 @@ const commonMs = 60_000;
 const severeFrom = 4;
 
 type Result = Omit<Comparison, 'service' | 'dueAt'>;
-const nothing: Result = { outliers: [], former: [], views: [], common: null };
+const nothing: Result = { outliers: [], former: [], views: [], common: null, recoveringUntil: null };
 
 /** Call it after a change of a record, or of the status of one server. */
 export function requestComparison(state: MutableState, service: string): void {
@@ -58,13 +58,17 @@ export function compareServers(state: MutableState, service: string): boolean {
   return store(state, service, result, nextDueAt(state, service, result));
 }
 
-function store(state: MutableState, service: string, { outliers, former, views, common }: Result, dueAt: number | null): boolean {
+function store(state: MutableState, service: string, result: Result, dueAt: number | null): boolean {
+  const { outliers, former, views, common, recoveringUntil } = result;
   const before = state.comparisons.get(service)?.views ?? [];
-  const isEmpty = dueAt === null && common === null && outliers.length + former.length + views.length === 0;
-  if (isEmpty) state.comparisons.delete(service);
-  else state.comparisons.set(service, { service, outliers, former, views, common, dueAt });
+  if (dueAt === null && isEmpty(result)) state.comparisons.delete(service);
+  else state.comparisons.set(service, { service, outliers, former, views, common, recoveringUntil, dueAt });
   setDeadline(state.deadlines, 'comparison-due', service, dueAt);
   return before !== views && !isSame(before, views);
+}
+
+function isEmpty({ outliers, former, views, common, recoveringUntil }: Result): boolean {
+  return common === null && recoveringUntil === null && outliers.length + former.length + views.length === 0;
 }
 
 const recordsOf = ({ serverRecords }: State, service: string): ServerRecord[] => [...(serverRecords.get(service)?.values() ?? [])];
@@ -76,8 +80,8 @@ function hasAgentTrouble(state: State, service: string): boolean {
 }
 
 /** Most records are those of one failure or of a dead server, and need no candidates. */
-function needsComparison(state: State, service: string, { outliers, former, views, common }: Result): boolean {
-  if (common !== null || outliers.length + former.length + views.length > 0 || hasAgentTrouble(state, service)) return true;
+function needsComparison(state: State, service: string, result: Result): boolean {
+  if (!isEmpty(result) || hasAgentTrouble(state, service)) return true;
   return recordsOf(state, service).some((record) => {
     const { isTroubled, pattern } = evidenceIn(record, state.at);
     return isTroubled || pattern !== undefined;
@@ -128,7 +132,7 @@ function endObservation(state: MutableState, record: ServerRecord, isDead = fals
   else storeRecord(state, { ...record, results: [], failedRun: isDead ? record.failedRun : 0, removals });
 }
 
-function nextDueAt(state: State, service: string, { outliers, former, views, common }: Result): number | null {
+function nextDueAt(state: State, service: string, { outliers, former, views, common, recoveringUntil }: Result): number | null {
   const held = new Set(outliers.map(({ address }) => address));
   const records = recordsOf(state, service);
   const isDecided = views.length > 0 || common !== null;
@@ -139,6 +143,7 @@ function nextDueAt(state: State, service: string, { outliers, former, views, com
     // Trouble ends without a result if the interval is long.
     ...(isDecided ? records.map(({ results }) => (results.findLast(({ harm }) => harm > 0)?.at ?? 0) + lookMs) : []),
     common && common.seenAt + commonMs,
+    recoveringUntil,
   ];
   return earliest(times.filter((at) => at !== null && at > state.at));
 }
@@ -149,19 +154,25 @@ function compare(state: State, service: string, before: Result): Result {
   const firstAt = recordsOf(state, service).reduce((first, { results }) => Math.min(first, results[0]?.at ?? first), state.at);
   const membersOf = (candidates: readonly Candidate[]) => candidates.flatMap((each) => memberOf(state, each, state.at - firstAt) ?? []);
   const all = membersOf(candidatesWithin(state, service, undefined));
+  const isRecovering = (before.recoveringUntil ?? 0) > state.at;
+  const earlier = isRecovering ? before.recoveringUntil : null;
   const holds = families.map((family) => {
     const own = <T extends { readonly address: string }>(list: readonly T[]) => list.filter(({ address }) => familyOf(address) === family);
-    return nextHolds({ outliers: own(before.outliers), former: own(before.former) }, own(all), state.at);
+    return nextHolds({ outliers: own(before.outliers), former: own(before.former) }, own(all), isRecovering, state.at);
   });
   const [outliers, former] = [holds.flatMap((each) => each.outliers), holds.flatMap((each) => each.former)];
+  const held = new Map(outliers.map((each) => [each.address, each]));
+  const spared = sparedOf({ outliers, former }, all, isRecovering, state.at);
   const restricted = clientViewsOf(active, domain).flatMap(({ allowed }) => (allowed === undefined ? [] : [allowed]));
   const decided = [undefined, ...restricted].map((allowed) => {
     const members = allowed === undefined ? all : membersOf(candidatesWithin(state, service, allowed));
-    return decideView(state, domain, allowed, members, { outliers, former });
+    return decideView(state, domain, allowed, members, { held, spared });
   });
   const views = decided.map(({ view }) => view).filter(({ ejected, staying, kept }) => ejected.length + staying.length + kept.length > 0);
   const common = decided.flatMap((each) => each.common).find(isReported);
-  return { outliers, former, views, common: commonCauseOf(before.common, common, state.at) };
+  const isOverloaded = common?.every(({ evidence }) => evidence.isSlow) === true;
+  const recoveringUntil = isOverloaded ? state.at + resultsMs : earlier;
+  return { outliers, former, views, common: commonCauseOf(before.common, common, state.at), recoveringUntil };
 }
 
 /** `common`: for each address family. */
@@ -170,10 +181,8 @@ function decideView(
   domain: Domain,
   allowed: ClientView['allowed'],
   all: readonly Member[],
-  { outliers, former }: Holds,
+  { held, spared }: Pick<Pool, 'held' | 'spared'>,
 ): { readonly view: ViewVerdicts; readonly common: readonly (readonly Member[])[] } {
-  const held = new Set(outliers.map(({ address }) => address));
-  const spared = new Set(former.filter(({ sparedUntil }) => sparedUntil > state.at).map(({ address }) => address));
   const ofFamilies = families.map((family) => {
     const members = all.filter(({ address }) => familyOf(address) === family);
     return verdictsOf({ members, held, spared, ...poolSettingsOf(state.configuration as ActiveConfiguration, domain, members) });

@@ -57,7 +57,7 @@ export function poolSettingsOf(
   { regions }: ActiveConfiguration,
   domain: Domain,
   members: readonly Member[],
-): Pick<Pool, 'hasManualPrimary' | 'isRegional' | 'hasCapacityWithout'> {
+): Pick<Pool, 'hasManualPrimary' | 'isRegional' | 'groupOf' | 'hasCapacityWithout'> {
   const isFailover = domain.routing_algorithm === 'failover';
   const byRegion = groupBy(members, ({ region }) => [region]);
   const used = domain.regions.filter((region) => byRegion.has(region));
@@ -78,5 +78,11 @@ export function poolSettingsOf(
     return sites.reduce((spare, { load, capacity }) => spare + capacity - load, 0) >= -1e-9;
   }
 
-  return { hasManualPrimary: hasOnePrimary(domain), isRegional, hasCapacityWithout: hasCapacities ? hasCapacityWithout : () => true };
+  const groupOf = ({ address, region }: Member): string => (domain.failover_between === 'regions' ? region : address);
+  return {
+    hasManualPrimary: hasOnePrimary(domain),
+    isRegional,
+    groupOf: isFailover ? groupOf : undefined,
+    hasCapacityWithout: hasCapacities ? hasCapacityWithout : () => true,
+  };
 }

@@ -8,7 +8,7 @@
  *     a failure without a reply, where vantage points decide     only towards being dead: the path from this overwatch may be at fault
  *     any other                                                  yes
  *
- * A removal counts also without `outlier_detection`, for the problem of a flapping server, but not if the overwatch is blind.
+ * A removal counts also without `outlier_detection`, for the problem of a flapping server, but not if the server is kept, or the overwatch is blind.
  */
 
 import { getOrCreate } from '../../base/maps.ts';
@@ -27,6 +27,7 @@ import { type Server, serverOf } from '../servers/registry.ts';
 import { isReplacedServer } from '../servers/replaced-servers.ts';
 import { administrativeOf } from '../servers/status.ts';
 import type { MutableState, State } from '../state.ts';
+import { isKept } from './comparisons.ts';
 
 type ServerKey = Pick<Server, 'service' | 'address' | 'port'>;
 
@@ -99,7 +100,7 @@ export function outcomeOf(
 export function noteRemoval(state: MutableState, server: Server): void {
   const health = healthOf(state.health, server.service, server.address, server.port);
   if (health?.status !== 'unhealthy' || health.lastOkAt === null || isReplacedServer(state, server)) return;
-  if (!isInUse(state, server) || isBlind(state, server)) return;
+  if (!isInUse(state, server) || isKept(state, server.service, server.address) || isBlind(state, server)) return;
   const before = recordOf(state, server) ?? emptyRecord(server);
   storeRecord(state, { ...before, removals: [...recentRemovals(before, state.at), state.at].slice(-removalsMax) });
 }

@@ -17,7 +17,7 @@ test('explains an ejected outlier, and cites its failed checks', () => {
   const history = [...healthyPair(), ...illness([a])];
   const { candidates, events: deciding } = explained(stateOf(...history));
   const [{ explanation, comparison }, other] = candidates;
-  assert.match(explanation, /^excluded: healthy by health checks; an outlier: failed 4 of 7 checks .* if its checks pass$/);
+  assert.match(explanation, /^excluded: healthy by health checks; an outlier: failed 10 of 19 checks .* if its checks pass$/);
   assert.deepEqual([comparison.verdict, other.comparison], ['ejected', undefined]);
   const cited = events(...history).filter(({ position }) => comparison.causes.includes(position) && deciding.includes(position));
   assert.deepEqual(
@@ -40,7 +40,7 @@ test('explains an outlier that stays, and a kept server', () => {
 
 test('the timeline has the evidence of a comparison', () => {
   const { sentence } = causeOf(stateOf(...healthyPair(), ...illness([a])), app, { deadline: { kind: 'comparison-due', key: app, at: 0 } });
-  assert.match(sentence, /^192\.0\.2\.1 is an outlier: failed 4 of 7 checks .* \(checks #\d+, #\d+, #\d+, #\d+\)$/);
+  assert.match(sentence, /^192\.0\.2\.1 is an outlier: failed 10 of 19 checks .* \(checks #\d+, #\d+, #\d+, #\d+\)$/);
 });
 
 test('what-if states that a recording has no closer looks', () => {

@@ -285,6 +285,39 @@ describe('a common cause', () => {
     assert.deepEqual(name.answered(), [b]);
   });
 
+  it('undoes a removal within seconds, however long the sibling was well', () => {
+    const name = illName([a, b]);
+    name.play(110, { [a]: 's' });
+    name.play(10, { [a]: 's', [b]: 's' });
+    assert.deepEqual(name.answered(), [a, b]);
+  });
+
+  it('ejects no server that recovers later than its siblings', () => {
+    const name = illName([a, b]);
+    name.play(60, { [a]: 's', [b]: 's' });
+    assert.equal(fewestIn(name, 100, { [a]: 's' }), 2);
+    name.play(70, { [a]: 's' });
+    assert.deepEqual(name.answered(), [b]);
+  });
+
+  it('ejects no slow server while failed siblings have taken out half of the weight', () => {
+    const answeredWith = (signs) => {
+      const name = illName([a, b, c, d]);
+      name.play(40, { [a]: 'x', [b]: 'x', [c]: signs });
+      return name.answered();
+    };
+    assert.deepEqual([answeredWith('s'), answeredWith(fifth)], [[c, d], [d]]);
+  });
+
+  it('does not keep the clients of a failover name from a standby that works', () => {
+    const answeredWith = (failover_between, signs) => {
+      const name = illName([a, b, inUs(c)], { routing_algorithm: 'failover', failover_between });
+      name.play(30, { [a]: 'l', [b]: signs, [c]: 's' });
+      return name.answered();
+    };
+    assert.deepEqual([answeredWith('regions', 's'), answeredWith('regions', 'l'), answeredWith('servers', 's')], [[a, b], [c], [b]]);
+  });
+
   it('is not seen in a single outage of the sibling', () => {
     const name = illName([a, b]);
     name.play(20, { [a]: fifth });

@@ -26,7 +26,7 @@ const sender = { node: 'one', now: 0, sent: new Map() };
 test('reports an outlier with its evidence and its return', () => {
   const [problem, ...others] = problems(...healthyPair(), ...illness([a]));
   assert.deepEqual([problem.code, problem.command, others], ['server-outlier', `opengslb explain ${app}`, []]);
-  assert.match(problem.text, /an outlier: failed 4 of 7 checks in 6 seconds, the other server 0 of 7; returns at 1970-01-01T00:03:28/);
+  assert.match(problem.text, /an outlier: failed 10 of 19 checks in 18 seconds, the other server 0 of 19; returns at 1970-01-01T00:03:28/);
 });
 
 test('tells why an outlier stays, and leaves the takeover from a manual primary to a person', () => {
