@@ -63,6 +63,7 @@ import {
   monitorRemoved,
   monitorResumed,
 } from '../../../support/given-monitors.ts';
+import { detecting, resultOf } from '../../../support/ill-servers.ts';
 import { addressDrained, regionDrained, regionUndrained, shiftAborted, shifted, shiftId } from '../../../support/traffic-moves.ts';
 
 const digest = `0123456789ab${'f'.repeat(52)}`;
@@ -83,6 +84,8 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     { type: 'check.tried', data: { service: app, address: a, port: 80, changedBy: 7, error: 'status 404' } },
     'new check of 192.0.2.1:80 failed, so the old one counts: status 404',
   ],
+  [resultOf(a, 'l', true), 'closer look at 192.0.2.1:80 succeeded in 6000.0 ms, after the timeout'],
+  [resultOf(a, 'x', true), 'closer look at 192.0.2.1:80 failed: status 500'],
   [{ type: 'alias.resolved', data: { name: 'cdn.example.net', addresses: [a] } }, 'cdn.example.net resolves to 192.0.2.1'],
   [
     { type: 'alias.resolved', data: { name: 'cdn.example.net', addresses: [], problem: 'NXDOMAIN' } },
@@ -370,6 +373,7 @@ describe('describeDeadline', () => {
     'idempotency-key-expires': 'the idempotency key my key expired',
     'agent-stale': 'agent web-1 is stale: it sent no heartbeat in time',
     'weight-step': 'weight reduction of agent web-1 changed by a tenth',
+    'comparison-due': 'the servers were compared with each other',
     'key-due': `the next key rotation step of ${app} was due`,
     'drain-step': 'the drain or return of region eu reached a step or its end',
     'shift-step': `the shift of ${app} reached a step or its expiry`,
@@ -388,6 +392,7 @@ describe('describeDeadline', () => {
     'freeze-expires': [frozen()],
     'address-drain-expires': [addressDrained(a, { until: 5 })],
     'answer-due': [...configured(slow), checked(a, 'ok')],
+    'comparison-due': [...configured(oneDomain([a], {}, detecting())), resultOf(a, 'x', true)],
     'key-due': [...configured(oneDomain([a])), keyMade(7), keyMade(8, { successorOf: 7, waitSeconds: 60 })],
   };
   for (const kind of deadlineKinds) {
