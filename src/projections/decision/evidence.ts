@@ -45,6 +45,8 @@ export interface Evidence extends Tally, Harm {
   readonly isTroubled: boolean;
   /** Whether it has two slow results, so that load may explain its timeouts too. */
   readonly isSlow: boolean;
+  /** The time of the first slow result; 0: none. */
+  readonly slowSince: number;
   /** The part of its results of the last seconds that were slow. */
   readonly slowShareNow: number;
   readonly pattern: Outlier['pattern'] | undefined;
@@ -76,6 +78,7 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
     isDead,
     isTroubled: !isDead && lastBadAt > now - lookMs && (episodes >= troubleFrom || slow.length >= troubleFrom),
     isSlow: slow.length >= troubleFrom,
+    slowSince: slow[0]?.at ?? 0,
     slowShareNow: harmShare({ harm: harmOf(slow.filter(isNew)), checks: results.filter(isNew).length }),
     pattern: patternOf(episodes, outagesIn(record, now), slow),
     lastBadAt,

@@ -5,14 +5,15 @@
  *     is not held   it is spared and slow                                            nothing: the load may be the cause
  *     is not held   it has a pattern, and is clearly worse than the better half      its hold begins
  *     is held       all others are troubled, and are at least half as bad            its hold ends, and it is spared
+ *     is held       another has become slow soon afterwards, and is twice as bad     its hold ends, and it is spared
  *     is held       it has passed all checks for the length of its hold              its hold ends
  *
  * The comparison is with the better half of the others, so a bad release on most servers does not hide itself. If the others become ill
  * after an outlier has left, they probably lack its capacity. So a spared address is not ejected again for a while. After an
- * overload, the servers recover at different times, so the slow ones are spared too.
+ * overload or such a return, the servers recover at different times, so the slow ones are spared too.
  */
 import type { FormerOutlier, Outlier } from '../../events/health/outliers.ts';
-import { type Evidence, type Harm, harmShare, isClearlyWorse } from './evidence.ts';
+import { type Evidence, type Harm, harmShare, isClearlyWorse, resultsMs } from './evidence.ts';
 
 /** An address that clients may receive unless it fails. All members of a pool have one address family. */
 export interface Member {
@@ -69,8 +70,10 @@ export function areAllAsBad(others: readonly Member[], own: Harm): boolean {
 
 /** `isRecovering`: whether the name was overloaded a short time ago. */
 export function sparedOf({ former }: Holds, members: readonly Member[], isRecovering: boolean, now: number): ReadonlySet<string> {
-  const slow = members.filter(({ evidence }) => isRecovering && evidence.isSlow);
-  return new Set([...former.filter(({ sparedUntil }) => sparedUntil > now), ...slow].map(({ address }) => address));
+  const undone = former.filter(({ sparedUntil }) => sparedUntil > now);
+  const sparesSlow = isRecovering || undone.some(({ sparedUntil }) => sparedUntil - sparedMs + resultsMs > now);
+  const slow = members.filter(({ evidence }) => sparesSlow && evidence.isSlow);
+  return new Set([...undone, ...slow].map(({ address }) => address));
 }
 
 /** Implements the table above. `before`: of these members, and of addresses that are out of use at present. */
@@ -86,7 +89,7 @@ export function nextHolds(before: Holds, members: readonly Member[], isRecoverin
     const member = byAddress.get(address);
     const lastBadAt = Math.max(member?.evidence.lastBadAt ?? 0, member?.lastFailedAt ?? 0);
     const until = Math.max(outlier.until, lastBadAt + holdMsOf(relapses));
-    const isUndone = member !== undefined && responds(member) && others.length > 0 && areAllAsBad(others, member.evidence);
+    const isUndone = member !== undefined && responds(member) && hasHarmed(outlier, member, others);
     const sparedUntil = isUndone ? now + sparedMs : (former.get(address)?.sparedUntil ?? 0);
     if (isUndone || until <= now) former.set(address, { address, endedAt: now, relapses, sparedUntil });
     else if (member === undefined || until === outlier.until) outliers.push(outlier);
@@ -103,6 +106,13 @@ export function nextHolds(before: Holds, members: readonly Member[], isRecoverin
       outliers.push({ address: member.address, since: now, until: now + holdMsOf(relapses), relapses, ...finding });
   }
   return { outliers, former: [...former.values()] };
+}
+
+/** The first two rows for a held address. Resolvers follow a removal within their TTL, so only an early slowness counts as its effect. */
+function hasHarmed({ since }: Outlier, { evidence: own }: Member, others: readonly Member[]): boolean {
+  const isOverloaded = ({ evidence: { pattern, slowSince, slowShareNow } }: Member): boolean =>
+    pattern === 'slowness' && slowSince > since && slowSince < since + resultsMs && slowShareNow >= 2 * harmShare(own);
+  return others.some(isOverloaded) || (others.length > 0 && areAllAsBad(others, own));
 }
 
 /** Of two members, the better one. */

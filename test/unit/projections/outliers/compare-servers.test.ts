@@ -292,6 +292,22 @@ describe('a common cause', () => {
     assert.deepEqual(name.answered(), [a, b]);
   });
 
+  it('undoes a removal that has overloaded one of the others, unless the removed server is as bad', () => {
+    const answeredWith = (signs) => {
+      const name = illName([a, b, c, d]);
+      name.play(20, { [a]: signs });
+      name.play(40, { [a]: signs, [b]: 's' });
+      return name.answered();
+    };
+    assert.deepEqual(
+      [answeredWith(fifth), answeredWith('s')],
+      [
+        [a, b, c, d],
+        [c, d],
+      ],
+    );
+  });
+
   it('ejects no server that recovers later than its siblings', () => {
     const name = illName([a, b]);
     name.play(60, { [a]: 's', [b]: 's' });
