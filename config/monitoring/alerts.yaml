@@ -292,6 +292,16 @@ groups:
           runbook: docs/runbooks/container-exposed.md
           manual: opengslb manual runbooks/container-exposed
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/container-exposed.html
+      - alert: OpengslbPacketLoss
+        expr: opengslb_problems{code="packet-loss"} > 0
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Most client networks of a region lose packets, as the agents of {{ $labels.instance }} report
+          runbook: docs/runbooks/packet-loss.md
+          manual: opengslb manual runbooks/packet-loss
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/packet-loss.html
       - alert: OpengslbDelegationBroken
         expr: opengslb_problems{code="delegation-differs",severity="critical"} > 0
         for: 2m

@@ -327,6 +327,15 @@ export const alerts: readonly Alert[] = [
     quiet: { [series('problems', 'code="container-exposed",severity="warning"')]: '0x20' },
   },
   {
+    name: 'PacketLoss',
+    severity: 'warning',
+    expression: 'opengslb_problems{code="packet-loss"} > 0',
+    for: '3m',
+    summary: 'Most client networks of a region lose packets, as the agents of $instance report',
+    fires: { [series('problems', 'code="packet-loss",severity="warning"')]: '0 1x20' },
+    quiet: { [series('problems', 'code="packet-loss",severity="warning"')]: '0 1 1 0x20' },
+  },
+  {
     name: 'DelegationBroken',
     severity: 'critical',
     expression: 'opengslb_problems{code="delegation-differs",severity="critical"} > 0',

@@ -80,7 +80,7 @@ export function createKeyTable(capacity: number, seed: number): KeyTable {
 }
 
 /** The finalizer of MurmurHash3: every bit of the input affects every bit of the result. */
-function mix(word: number): number {
+export function mix(word: number): number {
   let mixed = Math.imul(word ^ (word >>> 16), 0x85eb_ca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2_ae35);
   return mixed ^ (mixed >>> 16);

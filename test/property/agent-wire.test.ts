@@ -87,6 +87,11 @@ const models: Models = {
   }),
   reject: fc.record({ type: kind('reject'), overwatch, agentNonce: bytes(16), reason }),
   latency: fc.record({ type: kind('latency'), ...who, networks: fc.array(networkLatency, { maxLength: 5 }) }),
+  loss: fc.record({
+    type: kind('loss'),
+    ...who,
+    networks: fc.array(fc.record({ hash: fc.integer({ min: 0, max: 2 ** 32 - 1 }), sent: fc.nat(), retransmitted: fc.nat() })),
+  }),
   'latency-ack': fc.record({ type: kind('latency-ack'), overwatch, boot: who.boot, sequence: who.sequence }),
   unserved: fc.record({
     type: kind('unserved'),

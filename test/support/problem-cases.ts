@@ -509,6 +509,11 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: `${app}: it has the default certificate`,
     row: `${app} lacks a certificate`,
   },
+  'packet-loss': {
+    facts: { lossyRegions: [{ region: 'eu', lossy: 18, measured: 20, best: { region: 'us', lossy: 1, measured: 25 }, since: 0 }] },
+    line: 'region eu: 18 of 20 measured client networks lose packets; in us, 1 of 25 do',
+    row: 'Clients of region eu lose packets',
+  },
   'container-exposed': {
     state: () => withExposedContainer({ services: { [app]: {} } }),
     line: 'container wiki on web-1: its port is published at a public address',

@@ -12,6 +12,7 @@
  *     ack        overwatch -> agent   the claims are stored on disk                          UDP, authenticated
  *     leave      agent -> overwatch   the agent stops                                        TCP, authenticated
  *     latency    agent -> overwatch   latencies to client networks                           UDP, authenticated
+ *     loss       agent -> overwatch   sent and retransmitted segments of client networks     UDP if it fits, authenticated
  *     peers      overwatch -> agent   the other overwatches, and removed ones                UDP if it fits, authenticated
  *     peers-ack  agent -> overwatch   the list is stored; the gossip keys of the agent       UDP, authenticated
  *     unserved   overwatch -> agent   backends whose labels cannot apply there               UDP or TCP, authenticated
@@ -137,6 +138,11 @@ const peer = wireRecord({
 });
 
 export const unservedMax = 32;
+/** Client networks in a `loss` message. With usual counts, so many fit a datagram. */
+export const lossNetworksMax = 100;
+
+/** See `inputs/latency/segment-counts.ts`. */
+const networkSegments = wireRecord({ hash: integer(0, 2 ** 32 - 1), sent: count, retransmitted: count });
 
 const layouts = {
   hello: { agent, agentNonce: nonce },
@@ -173,6 +179,8 @@ const layouts = {
   leave: { agent, boot: count, sequence: count },
   latency: { agent, boot: count, sequence: count, networks: listOf(networkLatency, reportedNetworksMax) },
   'latency-ack': { overwatch, boot: count, sequence: count },
+  /** The segments since the previous message. Only for an overwatch that `readsLoss`. */
+  loss: { agent, boot: count, sequence: count, networks: listOf(networkSegments, lossNetworksMax) },
   /** With the mark of the heartbeat that it answers. */
   peers: {
     overwatch,
@@ -207,12 +215,13 @@ const layouts = {
 
 /** Fields at the end that a sender may omit; null then. */
 const added = {
-  /** Only for an agent after 0.1, and the last two from 0.4 on: earlier ones reject the message. */
+  /** Only for an agent after 0.1, the third and fourth from 0.4 on, and the last from 0.5 on: earlier ones reject the message. */
   accept: {
     readsLabels: optional(boolean),
     readsConnections: optional(boolean),
     readsBalancers: optional(boolean),
     readsEarlyLatencies: optional(boolean),
+    readsLoss: optional(boolean),
   },
   /** In a poll to an overwatch that `readsBalancers`: the load balancers that its checks bypass. */
   names: { bypassed: optional(listOf(address, clusterLimits.bypassedMax)) },
@@ -258,6 +267,7 @@ const kinds: Readonly<Record<MessageType, readonly [code: number, direction: Dir
   'credentials-ack': [17, 'from-agent'],
   names: [18, 'from-agent'],
   'names-ack': [19, 'from-overwatch'],
+  loss: [20, 'from-agent'],
 };
 
 /** Whether messages of the type end with a MAC. */

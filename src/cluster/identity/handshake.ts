@@ -298,6 +298,7 @@ export function verifyEnrollment(
         readsConnections: readsLabels,
         readsBalancers: isAtLeast(message.version, '0.4') || undefined,
         readsEarlyLatencies: isAtLeast(message.version, '0.4') || undefined,
+        readsLoss: isAtLeast(message.version, '0.5') || undefined,
       },
       key,
     ),

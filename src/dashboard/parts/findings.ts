@@ -50,6 +50,7 @@ const ofService = (service: string | undefined) => ({ to: { page: 'service', ser
 /** By code, where a page tells more. A code that is missing here is shown without a link. */
 const links: Readonly<Record<string, (subject: string) => Finding['link']>> = {
   'region-overloaded': (subject) => ofRegion(subject.slice('region '.length)),
+  'packet-loss': (subject) => ofRegion(subject.slice('region '.length)),
   'change-suspended': () => changes,
   'shared-change-suspended': () => changes,
   'service-emptied': () => changes,

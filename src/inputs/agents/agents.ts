@@ -35,6 +35,7 @@ import { executeReports } from './execute-reports.ts';
 import { createHeartbeatBatcher, createHeartbeatReceiver } from './heartbeats.ts';
 import { createLegacyAgents } from './legacy-agents.ts';
 import { createLogBudget } from './limits.ts';
+import { createLossMessages, type LossMessages } from './loss-messages.ts';
 import { createMessageDispatcher } from './message-dispatcher.ts';
 import { type OverwatchGossipOptions, openOverwatchGossip, type RestartingGossip } from './overwatch-gossip.ts';
 import { createRejectionLog } from './rejection-log.ts';
@@ -55,6 +56,7 @@ export interface Agents {
   readonly announcer: Pick<Announcer, 'announce' | 'gossipKeysOf' | 'refresh'>;
   readonly credentials: Pick<CredentialSender, 'hasConfirmed' | 'isTooOld'>;
   readonly connections: Omit<ConnectionMessages, 'receive'>;
+  readonly loss: Pick<LossMessages, 'onReport'>;
   /** Whether the agent has a version without connection counts. */
   isOutdated(agent: string): boolean;
   readonly bypassedBalancers: ClusterMessages['bypassedBalancers'];
@@ -147,6 +149,7 @@ export async function openAgents(host: Host, options: AgentsOptions): Promise<Ag
   });
   const legacy = createLegacyAgents({ ...common, accepts: () => acceptsLegacy(state) });
   const connections = createConnectionMessages(overwatch, sessions, messenger);
+  const loss = createLossMessages(sessions);
   const clusters = createClusterMessages(host.time, { ...common, overwatch });
   const dispatcher = createMessageDispatcher(host.time, {
     enrollment,
@@ -154,6 +157,7 @@ export async function openAgents(host: Host, options: AgentsOptions): Promise<Ag
     announcer,
     credentials,
     connections,
+    loss,
     clusters,
     legacy,
     rejections,
@@ -195,6 +199,7 @@ export async function openAgents(host: Host, options: AgentsOptions): Promise<Ag
     announcer,
     credentials,
     connections,
+    loss,
     isOutdated: (agent) => isEarlyVersion(messenger.versionOf(agent) ?? ''),
     bypassedBalancers: clusters.bypassedBalancers,
     counts: {

@@ -17,6 +17,7 @@ import type { EnrollmentHandler } from './enrollment.ts';
 import type { HeartbeatReceiver } from './heartbeats.ts';
 import type { LegacyAgents } from './legacy-agents.ts';
 import { agentLimits } from './limits.ts';
+import type { LossMessages } from './loss-messages.ts';
 import { type RejectionLog, unknownAgent } from './rejection-log.ts';
 
 export interface MessageDispatcher {
@@ -35,6 +36,7 @@ export interface MessageDispatcherOptions {
   readonly announcer?: Announcer;
   readonly credentials?: Pick<CredentialSender, 'receiveAck'>;
   readonly connections?: Pick<ConnectionMessages, 'receive'>;
+  readonly loss?: Pick<LossMessages, 'receive'>;
   readonly clusters?: ClusterMessages;
   readonly legacy: LegacyAgents;
   readonly rejections: RejectionLog;
@@ -96,6 +98,8 @@ export function createMessageDispatcher(time: Time, options: MessageDispatcherOp
         return options.credentials?.receiveAck({ message, mac });
       case 'connections':
         return options.connections?.receive({ message, mac }, from);
+      case 'loss':
+        return options.loss?.receive({ message, mac });
       case 'names':
         return options.clusters?.receive({ message, mac }, from);
       case 'names-ack':

@@ -9,6 +9,8 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { TcpInfo, TcpInfoOptions, TcpInfoPoll, TcpInfoStatus } from '../../native/tcp-info.ts';
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
+import { networkKeys } from './client-network.ts';
+import { countSegments, createSegmentCounts, type NetworkSegments } from './segment-counts.ts';
 import { createSubnetLatencies, type LatencyCounters, type SubnetLatency } from './subnet-latencies.ts';
 
 export interface LatencyCollectorOptions {
@@ -28,6 +30,8 @@ export interface LatencyCollector {
   status(): LatencyStatus;
   /** See `SubnetLatencies.takeChanged`. */
   takeChanged(): readonly SubnetLatency[];
+  /** The segments of a sample of the networks, since the previous call. */
+  takeSegments(): readonly NetworkSegments[];
   /** Resolves after the current poll. */
   stop(): Promise<void>;
 }
@@ -47,8 +51,11 @@ const intervalMsMax = 300_000;
 export function startLatencyCollector(options: LatencyCollectorOptions): LatencyCollector {
   const { settings, ports, clock, random, counters, onStatus, open } = options;
   const intervalMs = durationMs(settings.poll_interval);
+  const minConnectionAgeMs = durationMs(settings.min_connection_age);
+  const prefixes = { ipv4: settings.ipv4_prefix, ipv6: settings.ipv6_prefix };
+  let segments = createSegmentCounts();
   const latencies = createSubnetLatencies({
-    prefixes: { ipv4: settings.ipv4_prefix, ipv6: settings.ipv6_prefix },
+    prefixes,
     alpha: settings.ewma_alpha,
     intervalMs,
     subnetsMax: settings.max_subnets,
@@ -76,13 +83,18 @@ export function startLatencyCollector(options: LatencyCollectorOptions): Latency
   };
 
   const run = async (): Promise<void> => {
-    const reader = await open({ ports, minConnectionAgeMs: durationMs(settings.min_connection_age) });
+    const reader = await open({ ports, minConnectionAgeMs });
     const backoff = { firstMs: intervalMs, maxMs: Math.max(intervalMs, intervalMsMax) };
     let failures = 0;
+    // The first sample of a connection that is older than the collector has the segments of its whole life, which tell nothing about now.
+    const oldSampledAt = clock.now() + minConnectionAgeMs;
+    let areSamplesRecent = false;
     while (!isStopped) {
       const began = clock.now();
       const poll = await reader.poll();
       failures = poll.status.state !== 'ok' && poll.samples.count === 0 ? failures + 1 : 0;
+      if (areSamplesRecent) countSegments(segments, poll.samples, networkKeys(prefixes));
+      areSamplesRecent = began >= oldSampledAt;
       await learn(poll);
       if (!isStopped) await wait(began + backoffMs(backoff, failures));
     }
@@ -102,6 +114,11 @@ export function startLatencyCollector(options: LatencyCollectorOptions): Latency
   return {
     status: () => ({ tcpInfo, connections, samples, subnets: latencies.size }),
     takeChanged: latencies.takeChanged,
+    takeSegments() {
+      const taken = segments.list();
+      segments = createSegmentCounts();
+      return taken;
+    },
     async stop() {
       isStopped = true;
       cancel();

@@ -30,6 +30,7 @@ import { setupGeography, setupLatencyGroups } from '../features/geography/setup.
 import { setupLeases } from '../features/leases/setup.ts';
 import { unreadyReasons } from '../features/node/routes.ts';
 import { setupNotifications } from '../features/notifications/setup.ts';
+import { setupPacketLoss } from '../features/packet-loss/setup.ts';
 import { setupClusterReports, setupPeerReports } from '../features/peer-reports/setup.ts';
 import { setupPeers } from '../features/peers/setup.ts';
 import { setupPeerVotes, setupPrimaries } from '../features/primaries/setup.ts';
@@ -85,6 +86,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const gossip = agents?.gossip;
     const connections = setupConnections(node, agents);
     setupDrainDecay(node, connections);
+    const lossFacts = setupPacketLoss(node, agents);
     const exportFacts = setupExports(node, exports);
     const leases = setupLeases(node);
     const drift = setupDrift(node, peers);
@@ -134,6 +136,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
       ...delegation.facts,
       ...checks.facts,
       ...agentFacts,
+      ...lossFacts,
       ...leases.facts,
       ...exportFacts,
       ...drift.facts,

@@ -47,6 +47,7 @@ const commonCodes: readonly ProblemCode[] = [
   'cluster-names-rejected',
   'cluster-names-waiting',
   'container-exposed',
+  'packet-loss',
 ];
 const toldByCauses: readonly ProblemCode[] = ['servers-failed', 'shift-rolled-back', 'service-affected'];
 const notifiedCodes = problemCodes.filter((code) => !toldByCauses.includes(code));

@@ -3,6 +3,7 @@
  * moment has none of them, and a monitor node only some: a rule without its fact finds nothing.
  */
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
+import type { RegionLoss } from '../clients/packet-loss.ts';
 
 export interface Facts {
   /** The name of the node. */
@@ -39,6 +40,8 @@ export interface Facts {
   /** By DNS name of servers, while its lookups fail. */
   readonly failedLookups: ReadonlyMap<string, { readonly reason: string; readonly since: number }>;
   readonly overloads: readonly Overload[];
+  /** Regions whose clients lose packets, with the counts of the last time that this was found. */
+  readonly lossyRegions: readonly (Omit<RegionLoss, 'isAffected'> & { readonly since: number })[];
   readonly peers: readonly PeerFacts[];
   /** With `tailscale`: the overwatches in the gossip that are no peers. */
   readonly unjoinedOverwatches: readonly { readonly name: string; readonly address: string }[];

@@ -8,6 +8,7 @@ import { type Causes, causesOf, noCauses } from '../causes/causes.ts';
 import { emptiedNames } from '../drift/emptied-names.ts';
 import { createKeptViews, type KeptViews } from '../kept-views.ts';
 import type { State } from '../state.ts';
+import { clientRules } from './client-rules.ts';
 import { clusterRules } from './cluster-rules.ts';
 import { delegationRules } from './delegation-rules.ts';
 import { dependencyRules } from './dependency-rules.ts';
@@ -29,6 +30,7 @@ const table = {
   ...serviceRules,
   ...partialFailureRules,
   ...proxyRules,
+  ...clientRules,
   ...peerRules,
   ...takeoverRules,
   ...dependencyRules,

@@ -156,6 +156,7 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
           readsConnections: message.readsConnections === true,
           readsBalancers: message.readsBalancers === true,
           readsEarlyLatencies: message.readsEarlyLatencies === true,
+          readsLoss: message.readsLoss === true,
         },
       });
       // The overwatch may advertise an address that this host cannot reach. One with several links keeps its first address.

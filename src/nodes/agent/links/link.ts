@@ -100,6 +100,7 @@ export interface Session {
   /** Whether it gets the load balancers of a cluster that have the weight 0, and the list of those that its checks bypass. */
   readonly readsBalancers: boolean;
   readonly readsEarlyLatencies: boolean;
+  readonly readsLoss: boolean;
 }
 
 export interface Link {

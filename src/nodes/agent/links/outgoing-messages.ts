@@ -77,6 +77,14 @@ export function sendLatencies(link: Link, { identity, boot, outbox, transport, r
   }
 }
 
+/** A lost message is not repeated, because the next one tells the same. */
+export function sendLoss(link: Link, networks: MessageOf<'loss'>['networks'], options: LinkOptions): void {
+  const { session, address } = link;
+  if (session?.readsLoss !== true || address === undefined) return;
+  const bytes = encodeAuthenticated({ type: 'loss', ...nextHeader(options), networks }, session.key);
+  options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
+}
+
 export function sendConnections(link: Link, all: MessageOf<'connections'>['endpoints'], options: LinkOptions): void {
   const { session, address, isUdpSuspect } = link;
   if (session?.readsConnections !== true || address === undefined) return;

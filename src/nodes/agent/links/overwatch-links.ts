@@ -31,6 +31,7 @@ import {
   sendHeartbeat,
   sendLatencies,
   sendLeave,
+  sendLoss,
   sendNames,
 } from './outgoing-messages.ts';
 import { createUdpChecks } from './udp-checks.ts';
@@ -57,6 +58,8 @@ export interface OverwatchLinks {
   longestTtlSeconds(): number | undefined;
   /** Sends changed latencies, and those that were not acknowledged, to every enrolled overwatch. */
   reportLatencies(changed: MessageOf<'latency'>['networks']): void;
+  /** Sends segment counts to every enrolled overwatch that reads them. */
+  reportLoss(networks: MessageOf<'loss'>['networks']): void;
   /** Sends connection counts to every enrolled overwatch that reads them. */
   reportConnections(endpoints: MessageOf<'connections'>['endpoints']): void;
   /** Returns false if the overwatch has no link any more. */
@@ -157,6 +160,9 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
         link.latencies.add(changed);
         if (isRunning) sendLatencies(link, options);
       }
+    },
+    reportLoss(networks) {
+      if (isRunning) for (const link of links) sendLoss(link, networks, options);
     },
     reportConnections(endpoints) {
       if (isRunning) for (const link of links) sendConnections(link, endpoints, options);
@@ -283,6 +289,7 @@ function receive(
     case 'enroll':
     case 'heartbeat':
     case 'latency':
+    case 'loss':
     case 'leave':
       // Messages for an overwatch.
       return;

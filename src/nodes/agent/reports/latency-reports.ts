@@ -1,4 +1,4 @@
-/** Measures the latency of clients, and sends the networks with another latency to every overwatch at an interval. */
+/** Measures the latency and the packet loss of clients. Sends changed latencies, and segment counts, to every overwatch at intervals. */
 import { isDeepStrictEqual } from 'node:util';
 import { durationMs } from '../../../base/values/duration.ts';
 import { startLatencyCollector } from '../../../inputs/latency/latency-collector.ts';
@@ -22,10 +22,13 @@ export interface LatencyReportOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
-  readonly links: Pick<OverwatchLinks, 'reportLatencies'>;
+  readonly links: Pick<OverwatchLinks, 'reportLatencies' | 'reportLoss'>;
   readonly open: Probes['tcpInfo'];
   readonly counters: LatencyCounters;
 }
+
+/** Not `report_interval`, which may be long: an overwatch judges the last minute, and needs several reports in it. */
+const lossIntervalMs = 20_000;
 
 export function startLatencyReports({
   settings: initial,
@@ -37,6 +40,16 @@ export function startLatencyReports({
   counters,
 }: LatencyReportOptions): LatencyReports {
   let running = start(initial);
+
+  /** Returns a function that ends the repetition. */
+  function repeat(intervalMs: number, report: () => void): () => void {
+    const run = () => {
+      report();
+      cancel = clock.schedule(clock.now() + intervalMs, run);
+    };
+    let cancel = clock.schedule(clock.now() + intervalMs, run);
+    return () => cancel();
+  }
 
   /** The settings of the measurement. */
   function inputsOf({ latency_learning: learning, backends }: AgentSettings) {
@@ -58,22 +71,24 @@ export function startLatencyReports({
         else if (state === 'ok') logger.info('measuring client latency');
       },
     });
-    let cancel = () => {};
-    const schedule = () => {
-      cancel = clock.schedule(clock.now() + durationMs(learning.report_interval), () => {
-        const changed = collector.takeChanged();
-        links.reportLatencies(
-          changed.map(({ subnet: network, rttUs, samples, isEarly }) => ({ network, rttUs, samples, ...(isEarly && { isEarly }) })),
-        );
-        schedule();
-      });
+    const reportLatencies = () => {
+      const changed = collector.takeChanged();
+      links.reportLatencies(
+        changed.map(({ subnet: network, rttUs, samples, isEarly }) => ({ network, rttUs, samples, ...(isEarly && { isEarly }) })),
+      );
     };
-    if (learning.enabled) schedule();
+    const reportLoss = () => {
+      const networks = collector.takeSegments();
+      if (networks.length > 0) links.reportLoss(networks);
+    };
+    const timers = learning.enabled
+      ? [repeat(durationMs(learning.report_interval), reportLatencies), repeat(lossIntervalMs, reportLoss)]
+      : [];
     return {
       inputs,
       collector,
       async stop() {
-        cancel();
+        for (const cancel of timers) cancel();
         await collector.stop();
       },
     };

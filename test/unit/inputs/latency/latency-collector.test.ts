@@ -59,6 +59,19 @@ function started(results: readonly (readonly [TcpInfoStatus, readonly Measured[]
 }
 
 describe('latency collector', () => {
+  test('returns segments once, and none that connections sent before its start', async () => {
+    const client = { from: '198.51.100.77', rttUs: 20_000 };
+    const run = started([
+      [ok, []],
+      [ok, [{ ...client, sent: 90_000, retransmitted: 9_000 }]],
+      [ok, [{ ...client, sent: 10, retransmitted: 1 }]],
+    ]);
+    await run.moveTo(30_000);
+    const taken = () => run.collector.takeSegments().map(({ sent, retransmitted }) => `${retransmitted} of ${sent}`);
+    assert.deepEqual([taken(), taken()], [['2 of 20'], []]);
+    await run.collector.stop();
+  });
+
   test('polls at its interval, and less often after failures', async () => {
     const client = { from: '198.51.100.77', rttUs: 20_000 };
     const run = started([

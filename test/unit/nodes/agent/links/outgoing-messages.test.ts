@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeAgentMessage } from '../../../../../src/cluster/identity/agent-messages.ts';
-import { sendNames } from '../../../../../src/nodes/agent/links/outgoing-messages.ts';
+import { sendLoss, sendNames } from '../../../../../src/nodes/agent/links/outgoing-messages.ts';
 import { hostOfCluster } from '../../../../support/clusters.ts';
 
 test('sends spare load balancers only to an overwatch that reads them', () => {
@@ -15,4 +15,15 @@ test('sends spare load balancers only to an overwatch that reads them', () => {
     sendNames([link], { overwatch: 'ns1', sequence: 1, content, kind: 'poll', repeats: 0 }, () => undefined, options);
   }
   assert.deepEqual(received, [[hostOfCluster()], content.names]);
+});
+
+test('sends segment counts only to an overwatch that reads them', () => {
+  const receivers = [];
+  const transport = { send: (address) => receivers.push(address) };
+  const options = { identity: () => ({ agent: 'eu' }), boot: 1, transport, outbox: { nextSequence: () => 1 } };
+  for (const readsLoss of [false, true]) {
+    const link = { address: readsLoss ? 'new' : 'old', session: { key: new Uint8Array(32), readsLoss } };
+    sendLoss(link, [{ hash: 1, sent: 10, retransmitted: 2 }], options);
+  }
+  assert.deepEqual(receivers, ['new']);
 });
