@@ -17,7 +17,7 @@ import { acknowledgment, api, program, resolve, startOverwatchProcess } from './
 export interface Observation {
   /** Since the loss began or ended. */
   readonly afterMs: number;
-  /** Subject and text of each problem that is no notice. */
+  /** Subject and text of each problem about packet loss or failed checks. */
   readonly problems: readonly string[];
   /** The value of `opengslb_region_lossy_networks` in the region with the loss. */
   readonly lossy: number;
@@ -40,6 +40,7 @@ const clients = Array.from({ length: 20 }, (_, index) => machine('client', `10.2
 const [key, token] = [randomBytes(32).toString('base64'), randomBytes(24).toString('hex')];
 const healthCheck = { type: 'http', path: '/', interval: '5s', timeout: '2s' };
 const limitMs = 180_000;
+const watchedCodes = ['packet-loss', 'servers-failed'];
 
 function writeConfiguration(name: string, settings: object): string {
   const file = join(folder, `${name}.yaml`);
@@ -55,8 +56,8 @@ function startOverwatch(webhookUrl: string) {
       agent_tokens: { [service]: token },
       gossip: { bind_address: `${ownAddress}:7946`, encryption_key: key },
       dnssec: { enabled: false, security_acknowledgment: acknowledgment },
-      notifications: { webhooks: [{ name: 'team', url: webhookUrl, problems: true }] },
     },
+    webhooks: [{ name: 'team', url: webhookUrl, problems: true }],
     dns: { listen_address: '127.0.0.1:53' },
     regions: sites.map(({ name, address }) => ({ name, servers: [{ service, address, port: 80 }], health_check: healthCheck })),
     domains: [{ name: service, regions: sites.map(({ name }) => name), answers: 'all' }],
@@ -107,8 +108,8 @@ async function observeUntil(what: string, isWanted: (seen: Observation) => boole
   const began = performance.now();
   const observations: Observation[] = [];
   const look = async () => {
-    const { body } = await api<{ problems: { severity: string; subject: string; text: string }[] }>(`${apiUrl}/problems`);
-    const problems = body.problems.flatMap(({ severity, subject, text }) => (severity === 'notice' ? [] : `${subject}: ${text}`));
+    const { body } = await api<{ problems: { code: string; subject: string; text: string }[] }>(`${apiUrl}/problems`);
+    const problems = body.problems.flatMap(({ code, subject, text }) => (watchedCodes.includes(code) ? `${subject}: ${text}` : []));
     const seen = { afterMs: performance.now() - began, problems, lossy: await metricOf('lossy', 'eu'), answer: await resolve(53) };
     observations.push(seen);
     return isWanted(seen);
@@ -120,6 +121,8 @@ async function observeUntil(what: string, isWanted: (seen: Observation) => boole
 }
 
 const network = await buildNetwork(ownAddress, sites);
+// Otherwise the bridge itself answers for the addresses of the clients, and packets to them bypass the rules that drop.
+execFileSync('ip', ['link', 'set', 'bridge0', 'arp', 'off']);
 for (const { address } of clients) execFileSync('ip', ['address', 'add', `${address}/16`, 'dev', 'eth0']);
 const webhook = await startReceiver({ after: () => {} });
 const { apiUrl } = await startOverwatch(webhook.url);

@@ -5,7 +5,7 @@
  *
  *     a network, in one region                                    counts as
  *     was sent fewer than 10 segments                             not measured
- *     needed at least 2 retransmissions, and 5 % of its segments  lossy
+ *     needed at least 2 retransmissions, and 3 % of its segments  lossy
  *     otherwise                                                   clean
  *
  * A network that is lossy in another region too, and clean in none, has a fault of its own. The next table ignores such networks:
@@ -40,7 +40,8 @@ export interface RegionLoss extends NetworkCounts {
 const segmentsMin = 10;
 /** One retransmission can be a probe for a late acknowledgement. */
 const retransmittedMin = 2;
-const retransmittedShareMin = 0.05;
+/** Low, because a later acknowledgement replaces a lost one: loss towards the server causes far fewer retransmissions than it drops packets. */
+const retransmittedShareMin = 0.03;
 const networksMin = 5;
 
 export function regionLosses(regions: ReadonlyMap<string, SegmentsByNetwork>): readonly RegionLoss[] {

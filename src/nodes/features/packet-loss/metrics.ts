@@ -12,7 +12,7 @@ export function packetLossMetrics(exposition: Exposition, { counts }: Pick<LossW
     () => counts().map(({ region, measured }): Sample => [measured, region]),
   );
   exposition.gauge(
-    { name: 'region_lossy_networks', help: 'Measured client networks with at least 5 % of retransmitted segments.', labels: ['region'] },
+    { name: 'region_lossy_networks', help: 'Measured client networks with at least 3 % of retransmitted segments.', labels: ['region'] },
     () => counts().map(({ region, lossy }): Sample => [lossy, region]),
   );
 }

@@ -17,8 +17,8 @@ describe('a client network', () => {
     ['is not measured with nine segments', 9, 9, 0, 0],
     ['is lossy with two retransmissions of ten', 10, 2, 1, 1],
     ['is clean with one retransmission', 10, 1, 1, 0],
-    ['is lossy at 5 %', 1_000, 50, 1, 1],
-    ['is clean below 5 %', 1_000, 49, 1, 0],
+    ['is lossy at 3 %', 1_000, 30, 1, 1],
+    ['is clean below 3 %', 1_000, 29, 1, 0],
   ] as const)
     test(title, () => {
       const [loss] = regionLosses(new Map([['eu', new Map([[1, { sent, retransmitted }]])]]));
