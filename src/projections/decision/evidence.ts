@@ -117,6 +117,16 @@ export function harmShare({ harm, checks }: Harm): number {
   return checks === 0 ? 0 : harm / checks;
 }
 
+/** Whether most of its requests get errors. Slow siblings are then still the better choice, however slow they are. */
+export function failsMostly({ isSlow, failed, checks }: Evidence): boolean {
+  return !isSlow && 2 * failed > checks;
+}
+
+/** What counts of the results of others in a comparison with this server. */
+export function harmBeside(own: Evidence, others: Tally & Harm): Harm {
+  return failsMostly(own) ? { checks: others.checks, harm: others.failed } : others;
+}
+
 /**
  * Whether chance does not explain the difference. For equal numbers of checks, 4 failures beat 0, 9 beat 1, 20 beat 6, and 66 beat 30.
  * Few checks of the other side prove nothing.

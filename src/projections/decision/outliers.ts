@@ -13,7 +13,7 @@
  * overload or such a return, the servers recover at different times, so the slow ones are spared too.
  */
 import type { FormerOutlier, Outlier } from '../../events/health/outliers.ts';
-import { type Evidence, type Harm, harmShare, isClearlyWorse, resultsMs } from './evidence.ts';
+import { type Evidence, failsMostly, harmBeside, harmShare, isClearlyWorse, resultsMs } from './evidence.ts';
 
 /** An address that clients may receive unless it fails. All members of a pool have one address family. */
 export interface Member {
@@ -61,11 +61,11 @@ export function responds(member: Member): boolean {
 }
 
 /** Whether none of these members is a better choice than a server with this evidence. */
-export function areAllAsBad(others: readonly Member[], own: Harm): boolean {
+export function areAllAsBad(others: readonly Member[], own: Evidence): boolean {
   if (!others.every(isTroubled)) return false;
   // Their good results from before a removal must not delay its end.
   const slowShare = others.reduce((sum, { evidence }) => sum + evidence.slowShareNow, 0) / others.length;
-  return 2 * Math.max(harmShare(pooled(others)), slowShare) >= harmShare(own);
+  return 2 * Math.max(harmShare(harmBeside(own, pooled(others))), failsMostly(own) ? 0 : slowShare) >= harmShare(own);
 }
 
 /** `isRecovering`: whether the name was overloaded a short time ago. */
@@ -118,12 +118,14 @@ function hasHarmed({ since }: Outlier, { evidence: own }: Member, others: readon
 /** Of two members, the better one. */
 function betterHalfOf(members: readonly Member[]): Reference {
   const best = members.toSorted((a, b) => harmShare(a.evidence) - harmShare(b.evidence)).slice(0, Math.max(1, members.length >> 1));
-  return { ...pooled(best), members: best, isTroubled: best.every(isTroubled) };
+  const sum = pooled(best);
+  const areTroubled = best.every(isTroubled);
+  return { ...sum, servers: best.length, isAsBadAs: (own) => areTroubled && 2 * harmShare(harmBeside(own, sum)) >= harmShare(own) };
 }
 
 interface Reference extends ReturnType<typeof pooled> {
-  readonly members: readonly Member[];
-  readonly isTroubled: boolean;
+  readonly servers: number;
+  isAsBadAs(own: Evidence): boolean;
 }
 
 type Finding = Pick<Outlier, 'pattern' | 'spanMs' | 'own' | 'others' | 'causes'>;
@@ -131,9 +133,9 @@ type Finding = Pick<Outlier, 'pattern' | 'spanMs' | 'own' | 'others' | 'causes'>
 /** Undefined: the present results show no outlier. */
 function findingOf({ evidence }: Member, reference: Reference): Finding | undefined {
   const { pattern, spanMs, checks, failed, slow, causes } = evidence;
-  if (pattern === undefined || !isClearlyWorse(evidence, reference)) return undefined;
-  if (reference.isTroubled && 2 * harmShare(reference) >= harmShare(evidence)) return undefined;
-  const others = { servers: reference.members.length, checks: reference.checks, failed: reference.failed, slow: reference.slow };
+  if (pattern === undefined || !isClearlyWorse(evidence, harmBeside(evidence, reference))) return undefined;
+  if (reference.isAsBadAs(evidence)) return undefined;
+  const others = { servers: reference.servers, checks: reference.checks, failed: reference.failed, slow: reference.slow };
   return { pattern, spanMs, own: { checks, failed, slow }, others, causes: [...causes] };
 }
 

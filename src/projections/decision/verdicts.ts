@@ -26,7 +26,7 @@
 import { groupBy } from '../../base/maps.ts';
 import type { Outlier, StayReason, ViewVerdicts } from '../../events/health/outliers.ts';
 import { totalWeight } from '../routing/available-regions.ts';
-import { harmShare, isClearlyWorse } from './evidence.ts';
+import { harmBeside, harmShare, isClearlyWorse } from './evidence.ts';
 import { areAllAsBad, isTroubled, type Member, responds } from './outliers.ts';
 
 export interface Pool {
@@ -118,7 +118,7 @@ function equallyTroubled(responding: readonly Member[]): readonly Member[] {
   const [first] = responding;
   if (first === undefined || !responding.every(isTroubled) || (responding.length === 1 && first.isLateForAgent)) return [];
   const best = responding.reduce((one, other) => (harmShare(other.evidence) < harmShare(one.evidence) ? other : one));
-  return responding.filter(({ evidence }) => !isClearlyWorse(evidence, best.evidence));
+  return responding.filter(({ evidence }) => !isClearlyWorse(evidence, harmBeside(evidence, best.evidence)));
 }
 
 /** The third row. */

@@ -267,6 +267,13 @@ describe('a common cause', () => {
     assert.deepEqual(name.answered(), [b]);
   });
 
+  it('brings back no server that fails most requests, while the others are only slow', () => {
+    const name = illName([a, b]);
+    name.play(20, { [a]: 'xxx.x' });
+    name.play(150, { [a]: 'xxx.x', [b]: 's' });
+    assert.deepEqual(name.answered(), [b]);
+  });
+
   it('keeps no drained server, and no manual primary', () => {
     const [drain, manual] = [illName([a, b]), illName([a, b], { routing_algorithm: 'failover', failback: 'manual', answers: 'single' })];
     for (const name of [drain, manual]) name.play(40, { [a]: 'x.x..', [b]: '.x.x.' });
