@@ -59,6 +59,7 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
     hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
     isClockAhead: (overwatch) => nodeOf(overwatch).machine.clockOffsetMs() > 0,
     conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),
+    disturbancesOf: (server) => [...servers.disturbancesOf(server)],
     roundTripTo: (node, server) => network.roundTripTo(node, server, 'checks'),
     dnsOf: (overwatch) => nodeOf(overwatch).machine.dns(),
     status: (overwatch) => commandResult(nodeOf(overwatch).machine, ['status', '--json']),

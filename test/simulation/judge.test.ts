@@ -130,6 +130,35 @@ for (const [guarantee, written, atSeconds, sabotage] of cases) {
   });
 }
 
+const withDetection = (steps: readonly object[], duration: string, domain = {}) => ({
+  scenario: schema.parse({ overwatches: 1, duration, steps }),
+  configuration: configurationSchema.parse({
+    ...configuration,
+    overwatch: { validation: { ...configuration.overwatch.validation, outlier_detection: true } },
+    domains: [{ name: service, regions: ['eu'], ttl: 5, ...domain }],
+  }),
+  seed: 1,
+  commandLine: runCommandLine,
+});
+
+const withoutDetection: Sabotage = ({ state }) =>
+  Object.assign(state().configuration.configuration.overwatch.validation, { outlier_detection: false });
+const slow = (server: string, by: string) => ({ at: '40s', slow: { server, by } });
+const strict = { when_all_unhealthy: 'servfail' };
+
+for (const [guarantees, options, atSeconds, sabotage] of [
+  [['ill-server-leaves', 'illness-is-reported'], withDetection([slow('10.0.0.1', '900ms')], '110s'), 35, withoutDetection],
+  [['ill-servers-stay', 'illness-is-reported'], withDetection([slow('all', '3s')], '110s', strict), 35, withoutDetection],
+  [['failed-server-leaves'], withDetection([slow('all', '3s'), { at: '70s', down: 'all' }], '110s', strict), 65, freeze],
+  [['working-server-returns'], withDetection([{ ...slow('10.0.0.1', '900ms'), for: '30s' }], '390s'), 80, freeze],
+] as const)
+  test(`with outlier detection, the product keeps ${guarantees.join(' and ')}, and a broken one does not`, async () => {
+    assert.deepEqual((await simulate(options)).violations, []);
+    const onSecond = (afterMs: number, [overwatch]: readonly ScenarioOverwatch[]) => afterMs === 1_000 * atSeconds && sabotage(overwatch);
+    const violated = (await simulate({ ...options, onSecond })).violations.map(({ guarantee }) => guarantee);
+    for (const guarantee of guarantees) assert(violated.includes(guarantee), `${guarantee} is not among ${violated}`);
+  });
+
 function withPrimary(settings: object, steps: readonly object[]) {
   const serversAt = (...addresses: string[]) => addresses.map((address) => ({ service, address }));
   const regions = [

@@ -11,6 +11,7 @@ import { balancerPortsOf, type ClusterWatch, type SeenBalancer } from './cluster
 import { mayBeWithheld, observeContainer, type SeenContainer } from './containers.ts';
 import type { Ledger, Reader } from './ledger.ts';
 import type { ListedServer } from './subjects.ts';
+import type { Pasts, Suspicion } from './suspicions.ts';
 import { agentReconnectsMs, type Lasting, type Links, reaches, sightOf, type Truth } from './truth.ts';
 
 export interface CheckLimits {
@@ -76,6 +77,8 @@ export interface Address extends CheckLimits, Durations {
   readonly sight: Condition;
   /** Omitted: peers do not vote on it. */
   readonly poll?: Poll;
+  /** Omitted: it has failed at most once, and has never been slow. */
+  readonly suspicion?: Suspicion;
   readonly isReached: boolean;
   readonly mayBeReached: boolean;
   /** Whether a check of this overwatch can ever have passed. */
@@ -96,6 +99,7 @@ export interface NameContext {
   /** The addresses of the name at the last observation of another overwatch. */
   readonly lastSeenBy: (overwatch: string) => readonly Address[] | undefined;
   readonly clusters: ClusterWatch;
+  readonly pasts: Pasts;
   readonly reader: Reader;
   readonly overwatch: string;
   readonly service: string;

@@ -1,17 +1,21 @@
 /** The laws that one answer must keep at one moment: 1, 2 and 5, and 6 for overrides, drains and domains. */
+import type { Domain } from '../../events/settings/domains.ts';
 import type { Address } from './addresses.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
 import { regionOfNeighbours } from './latencies.ts';
 import type { Results } from './laws.ts';
 import { addressIn, clientText, mayWaitForPrimary, type SeenName, secondsText, settingOf, takeoverMs, type View } from './names.ts';
+import { mayBeKept } from './suspicions.ts';
 
 export interface Answer {
   readonly name: SeenName;
   readonly view: View;
   /** The addresses that must be healthy by now, and that nothing takes out. */
   readonly usable: readonly Address[];
-  /** The same, and those of clusters that lack pods for a part of the name. */
+  /** Those of them that cannot be ejected as outliers. */
+  readonly preferred: readonly Address[];
+  /** The usable ones, and those of clusters that lack pods for a part of the name. */
   readonly serving: readonly Address[];
   /** The same, and those that a freeze or the takeover wait may hold back. */
   readonly working: readonly Address[];
@@ -31,7 +35,9 @@ export function answerFor(name: SeenName, view: View, results: Results): Answer 
   // A freeze holds a server out that was out when it began.
   const serving = name.mayBeFrozen ? [] : working.filter(({ servingMs }) => servingMs >= waitMs);
   const usable = serving.filter(({ usableMs }) => usableMs >= waitMs);
-  return { name, view, usable, serving, working, answered: view.answered.flatMap((text) => addressIn(name, text) ?? []), results };
+  const preferred = usable.filter(({ suspicion }) => !suspicion?.mayBeEjected);
+  const answered = view.answered.flatMap((text) => addressIn(name, text) ?? []);
+  return { name, view, usable, preferred, serving, working, answered, results };
 }
 
 export function checkAnswer(answer: Answer, defaultTtl: number): void {
@@ -70,8 +76,18 @@ function checkAvailability(answer: Answer): void {
   results.check('answer-while-available', view.answered.length === 0 && reason);
 }
 
+/** Those of these addresses that the selections of the client must include, if they are in use. */
+export function sharingAnswers(name: SeenName, view: View, addresses: readonly Address[]): readonly Address[] {
+  const isSpread = ({ routing_algorithm: algorithm, overflow, slow_start: ramp }: Domain): boolean =>
+    (algorithm === 'round-robin' || algorithm === 'weighted') && overflow !== 'proportional' && ramp === '0s';
+  const hasRegionWeights = [...name.used.keys()].some(({ kind, values }) => kind === 'region' && values.some(hasWeight));
+  if (name.mayBeShifted || hasRegionWeights || settingOf(name, isSpread) !== true) return [];
+  const total = name.addresses.reduce((sum, { weight }) => sum + Math.max(weight, 100), 0);
+  return addresses.filter(({ weight }) => weight * view.selections >= 3 * total);
+}
+
 /** With the other algorithms, a healthy server need not be answered. */
-function checkReturns({ name, view, usable, working, answered, results }: Answer): void {
+function checkReturns({ name, view, preferred, working, answered, results }: Answer): void {
   if (name.mayBeShifted || settingOf(name, ({ slow_start: ramp }) => ramp) !== '0s') return;
   const algorithm = settingOf(name, (domain) => (domain.overflow === 'proportional' ? 'overflow' : domain.routing_algorithm));
   const report = (missing: Address | undefined): void => {
@@ -81,9 +97,8 @@ function checkReturns({ name, view, usable, working, answered, results }: Answer
   const excuse = working.length > 0 && name.mayBeFrozen && 'freeze';
   if (algorithm === 'round-robin' || algorithm === 'weighted') {
     if (results.excuses('working-server-returns', excuse)) return;
-    const total = name.addresses.reduce((sum, { weight }) => sum + Math.max(weight, 100), 0);
-    const hasRegionWeights = [...name.used.keys()].some(({ kind, values }) => kind === 'region' && values.some(hasWeight));
-    const expected = hasRegionWeights ? [] : usable.filter(({ weight }) => weight * view.selections >= 3 * total);
+    const expected = sharingAnswers(name, view, preferred);
+    if (expected.some(({ suspicion }) => suspicion?.mayHaveBeenHeld)) results.reach('a server returns after the longest hold');
     if (expected.some(({ agent }) => agent !== undefined)) results.reach('servers-return');
     if (expected.length > 0) report(expected.find((address) => !answered.includes(address)));
   }
@@ -91,9 +106,9 @@ function checkReturns({ name, view, usable, working, answered, results }: Answer
   if (algorithm !== 'failover' || settingOf(name, ({ failback }) => failback) !== 'auto' || order === undefined) return;
   if (results.excuses('working-server-returns', excuse)) return;
   const rankOf = ({ regions }: Address): number => order.indexOf(regions[0] as string);
-  const isPreferred = (one: Address): boolean =>
+  const isSkipped = (one: Address): boolean =>
     one.family === 'A' && one.weight > 0 && answered.some((other) => other.isListed && rankOf(other) > rankOf(one) && other.family === 'A');
-  if (usable.length > 0) report(usable.find(isPreferred));
+  if (preferred.length > 0) report(preferred.find(isSkipped));
 }
 
 const hasWeight = (region: unknown): boolean => Object(region).weight !== undefined;
@@ -127,7 +142,7 @@ function excuseForFailed({ name, serving }: Answer, failed: Address, better: Add
 
 function checkFailures(answer: Answer): void {
   const { name, view, serving, working, answered, results } = answer;
-  for (const address of view.possible.filter((each) => each.failingMs > replacedWithinMs(name, each))) {
+  for (const address of view.possible.filter((each) => each.failingMs > replacedWithinMs(name, each) && !mayBeKept(each, view.allowed))) {
     const better = [...serving, ...working].find(({ family }) => family === address.family) ?? working[0];
     if (better === undefined || results.excuses('failed-server-leaves', excuseForFailed(answer, address, better))) continue;
     if (address.balancer?.isEmpty) results.reach('empty cluster passes its checks');

@@ -4,11 +4,12 @@
  */
 import { durationMs } from '../../base/values/duration.ts';
 import type { Address } from './addresses.ts';
-import { type Answer, heldBy, heldByVotes } from './answer-rules.ts';
+import { type Answer, heldBy, heldByVotes, sharingAnswers } from './answer-rules.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
 import { addressIn, clientText, type SeenName, secondsText, settingOf, settlesMs } from './names.ts';
 import { isUntried } from './polls.ts';
+import { mayBeKept } from './suspicions.ts';
 import { agentReconnectsMs, type Lasting, type Links, reaches, type Truth } from './truth.ts';
 
 export interface FallbackMemory {
@@ -39,7 +40,7 @@ export function checkFallback(answer: Answer, memory: FallbackMemory, witnesses:
   const policy = settingOf(name, (domain) => policyOf(witnesses.truth, domain));
   const isLastHealthy = policy === 'last_healthy';
   const listed = view.possible.filter(({ mayBeListed }) => mayBeListed);
-  const haveAllFailed = listed.length > 0 && listed.every(({ failingMs, leavesMs }) => failingMs > leavesMs);
+  const haveAllFailed = listed.length > 0 && listed.every((each) => each.failingMs > each.leavesMs && !mayBeKept(each, []));
   // A cluster that only responds with 404 is answered under every policy, because the application may have changed.
   const hasNoneLeft = haveAllFailed && !listed.some(({ mayBeUp, balancer }) => mayBeUp || balancer?.isEmpty);
   const isKnown = memory.servedAt > name.changedAt;
@@ -66,7 +67,7 @@ function policyOf({ configuration }: Truth, domain: NonNullable<SeenName['domain
   return domain.when_all_unhealthy ?? (isDefault ? 'last_healthy' : 'servfail');
 }
 
-function remember({ name, view, answered, usable }: Answer, memory: FallbackMemory, witnesses: Witnesses): void {
+function remember({ name, view, answered, usable, preferred }: Answer, memory: FallbackMemory, witnesses: Witnesses): void {
   const isSettled = ({ passingMs, failingMs, mayBeListed }: Address): boolean =>
     !mayBeListed || Math.max(passingMs, failingMs) > settlesMs(name);
   const passing = answered.filter(({ usableMs, weight }) => usableMs >= 0 && weight > 0).map(({ address }) => address);
@@ -77,8 +78,13 @@ function remember({ name, view, answered, usable }: Answer, memory: FallbackMemo
   // A server that is removed and added again begins without results.
   const isStillKnown = (each: Address | undefined): boolean => (each?.agent === undefined ? each?.isListed : each.mayBeListed) === true;
   memory.lastServed = memory.lastServed.filter((text) => isStillKnown(addressIn(name, text)));
+  // A hold may begin or end at any moment. Only where all servers share the answers does that leave the others as they are.
+  const hasSuspect = view.possible.some(({ suspicion, sight }) => suspicion?.mayBeEjected && sight !== 'fails');
+  const lasting = hasSuspect
+    ? passing.filter((text) => sharingAnswers(name, view, preferred).some(({ address }) => address === text))
+    : passing;
   if (view.possible.some(({ sight, mayBeListed }) => mayBeListed && sight !== 'fails'))
-    memory.kept = usable.length + passing.length > 0 && view.possible.every(isSettled) ? passing : [];
+    memory.kept = usable.length + passing.length > 0 && view.possible.every(isSettled) ? lasting : [];
   const kept = memory.kept.map((text) => addressIn(name, text) as Address);
   const disputed = new Set(kept.filter((each) => !isUndisputed(each, name, witnesses)));
   // IPv6 leaves a region together with IPv4.
@@ -96,6 +102,7 @@ function checkNothingIsLeft({ name, view, answered, results }: Answer, listed: r
     .map((each) => heldBy(name, each) || heldByVotes(name.now, each, each.leavesMs) || (each.balancer?.isEmpty && 'cluster-404'))
     .find(Boolean);
   if (results.excuses('failed-server-leaves', excuse)) return;
+  if (listed.some(({ suspicion }) => suspicion?.mayBeEjected)) results.reach('all servers die after failing in part');
   const failed = answered.find(({ mayBeListed }) => mayBeListed);
   const reason = failed && `${failed.address} is answered${clientText(view)}, although it has failed for ${secondsText(failed.failingMs)}`;
   results.check('failed-server-leaves', reason);

@@ -13,6 +13,7 @@ import { checkDerivedName } from './cluster-rules.ts';
 import { watchClusters } from './clusters.ts';
 import type { CommandLine } from './commands.ts';
 import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
+import { watchIllnesses } from './illness-rules.ts';
 import type { Findings } from './laws.ts';
 import { createLedger, type Ledger } from './ledger.ts';
 import { createLights, type Lights } from './light-rules.ts';
@@ -112,14 +113,15 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const lasting = createLasting(truth.now);
   const ledger = createLedger(truth, links, editsOfConfiguration(configuration));
   const clusters = watchClusters(truth, ledger, links, lasting);
-  const sources = { truth, ledger, links, lasting, clusters };
+  const sources = { truth, ledger, links, lasting, clusters, pasts: new Map() };
   const takeovers = watchTakeovers(truth, links, lasting, findings);
   const requests = followRequests(truth, ledger);
   const advice = createAdvice(truth, findings);
   const checkSignatures = createSignatureCheck(truth, links);
   const targets = watchTargets(truth, ledger, findings, checkSignatures);
   const move = truth.move && watchMove(truth, truth.move, lasting, findings);
-  const lights = createLights(truth, links, ledger, findings, move === undefined ? [targets] : [targets, move]);
+  const illnesses = watchIllnesses(truth, lasting, findings);
+  const lights = createLights(truth, links, ledger, findings, [targets, illnesses, ...(move === undefined ? [] : [move])]);
   const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched(overwatch, findings)]));
   const recovering = new Set<string>();
   const zones = new Map(configuration.dns.zones.map(({ name }) => [name, new Set<string>()]));
@@ -220,6 +222,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       checkKeys(context, zones);
       targets.check(serving, names, isTimeLost);
       move?.check(running, names, isTimeLost);
+      illnesses.check(names);
       lights.check(names, commands);
       advice.check(names);
     },

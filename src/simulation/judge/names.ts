@@ -6,6 +6,7 @@ import type { Entry, Ledger } from './ledger.ts';
 import { type ClientPlace, firstAddressOf, placeOfJudgedClient } from './places.ts';
 import { withPolls } from './polls.ts';
 import type { Ask, Responses } from './responses.ts';
+import { withSuspicions } from './suspicions.ts';
 
 export interface SeenName {
   readonly now: number;
@@ -74,12 +75,13 @@ export function observeName(context: Context, ask: Ask, before: SeenName | undef
   const domains = wildcard === undefined ? own : [...own.filter(Boolean), ...reader.possible('domain', wildcard, '')];
   const [ofName, earlier] = [{ ...context, domains, wildcard }, before?.addresses ?? []];
   const observed = observeAddresses(ofName, earlier);
-  const addresses = mayWaitForPrimary(ofName) ? withPolls(ofName, observed, earlier) : observed;
+  const polled = mayWaitForPrimary(ofName) ? withPolls(ofName, observed, earlier) : observed;
   const needsServers = wildcard !== undefined || (service.startsWith('*') && truth.clusters.length > 0);
   const hasOwn = (isListed: (address: Address) => boolean): boolean =>
-    !needsServers || addresses.some((each) => !each.isInherited && isListed(each));
+    !needsServers || polled.some((each) => !each.isInherited && isListed(each));
   const freezes = ['', service, ...(wildcard === undefined ? [] : [wildcard])].map((scope) => reader.possible('freeze', scope, ''));
   const mayBeFrozen = freezes.some((values) => values.some(Boolean));
+  const addresses = withSuspicions(ofName, polled, mayBeFrozen);
   const mayBeShifted = reader.possible('shift', service, '').some(Boolean);
   for (const name of [service, wildcard ?? service]) reader.possible('primary', name, '');
   const latencies = readLatencies(ofName);

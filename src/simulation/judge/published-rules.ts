@@ -2,6 +2,7 @@
 import { joinHostPort } from '../../base/values/host-port.ts';
 import type { Answer } from './answer-rules.ts';
 import { type SeenName, secondsText } from './names.ts';
+import { mayBeKept } from './suspicions.ts';
 import type { Lasting, Truth } from './truth.ts';
 
 /** The lease of a writer that was cut off expires, another overwatch gets it, and compares the zone. */
@@ -34,14 +35,15 @@ export function checkPublished({ name, usable, results }: Answer, others: readon
   );
   if (published === undefined || !isSettled || !hasServer) return;
   const records = published.addressesOf(name.service);
-  const mayBeKept = (address: string): boolean =>
+  const mayStay = (address: string): boolean =>
     [name, ...others].some(({ addresses }) =>
       addresses.some(
         (each) =>
-          each.address === address && (each.mayBeUp || each.brokenMs <= each.leavesMs + (each.poll?.waitMs ?? 0) + publishedWithinMs),
+          each.address === address &&
+          (each.mayBeUp || mayBeKept(each, addresses) || each.brokenMs <= each.leavesMs + (each.poll?.waitMs ?? 0) + publishedWithinMs),
       ),
     );
-  const failed = name.addresses.find(({ address }) => records.includes(address) && !mayBeKept(address));
+  const failed = name.addresses.find(({ address }) => records.includes(address) && !mayStay(address));
   const reason =
     failed &&
     `${joinHostPort(failed.address, failed.endpoints[0]?.port ?? 0)} is in the published records, although it has failed for ${secondsText(failed.brokenMs)}`;

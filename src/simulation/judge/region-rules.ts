@@ -57,9 +57,9 @@ export function checkRegion(answer: Answer, memory: RegionMemory, truth: Truth):
 const explorationOf = ({ configuration }: Truth): number => configuration.overwatch.latency_learning?.exploration_percent ?? 1;
 
 /** Whether nothing gives the clients of these regions to another one. Beside a configured server, `max_share` limits those of agents. */
-function isServedBy({ name, usable }: Answer, regions: Expected['regions']): boolean {
+function isServedBy({ name, preferred }: Answer, regions: Expected['regions']): boolean {
   const hasConfigured = name.addresses.some(({ agent, mayBeListed }) => agent === undefined && mayBeListed);
-  const servers = usable.filter(({ family, weight, agent }) => family === 'A' && weight > 0 && !(hasConfigured && agent !== undefined));
+  const servers = preferred.filter(({ family, weight, agent }) => family === 'A' && weight > 0 && !(hasConfigured && agent !== undefined));
   const hasServer = (region: string | undefined): boolean => servers.some((each) => each.regions.every((own) => own === region));
   return !name.mayBeShifted && settingOf(name, ({ overflow }) => overflow === 'proportional') === false && regions.every(hasServer);
 }

@@ -3,6 +3,7 @@ import type { Address } from './addresses.ts';
 import type { Answer } from './answer-rules.ts';
 import type { Entry } from './ledger.ts';
 import { clientText, settingOf } from './names.ts';
+import { mayBeKept } from './suspicions.ts';
 
 export interface ShiftMemory {
   shift: Entry | undefined;
@@ -18,7 +19,7 @@ function keepsRegionAvailable({ family, regions }: Address, name: Answer['name']
   return regions.some((region) => !withIpv4.includes(region));
 }
 
-export function checkShift({ name, view, usable, answered, results }: Answer, memory: ShiftMemory): void {
+export function checkShift({ name, view, preferred, answered, results }: Answer, memory: ShiftMemory): void {
   const [shift, isUncertain] = [...name.used].find(([{ kind }]) => kind === 'shift') ?? [];
   const isTarget = ({ address, regions }: Address): boolean => [address, ...regions].includes(shift?.values[0] as string);
   const targets = name.addresses.filter((each) => isTarget(each) && each.mayBeListed);
@@ -26,14 +27,15 @@ export function checkShift({ name, view, usable, answered, results }: Answer, me
   const isRunning = isUncertain === false && targets.length > 0 && targets.every(({ isListed, mayBeUp }) => isListed && !mayBeUp);
   if (!isRunning || shift !== memory.shift) Object.assign(memory, { shift: isRunning ? shift : undefined, target: 'unknown' });
   if (!isRunning) return;
-  const others = usable.filter((each) => !isTarget(each) && each.weight > 0);
+  const others = preferred.filter((each) => !isTarget(each) && each.weight > 0);
   const stable = others.some((each) => keepsRegionAvailable(each, name)) ? others : [];
   const hasFailed = ({ failingMs, leavesMs, mayBeOutByPlan, balancer }: Address): boolean =>
     (failingMs > leavesMs || balancer?.isOut === true) &&
     !mayBeOutByPlan &&
     stable.some(({ usableMs }) => usableMs > Math.max(failingMs, leavesMs));
   if (memory.target === 'unknown' && targets.every(({ usableMs }) => usableMs >= 0)) memory.target = 'has worked';
-  if (memory.target === 'has worked' && targets.every(hasFailed)) memory.target = 'has failed';
+  if (memory.target === 'has worked' && targets.every((each) => hasFailed(each) && !mayBeKept(each, view.allowed)))
+    memory.target = 'has failed';
   // A shift takes no client from a target that the algorithm alone would select.
   const algorithm = settingOf(name, (domain) => domain.routing_algorithm);
   if (memory.target !== 'has failed' || (algorithm !== 'round-robin' && algorithm !== 'weighted')) return;

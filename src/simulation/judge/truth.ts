@@ -4,7 +4,7 @@ import type { Scenario } from '../scenario.ts';
 import type { ContainerStatus } from '../world/container-engine.ts';
 import type { CommandResult } from '../world/machine.ts';
 import type { RoundTrip } from '../world/network/links.ts';
-import type { Condition, Endpoint } from '../world/servers.ts';
+import type { Condition, Disturbance, Endpoint } from '../world/servers.ts';
 import type { DnsProbe } from '../world/simulated-dns-workers.ts';
 import type { ClusterReport } from './subjects.ts';
 
@@ -41,6 +41,8 @@ export interface Truth {
   isClockAhead(overwatch: string): boolean;
   /** For each observer that reaches the server. */
   conditionOf(server: Endpoint, timeoutMs: number): Condition;
+  /** Without the loss of its host. */
+  disturbancesOf(server: Endpoint): readonly Disturbance[];
   /** What the network does to the checks of the node. Undefined: none gets through. */
   roundTripTo(node: string, server: Endpoint): RoundTrip | undefined;
   /** Whether a fault of the world lasts. What people do is none. */

@@ -7,6 +7,7 @@ import type { Scenario, Step } from '../scenario.ts';
 import { seededRandom } from '../world/seeded-random.ts';
 import { choicesFrom, mostlyUsual } from './choices.ts';
 import { faultKinds } from './random-faults.ts';
+import { illnessIncident, selectsIllness, withRandomDetection } from './random-illnesses.ts';
 import { randomInstallation } from './random-installation.ts';
 import { requestKinds } from './random-requests.ts';
 import { allKinds, placed, scenesOf } from './random-steps.ts';
@@ -37,12 +38,15 @@ const beginningsMs = { overwatches: 5 * second, servers: 100 * second, any: 200 
 
 export const isCalm = (seed: number): boolean => seed % period === period - 1;
 
-/** The scenario has half the written duration. Consecutive calm seeds take the incidents in turn, so a short search has all of them. */
+/**
+ * The scenario has half the written duration. Consecutive calm seeds take the incidents in turn, so a short search has all of them.
+ * A partial failure takes the whole duration, and happens alone.
+ */
 export function calmScenario(written: Scenario, seed: number): Trial {
   const choices = choicesFrom(seededRandom(seed, 'calm'));
   const theme = serverIncidents[Math.floor(seed / period) % serverIncidents.length] as Incident & Theme;
   const selected = randomInstallation(mostlyUsual(choices), { ...theme, ...choices.perhaps(0.5, { needsInit: true as const }) }, false);
-  const installation = withRandomVotes(seed, selected);
+  const installation = withRandomDetection(seed, withRandomVotes(seed, selected));
   const configuration = configurationSchema.parse(installation.configuration);
   const scenario = {
     ...written,
@@ -56,6 +60,11 @@ export function calmScenario(written: Scenario, seed: number): Trial {
   const gapMs = (15 + choices.upTo(15)) * second;
   const stepsOf = ({ kinds, forMs }: Incident, from: number): readonly Step[] =>
     kinds.flatMap((kind, index) => placed(allKinds[kind](sceneOf(forMs)), { from: from + index * gapMs, forMs }));
+  if (selectsIllness(seed)) {
+    const whole = { ...scenario, duration: written.duration };
+    const steps = illnessIncident(choicesFrom(seededRandom(seed, 'illness')), whole, configuration, theme);
+    return { scenario: { ...whole, steps: [...steps] }, configuration, seed };
+  }
   const anyKind = choices.oneOf(Object.keys({ ...faultKinds, ...requestKinds }) as Theme['kinds']);
   const steps = [
     ...stepsOf(choices.oneOf(overwatchIncidents), beginningsMs.overwatches),

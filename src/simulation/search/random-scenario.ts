@@ -11,6 +11,7 @@ import { type Choices, choicesFrom } from './choices.ts';
 import { narrowIncident } from './narrow-incidents.ts';
 import { selectsClusters } from './random-clusters.ts';
 import { containerKinds, withRandomContainers } from './random-containers.ts';
+import { illnessIncident, selectsIllness, withRandomDetection } from './random-illnesses.ts';
 import { randomInstallation } from './random-installation.ts';
 import { selectsIssuer, withProviderTokens } from './random-issuers.ts';
 import { randomLatencies, withLatencyLearning } from './random-latencies.ts';
@@ -39,6 +40,7 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
   const choicesFor = (use: string): Choices => choicesFrom(seededRandom(seed, use));
   const [ofContainers, ofMoves, ofTargets] = [choicesFor('containers'), choicesFor('moves'), choicesFor('targets')];
   let selected = given === undefined ? withRandomVotes(seed, randomInstallation(choices, theme, hasClusters)) : undefined;
+  if (selected) selected = withRandomDetection(seed, selected);
   if (selected && hasMove) selected = withRandomDelegation(ofMoves, selected);
   const ofProviders = choicesFor('providers');
   if (selected && hasProviders) selected = withRandomProviders(ofProviders, selected);
@@ -75,7 +77,9 @@ export function randomScenario(written: Scenario, given: Configuration | undefin
   ];
   const withTokens = selectsIssuer(seed) ? withProviderTokens(choicesFor('issuer'), scenario, withStaticTokens) : withStaticTokens;
   const links = given === undefined ? randomLinks(choicesFor('links'), scenario, configuration, theme) : [];
-  const drawn = [...withTokens, ...links].sort((one, other) => one.at - other.at);
+  const hasIllness = given === undefined && selectsIllness(seed);
+  const illness = hasIllness ? illnessIncident(choicesFor('illness'), scenario, configuration, theme) : [];
+  const drawn = [...withTokens, ...links, ...illness].sort((one, other) => one.at - other.at);
   const steps = [...scenario.steps, ...(scenario.delegation === undefined ? drawn : withoutFalseCommands(drawn))];
   return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
 }

@@ -80,6 +80,7 @@ export interface Servers {
   respond(request: Request, now: number): Response;
   /** By its disturbances, without its profile and queue. `timeoutMs`: of the observer. */
   conditionOf(server: Endpoint, timeoutMs: number): Condition;
+  disturbancesOf(server: Endpoint): ReadonlySet<Disturbance>;
   /** Returns a function that ends the disturbance. */
   disturb(servers: readonly Endpoint[], disturbance: Disturbance): () => void;
 }
@@ -139,6 +140,7 @@ export function createServers(sharedRandom: RandomSource): Servers {
       if (delayMs >= timeoutMs) return 'fails';
       return delayMs + usualMsMax >= timeoutMs ? 'unsteady' : condition;
     },
+    disturbancesOf,
     disturb(servers, disturbance) {
       for (const { address, port } of servers) disturbances.get(endpointText(address, port))?.add(disturbance);
       return () => {

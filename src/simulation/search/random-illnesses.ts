@@ -1,0 +1,81 @@
+/** Servers that fail in part. The choices have a random sequence of their own, which leaves the other steps of a seed as they are. */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Scenario, Step } from '../scenario.ts';
+import { seededRandom } from '../world/seeded-random.ts';
+import { type Choices, choicesFrom } from './choices.ts';
+import { placed, scenesOf } from './random-steps.ts';
+import { anyAddress, type GroupStep, type RandomInstallation, type RandomScene, type StepKind, second } from './scene.ts';
+import type { Theme } from './themes.ts';
+
+/** The first seeds are those of tests, and keep their steps. */
+export const selectsIllness = (seed: number): boolean => seed > 4 && seededRandom(seed, 'has illness')() < 0.25;
+
+/** `init` writes the setting itself. */
+export function withRandomDetection(seed: number, selected: RandomInstallation): RandomInstallation {
+  const { chance, perhaps } = choicesFrom(seededRandom(seed, 'outliers'));
+  const isInit = selected.installation === 'init';
+  if (!isInit && !chance(selectsIllness(seed) ? 0.85 : 0.4)) return selected;
+  const domains = (selected.configuration.domains as readonly object[]).map((each) => ({
+    ...each,
+    ...perhaps(0.1, { outlier_detection: false }),
+  }));
+  const own: { readonly validation?: object } = Object(selected.configuration.overwatch);
+  const overwatch = isInit ? own : { ...own, validation: { ...own.validation, outlier_detection: true } };
+  return { ...selected, configuration: { ...selected.configuration, domains, overwatch } };
+}
+
+/** Returns a function, so that several servers can have the same illness. */
+function anyIllness({ oneOf }: RandomScene): (server: string) => GroupStep {
+  const [share, by, every] = [oneOf([0.3, 0.5, 0.6, 0.6]), oneOf([900, 900, 1_500, 3 * second]), oneOf([15, 25, 35]) * second];
+  const failing = (server: string): GroupStep => ({ failing: { server, share } });
+  const slow = (server: string): GroupStep => ({ slow: { server, by } });
+  return oneOf([failing, failing, slow, slow, (server) => ({ flapping: { server, every } })]);
+}
+
+const addressesOf = ({ servers }: RandomScene): readonly string[] => servers.map(({ address }) => address);
+const later = ({ forMs }: RandomScene, step: GroupStep): GroupStep => ({ ...step, at: forMs / 2, for: forMs / 2 });
+
+const oneIsIll: StepKind = (scene) => [anyIllness(scene)(anyAddress(scene))];
+const allAreIll: StepKind = (scene) => [anyIllness(scene)('all')];
+const mostAreIll: StepKind = (scene) => addressesOf(scene).slice(0, -1).map(anyIllness(scene));
+
+const othersBecomeIll: StepKind = (scene) => {
+  const illness = anyIllness(scene);
+  return addressesOf(scene).map((address, index) => (index === 0 ? illness(address) : later(scene, illness(address))));
+};
+
+const illServersDie: StepKind = (scene) => [...allAreIll(scene), later(scene, { down: scene.oneOf(['all', anyAddress(scene)]) })];
+
+const blindBesideAnOutlier: StepKind = (scene) => [
+  ...oneIsIll(scene).map((step) => ({ ...step, for: scene.forMs / 2 - 20 * second })),
+  later(scene, { block: { from: scene.suspect, to: ['servers'], only: 'checks' } }),
+];
+
+const personTakesOneOut: StepKind = (scene) => {
+  const target = `${scene.domain.name} ${anyAddress(scene)}`;
+  const command = `overrides set ${target} ${scene.oneOf(['down', 'drain'])} --reason work --force`;
+  return [
+    ...scene.oneOf([oneIsIll, allAreIll])(scene),
+    later(scene, { run: { on: scene.suspect, command, at_end: `overrides clear ${target}` } }),
+  ];
+};
+
+const kinds = [
+  oneIsIll,
+  oneIsIll,
+  oneIsIll,
+  allAreIll,
+  allAreIll,
+  mostAreIll,
+  othersBecomeIll,
+  illServersDie,
+  blindBesideAnOutlier,
+  personTakesOneOut,
+];
+
+/** Returns the steps of one incident. It begins when agents have reported their servers, and early enough for a hold to end. */
+export function illnessIncident(choices: Choices, scenario: Scenario, configuration: Configuration, theme: Theme): readonly Step[] {
+  const span = { from: (80 + choices.upTo(10)) * second, forMs: choices.oneOf([120, 170, 260]) * second };
+  const scene = scenesOf(scenario, configuration, choices, theme)?.(span.forMs);
+  return scene === undefined || scenario.duration < span.from + span.forMs ? [] : placed(choices.oneOf(kinds)(scene), span);
+}
