@@ -5,6 +5,7 @@
  *     a result                                                   counts
  *     while the server is drained or overridden, or in a freeze  no
  *     a further failure of a server that is dead                 no
+ *     a timeout that began before the pass that ended an outage  no
  *     a failure without a reply, where vantage points decide     only towards being dead: the path from this overwatch may be at fault
  *     any other                                                  yes
  *
@@ -76,14 +77,23 @@ export function evolveRecord(state: MutableState, event: EventOf<'validation.rec
   const usualUs = look?.usualUs ?? before.usualUs;
   const result = { at, position, ...outcomeOf(data, look?.late ?? false, usualUs) };
   const counts = hasReply(data) || !needsVotes(state, data.service);
+  const recent = before.results.slice(1 - resultsMax).filter((each) => each.at > at - resultsMs);
+  if (!data.ok && endsOutage(recent, at - data.totalUs / 1_000)) return false;
   storeRecord(state, {
     ...before,
-    results: counts ? [...before.results.slice(1 - resultsMax).filter((each) => each.at > at - resultsMs), result] : before.results,
+    results: counts ? [...recent, result] : before.results,
     failedRun: data.ok ? 0 : before.failedRun + 1,
     noticedAt: look !== undefined || result.harm > 0 ? at : before.noticedAt,
     usualUs,
   });
   return true;
+}
+
+/** Whether a check that began then was sent during an outage, which later checks have found ended. It would count as a second episode. */
+function endsOutage(results: readonly RecentResult[], startedAt: number): boolean {
+  const lastFailed = results.findLastIndex(({ outcome }) => outcome !== 'passed');
+  const firstPassed = results[lastFailed + 1];
+  return results[lastFailed]?.outcome === 'failed' && firstPassed !== undefined && firstPassed.at > startedAt;
 }
 
 export function outcomeOf(
