@@ -51,13 +51,20 @@ const blindBesideAnOutlier: StepKind = (scene) => [
   later(scene, { block: { from: scene.suspect, to: ['servers'], only: 'checks' } }),
 ];
 
-const personTakesOneOut: StepKind = (scene) => {
+const personOverridesOne: StepKind = (scene) => {
   const target = `${scene.domain.name} ${anyAddress(scene)}`;
-  const command = `overrides set ${target} ${scene.oneOf(['down', 'drain'])} --reason work --force`;
+  const command = `overrides set ${target} ${scene.oneOf(['down', 'drain', 'up'])} --reason work --force`;
   return [
     ...scene.oneOf([oneIsIll, allAreIll])(scene),
     later(scene, { run: { on: scene.suspect, command, at_end: `overrides clear ${target}` } }),
   ];
+};
+
+const drainDuringFreeze: StepKind = (scene) => {
+  const [on, address] = [scene.suspect, anyAddress(scene)];
+  const freeze = later(scene, { run: { on, command: 'freeze --for 7m --reason work', at_end: 'freeze --end' } });
+  const drain = { on, command: `drain ${address} --reason work --force`, at_end: `undrain ${address}` };
+  return [...allAreIll(scene), freeze, { at: scene.forMs / 2 + 10 * second, for: 20 * second, run: drain }];
 };
 
 const kinds = [
@@ -70,7 +77,8 @@ const kinds = [
   othersBecomeIll,
   illServersDie,
   blindBesideAnOutlier,
-  personTakesOneOut,
+  personOverridesOne,
+  drainDuringFreeze,
 ];
 
 /** Returns the steps of one incident. It begins when agents have reported their servers, and early enough for a hold to end. */
