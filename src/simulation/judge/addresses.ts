@@ -11,7 +11,6 @@ import { balancerPortsOf, type ClusterWatch, type SeenBalancer } from './cluster
 import { mayBeWithheld, observeContainer, type SeenContainer } from './containers.ts';
 import type { Ledger, Reader } from './ledger.ts';
 import type { ListedServer } from './subjects.ts';
-import type { Pasts, Suspicion } from './suspicions.ts';
 import { agentReconnectsMs, type Lasting, type Links, reaches, sightOf, type Truth } from './truth.ts';
 
 export interface CheckLimits {
@@ -57,6 +56,20 @@ export interface Poll {
   readonly waitMs: number;
 }
 
+/** What an overwatch may conclude from the recent results of an address (`illnesses/suspicions.ts`). */
+export interface Suspicion {
+  /** Whether its results may have a pattern that is still reported. That needs no setting. */
+  readonly mayFlap: boolean;
+  readonly mayBeHeld: boolean;
+  /** The same, but not with `failback: manual`. */
+  readonly mayBeEjected: boolean;
+  readonly mayHaveBeenHeld: boolean;
+  /** Whether it may fail in part, and is not certainly dead. */
+  readonly mayRespond: boolean;
+  /** Whether its hold may have been undone, because its siblings became ill without it. */
+  readonly mayBeSpared: boolean;
+}
+
 export interface Address extends CheckLimits, Durations {
   readonly address: string;
   readonly family: 'A' | 'AAAA';
@@ -99,7 +112,6 @@ export interface NameContext {
   /** The addresses of the name at the last observation of another overwatch. */
   readonly lastSeenBy: (overwatch: string) => readonly Address[] | undefined;
   readonly clusters: ClusterWatch;
-  readonly pasts: Pasts;
   readonly reader: Reader;
   readonly overwatch: string;
   readonly service: string;

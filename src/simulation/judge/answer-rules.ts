@@ -3,10 +3,10 @@ import type { Domain } from '../../events/settings/domains.ts';
 import type { Address } from './addresses.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
+import { mayBeKept } from './illnesses/suspicions.ts';
 import { regionOfNeighbours } from './latencies.ts';
 import type { Results } from './laws.ts';
 import { addressIn, clientText, mayWaitForPrimary, type SeenName, secondsText, settingOf, takeoverMs, type View } from './names.ts';
-import { mayBeKept } from './suspicions.ts';
 
 export interface Answer {
   readonly name: SeenName;

@@ -7,9 +7,9 @@ import type { Address } from './addresses.ts';
 import { type Answer, heldBy, heldByVotes, sharingAnswers } from './answer-rules.ts';
 import { mayBeWithheld } from './containers.ts';
 import type { ExcuseOfLaw } from './exceptions.ts';
+import { mayBeKept } from './illnesses/suspicions.ts';
 import { addressIn, clientText, type SeenName, secondsText, settingOf, settlesMs } from './names.ts';
 import { isUntried } from './polls.ts';
-import { mayBeKept } from './suspicions.ts';
 import { agentReconnectsMs, type Lasting, type Links, reaches, type Truth } from './truth.ts';
 
 export interface FallbackMemory {

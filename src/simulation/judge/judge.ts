@@ -13,7 +13,7 @@ import { checkDerivedName } from './cluster-rules.ts';
 import { watchClusters } from './clusters.ts';
 import type { CommandLine } from './commands.ts';
 import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
-import { watchIllnesses } from './illness-rules.ts';
+import { watchIllnesses } from './illnesses/illness-rules.ts';
 import type { Findings } from './laws.ts';
 import { createLedger, type Ledger } from './ledger.ts';
 import { createLights, type Lights } from './light-rules.ts';
@@ -126,7 +126,6 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const recovering = new Set<string>();
   const zones = new Map(configuration.dns.zones.map(({ name }) => [name, new Set<string>()]));
   const served = new Set<string>();
-  const services = (): readonly string[] => servicesOf(truth, ledger);
   let commands = 0;
   /** A start with a clock that is ahead looks like a long downtime, so it ends waits. */
   let isTimeLost = false;
@@ -148,7 +147,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       isTimeLost ||= hasStarted && truth.isClockAhead(overwatch);
       running.set(overwatch, ask);
       if (!mayLackData) serving.set(overwatch, ask);
-      for (const service of services()) {
+      for (const service of servicesOf(truth, ledger)) {
         const before = own.names.get(service);
         const elapsedMs = before === undefined || hasStarted ? 0 : truth.now() - before.now;
         const lastSeenBy = (peer: string) => watched.get(peer)?.names.get(service)?.addresses;

@@ -1,12 +1,12 @@
 /** One name on one overwatch at one moment: the truth about its addresses beside what each kind of client receives. The rules compare both. */
 import type { Domain } from '../../events/settings/domains.ts';
 import { type Address, type NameContext, observeAddresses } from './addresses.ts';
+import { type Pasts, withSuspicions } from './illnesses/suspicions.ts';
 import { readLatencies, type SeenNetwork } from './latencies.ts';
 import type { Entry, Ledger } from './ledger.ts';
 import { type ClientPlace, firstAddressOf, placeOfJudgedClient } from './places.ts';
 import { withPolls } from './polls.ts';
 import type { Ask, Responses } from './responses.ts';
-import { withSuspicions } from './suspicions.ts';
 
 export interface SeenName {
   readonly now: number;
@@ -65,7 +65,7 @@ const selections = { min: 24, perAddress: 4, max: 256 } as const;
 /** A name below a wildcard. */
 export const askedName = (service: string): string => service.replace('*', 'simulated');
 
-type Context = Omit<NameContext, 'domains' | 'wildcard'>;
+type Context = Omit<NameContext, 'domains' | 'wildcard'> & { readonly pasts: Pasts };
 
 export function observeName(context: Context, ask: Ask, before: SeenName | undefined): SeenName {
   const { truth, reader, overwatch, service } = context;

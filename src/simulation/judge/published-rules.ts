@@ -1,8 +1,8 @@
 /** Law 2 for the records in the zone of another provider. Each overwatch that sees all servers is a witness of what they should be. */
 import { joinHostPort } from '../../base/values/host-port.ts';
 import type { Answer } from './answer-rules.ts';
+import { mayBeKept } from './illnesses/suspicions.ts';
 import { type SeenName, secondsText } from './names.ts';
-import { mayBeKept } from './suspicions.ts';
 import type { Lasting, Truth } from './truth.ts';
 
 /** The lease of a writer that was cut off expires, another overwatch gets it, and compares the zone. */

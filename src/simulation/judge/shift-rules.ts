@@ -1,9 +1,9 @@
 /** Law 2 for a shift: a target that fails beside a working server gets no clients any more (`docs/releasing-a-canary.md`). */
 import type { Address } from './addresses.ts';
 import type { Answer } from './answer-rules.ts';
+import { mayBeKept } from './illnesses/suspicions.ts';
 import type { Entry } from './ledger.ts';
 import { clientText, settingOf } from './names.ts';
-import { mayBeKept } from './suspicions.ts';
 
 export interface ShiftMemory {
   shift: Entry | undefined;

@@ -8,23 +8,10 @@
  *     fail while it is suspect                                     stays suspect
  *     fail once, for however long                                  is not: thresholds alone decide
  */
-import { getOrCreate } from '../../base/maps.ts';
-import type { Domain } from '../../events/settings/domains.ts';
-import type { Address, NameContext } from './addresses.ts';
-import type { Truth } from './truth.ts';
-
-export interface Suspicion {
-  /** Whether its results may have a pattern that is still reported. That needs no setting. */
-  readonly mayFlap: boolean;
-  readonly mayBeHeld: boolean;
-  /** The same, but not with `failback: manual`. */
-  readonly mayBeEjected: boolean;
-  readonly mayHaveBeenHeld: boolean;
-  /** Whether it may fail in part, and is not certainly dead. */
-  readonly mayRespond: boolean;
-  /** Whether its hold may have been undone, because its siblings became ill without it. */
-  readonly mayBeSpared: boolean;
-}
+import { getOrCreate } from '../../../base/maps.ts';
+import type { Domain } from '../../../events/settings/domains.ts';
+import type { Address, NameContext } from '../addresses.ts';
+import type { Truth } from '../truth.ts';
 
 /** The times count only while the overwatch runs. The memory outlasts a loss of events, after which an older hold may apply again. */
 interface Past {
@@ -70,7 +57,11 @@ export function mayBeKept({ suspicion, family }: Address, allowed: readonly Addr
   return suspicion.mayBeSpared || !allowed.some((other) => other.family === family && isSteady(other));
 }
 
-export function withSuspicions(context: NameContext, addresses: readonly Address[], mayBeFrozen: boolean): readonly Address[] {
+export function withSuspicions(
+  context: NameContext & { readonly pasts: Pasts },
+  addresses: readonly Address[],
+  mayBeFrozen: boolean,
+): readonly Address[] {
   const { truth, pasts, overwatch, service, domains } = context;
   const mayDetect = domains.some((domain) => detectsOutliers(truth, domain));
   const mayMove = domains.some((domain) => domain?.routing_algorithm !== 'failover' || domain.failback !== 'manual');

@@ -6,14 +6,14 @@
  *     all have the same illness        they stay in the answers                                          ill-servers-stay
  *     either                           `status` has a problem                                            illness-is-reported
  */
-import type { Address } from './addresses.ts';
-import { sharingAnswers } from './answer-rules.ts';
-import { mayBeWithheld } from './containers.ts';
-import type { Findings } from './laws.ts';
-import type { Expectation, LightSource } from './light-rules.ts';
-import { clientText, mayWaitForPrimary, type SeenName, secondsText, type View } from './names.ts';
+import type { Address } from '../addresses.ts';
+import { sharingAnswers } from '../answer-rules.ts';
+import { mayBeWithheld } from '../containers.ts';
+import type { Findings } from '../laws.ts';
+import type { Expectation, LightSource } from '../light-rules.ts';
+import { clientText, mayWaitForPrimary, type SeenName, secondsText, type View } from '../names.ts';
+import type { Lasting, Truth } from '../truth.ts';
 import { detectsOutliers, graceMs, isSteady, troubleMs } from './suspicions.ts';
-import type { Lasting, Truth } from './truth.ts';
 
 export interface IllnessWatch extends LightSource {
   /** `names`: of all overwatches that run. */
