@@ -10,7 +10,7 @@ import { zoneWarnings } from '../commands/configuration/zone-warnings.ts';
 import { personalWarnings } from '../commands/intent/personal-entries.ts';
 import { movedPrimaries, type NotedPrimaries, notePrimaries } from '../commands/primaries/moved-primaries.ts';
 import { agentWarnings } from '../commands/servers/agent-warnings.ts';
-import { outlierWarnings } from '../commands/servers/outlier-warnings.ts';
+import { outlierPrimaryWarnings, outlierWarnings } from '../commands/servers/outlier-warnings.ts';
 import { shiftWarnings } from '../commands/traffic-moves/shift-warnings.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
@@ -127,6 +127,7 @@ async function executeShared(
       ...ofPeople(outcome.events),
       ...ofAgent,
       ...shiftWarnings(outcome.events, engine.state),
+      ...outlierPrimaryWarnings(outcome.events, engine.state),
       ...ofOutliers,
       ...warnings,
     ]),
@@ -190,6 +191,7 @@ export async function executeBoundedDryRun(
       ...personalWarnings(envelope, engine.state)(outcome.newEvents),
       ...agentWarnings(envelope.command, engine.state),
       ...shiftWarnings(outcome.newEvents, engine.state),
+      ...outlierPrimaryWarnings(outcome.newEvents, engine.state),
       ...ofOutliers,
       ...warnings,
     ]),

@@ -73,9 +73,9 @@ export function lazyOverviewOf(
   const { configuration: active, position, at } = state;
   const only = service === undefined ? undefined : (active?.aliases.get(service) ?? service);
   const judged = known ?? runSteps(causesOf(state, {}, views));
-  const { causes: all, keysOfNames, reachedNames } = judged;
-  const { impaired, services, templates } = rankingsFor(views, only, reachedNames);
-  const found = withComparisons(views, impaired, only);
+  const { causes: all, keysOfNames } = judged;
+  const { impaired, services, templates } = rankingsFor(views, only, judged);
+  const found = withComparisons(views, impaired, only, judged);
   const worst = (severity: (typeof severities)[number]) => found.filter(({ rank }) => rank === severities.indexOf(severity)).length;
   const causes = only === undefined ? all : all.filter(({ key }) => keysOfNames.get(only)?.has(key));
   const onlyDrained = found.filter(({ name, isOnlyDrained }) => isOnlyDrained && !keysOfNames.has(name)).length;
@@ -120,28 +120,24 @@ export function lazyOverviewOf(
 }
 
 /** `only`: undefined for all services. */
-function rankingsFor(
-  views: KeptViews,
-  only: string | undefined,
-  reachedNames: ReadonlySet<string>,
-): Pick<Rankings, 'impaired' | 'services' | 'templates'> {
+function rankingsFor(views: KeptViews, only: string | undefined, causes: Causes): Pick<Rankings, 'impaired' | 'services' | 'templates'> {
   if (only === undefined) {
-    const rankings = rankingsOf(views, reachedNames);
+    const rankings = rankingsOf(views, causes.reachedNames);
     if (rankings.errors.length > 0) throw rankings.errors[0];
     return rankings;
   }
-  const own = [views.of(rankingOf, only) ?? []].flat().map((ranking) => withPeerResults(ranking, reachedNames));
+  const own = [views.of(rankingOf, only) ?? []].flat().map((ranking) => withPeerResults(ranking, causes.reachedNames));
   const templates = own.filter(({ name }) => isOnlyTemplate(views.state, name)).length;
   return { impaired: own.filter(({ rank }) => rank < severities.length), services: own.length, templates };
 }
 
 /** Outliers and overload count for the order and the totals, so that the list shows no such service as fine. */
-function withComparisons(views: KeptViews, impaired: readonly Ranking[], only: string | undefined): readonly Ranking[] {
+function withComparisons(views: KeptViews, impaired: readonly Ranking[], only: string | undefined, causes: Causes): readonly Ranking[] {
   const { state } = views;
   if (state.comparisons.size === 0) return impaired;
   const byName = new Map(impaired.map((ranking) => [ranking.name, ranking]));
   for (const name of only === undefined ? state.comparisons.keys() : [only]) {
-    const [worst] = comparisonProblems(state, name);
+    const [worst] = comparisonProblems(state, name, causes);
     const own = worst && (byName.get(name) ?? views.of(rankingOf, name));
     if (own) byName.set(name, { ...own, rank: Math.min(own.rank, rankOf(worst)), isOnlyDrained: false });
   }
@@ -192,7 +188,8 @@ function* encodeServices(state: State, listed: readonly string[], causes: Causes
   }
 }
 
-function encodeService(state: State, answer: ServiceAnswer, { keysOfNames, reachedNames }: Causes): Overview['services'][number] {
+function encodeService(state: State, answer: ServiceAnswer, judged: Causes): Overview['services'][number] {
+  const { keysOfNames, reachedNames } = judged;
   const { service, behind, candidates } = answer;
   const causes = keysOfNames.get(service);
   const received = dnsAnswerOf(state, answer);
@@ -202,7 +199,9 @@ function encodeService(state: State, answer: ServiceAnswer, { keysOfNames, reach
     algorithm: received.algorithm,
     ttl: received.ttlSeconds,
     regions: [...(state.configuration?.domains.get(service)?.regions ?? [])],
-    problems: [...comparisonProblems(state, service), ...allProblemsOf(state, answer, reachedNames)].sort((a, b) => rankOf(a) - rankOf(b)),
+    problems: [...comparisonProblems(state, service, judged), ...allProblemsOf(state, answer, reachedNames)].sort(
+      (a, b) => rankOf(a) - rankOf(b),
+    ),
     ...(causes !== undefined && { causes: [...causes] }),
     families: encodeFamilies(received),
     servers: candidates.flatMap((candidate) =>

@@ -34,7 +34,7 @@ for (const disturbance of [
 }
 
 it('keeps all servers while they respond late, and removes one that hangs', async () => {
-  const { world, setUp, answered, untilAnswered, json } = createInstallation(1);
+  const { world, setUp, answered, untilAnswered, json, attempt } = createInstallation(1);
   await setUp();
   world.servers.disturb(webAddresses.map(web), { kind: 'slow', byMs: 2_500 });
   await world.pass(20_000);
@@ -48,6 +48,7 @@ it('keeps all servers while they respond late, and removes one that hangs', asyn
     problems.filter(({ severity }) => severity === 'critical').map(({ code, subject }) => [code, subject]),
     [['service-overloaded', service]],
   );
+  assert.match((await attempt('ns1', 'status')).stdout, /overloaded .* 2 healthy, 2 kept/);
   world.servers.disturb([web(ill)], { kind: 'slow', byMs: 600_000 });
   await untilAnswered('ns1', others, 30_000);
 });

@@ -19,6 +19,8 @@ export const serviceSchema = z.strictObject({
   candidates: z
     .strictObject({ healthy: later(count), draining: count, unknown: later(count), unhealthy: later(count), excluded: later(count) })
     .describe('Number of addresses by tier; `excluded` addresses are not returned.'),
+  kept: count.optional().describe('Addresses of the tier `healthy` that are not healthy, and are kept because no other is better.'),
+  ejected: count.optional().describe('Addresses of the tier `healthy` that have left the answers as outliers.'),
   servers: count.describe('Number of servers. Several ports of one address are one candidate.'),
   families: familiesSchema.optional().describe('With `answers=true`: what clients receive.'),
 });

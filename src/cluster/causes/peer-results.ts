@@ -5,6 +5,8 @@
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { failsHereBy, type PeerResults } from '../../projections/causes/outside-evidence.ts';
+import { healthOf } from '../../projections/health/health.ts';
+import { hasCommonCause, isKept } from '../../projections/outliers/comparisons.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { type ResultsByService, requestCheckResults, servicesInRequestMax } from '../health/check-results.ts';
@@ -50,6 +52,9 @@ export function followPeerResults(
   };
 }
 
+const isHealthy = ({ health }: State, { service, address, port }: Server): boolean =>
+  healthOf(health, service, address, port)?.status === 'healthy';
+
 /** A failure counts only on a peer that reaches another server of the name. */
 function combine(state: State, servers: readonly Server[], responses: readonly ResultsByService[], at: number): PeerResults {
   const passedAt = new Map<string, number>();
@@ -65,7 +70,9 @@ function combine(state: State, servers: readonly Server[], responses: readonly R
   const combined = new Map<string, 'reached' | 'fails-elsewhere'>();
   for (const server of servers) {
     const key = backendKey(server);
-    if ((passedAt.get(key) ?? 0) > failsHereBy(state, server)) combined.set(key, 'reached');
+    // A server that fails in part has no first failure.
+    const isInPart = hasCommonCause(state, server.service) && (isKept(state, server.service, server.address) || isHealthy(state, server));
+    if ((passedAt.get(key) ?? 0) > (isInPart ? 0 : failsHereBy(state, server))) combined.set(key, 'reached');
     else if (failing.has(key)) combined.set(key, 'fails-elsewhere');
   }
   return combined;

@@ -1,5 +1,6 @@
 /** Servers that fail in part have the tier `healthy`, so the guard may count on them. A change that does so is accepted, and gets a warning. */
 import { shellCommand } from '../../base/shell-command.ts';
+import type { NewEvent } from '../../events/event.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
 import { type Candidate, isLeaving } from '../../projections/answers/candidate-tiers.ts';
 import { isKept, outlierOf } from '../../projections/outliers/comparisons.ts';
@@ -7,6 +8,21 @@ import { firstThree } from '../../projections/problems/service-problems.ts';
 import { isDrainedOrDown } from '../../projections/servers/status.ts';
 import type { State } from '../../projections/state.ts';
 import type { ZoneWarning } from '../configuration/zone-warnings.ts';
+
+export function outlierPrimaryWarnings(events: readonly NewEvent[], state: State): readonly ZoneWarning[] {
+  return events.flatMap(({ type, data }) => {
+    if (type !== 'primary.chosen') return [];
+    const chosen = new Set(data.primaries.flatMap(({ A, AAAA }) => [A ?? [], AAAA ?? []].flat()));
+    const ill = [...chosen].filter((address) => outlierOf(state, data.service, address) !== undefined);
+    return ill.length === 0 ? [] : illServerWarning(data.service, ill);
+  });
+}
+
+function illServerWarning(service: string, addresses: readonly string[]): ZoneWarning {
+  const message = `${service} now relies on servers that fail in part: ${firstThree(addresses)}`;
+  const remedy = `see "${shellCommand`opengslb explain ${service}`}", and postpone the work if clients would fail`;
+  return { kind: 'ill-server', name: service, message, remedy, isGuarded: false, queries: null };
+}
 
 /** `position`: the last one before the change. `candidatesAfter`: needed if `state` does not contain the change. */
 export function outlierWarnings(
@@ -22,8 +38,6 @@ export function outlierWarnings(
     const left = candidates.filter((each) => each.tier === 'healthy' && !isLeaving(each)).map(({ address }) => address);
     const ill = left.filter((address) => outlierOf(state, service, address) !== undefined || isKept(state, service, address));
     if (ill.length === 0 || left.length - ill.length >= minimum || !candidates.some(isTakenOut)) return [];
-    const message = `${service} now relies on servers that fail in part: ${firstThree(ill)}`;
-    const remedy = `see "${shellCommand`opengslb explain ${service}`}", and postpone the work if clients would fail`;
-    return { kind: 'ill-server', name: service, message, remedy, isGuarded: false, queries: null };
+    return illServerWarning(service, ill);
   });
 }

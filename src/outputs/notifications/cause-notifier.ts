@@ -24,13 +24,13 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   /** The names of the served zones. */
   readonly zones: () => Iterable<string>;
   /** Those from which the problems of the node are judged. A message also needs those that are hidden, but not over. */
-  readonly causes: () => Promise<Pick<Causes, 'causes' | 'lasting'>>;
+  readonly causes: () => Promise<Pick<Causes, 'causes' | 'lasting' | 'wellForPeers'>>;
   /** Read only for webhooks with `problems`. `limit`: for each code and severity. */
   readonly problems: (limit: number) => Promise<Problems>;
   /** Names without an address that no cause explains. Webhooks with `problems` get them as problems instead. */
   readonly withoutAddress: () => Promise<readonly NotifiableCause[]>;
   /** Overloaded names, which these webhooks get as problems too. */
-  readonly overloads?: () => readonly NotifiableCause[];
+  readonly overloads?: (causes: Pick<Causes, 'wellForPeers'>) => readonly NotifiableCause[];
   /** Whether the status of the servers is known, after a start. */
   readonly isInformed: () => boolean;
 }
@@ -145,7 +145,9 @@ async function compare(running: Running): Promise<void> {
   const isIncomplete = found === undefined || names === undefined;
   // A cause that this node cannot see has not ended. A peer may still resolve it.
   if (isIncomplete) running.informedAt = Math.max(running.informedAt, clock.now());
-  const overloads = isInformed ? await attempt(running, 'overloaded names cannot be found', async () => options.overloads?.()) : [];
+  const overloads = isInformed
+    ? await attempt(running, 'overloaded names cannot be found', async () => options.overloads?.(found ?? noCauses))
+    : [];
   const withoutAddress = [...(names ?? []), ...(overloads ?? []), ...(isIncomplete ? [missingCauses({ node, now: clock.now() })] : [])];
   const read = () => options.problems(problemLimits.listedMax);
   const list = needsProblems ? await attempt(running, 'problems cannot be judged, only causes are notified', read) : undefined;

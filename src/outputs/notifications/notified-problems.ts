@@ -3,7 +3,7 @@
  * and so is what the causes tell.
  */
 
-import type { Level } from '../../projections/causes/causes.ts';
+import type { Causes, Level } from '../../projections/causes/causes.ts';
 import {
   overloadProblemsOf,
   type Problem,
@@ -83,8 +83,12 @@ export function missingCauses(sender: Omit<Sender, 'sent'>): NotifiableCause {
 }
 
 /** For a webhook without `problems`. The servers of an overloaded name are kept, so no cause tells it that clients fail. */
-export function overloadCauses(state: State, sender: Omit<Sender, 'sent'>): readonly NotifiableCause[] {
-  return causesOfCode('service-overloaded', overloadProblemsOf(state, problemLimits.namedMax), { ...sender, sent: new Map() });
+export function overloadCauses(
+  state: State,
+  causes: Pick<Causes, 'wellForPeers'>,
+  sender: Omit<Sender, 'sent'>,
+): readonly NotifiableCause[] {
+  return causesOfCode('service-overloaded', overloadProblemsOf(state, causes, problemLimits.namedMax), { ...sender, sent: new Map() });
 }
 
 function keyOfCode(code: ProblemCode, node: string): string {

@@ -42,7 +42,7 @@ export interface Cause extends Omit<Factor, 'predicate'> {
   readonly drained?: true;
 }
 
-export interface Causes extends Pick<Failures, 'doubted' | 'reachedNames'> {
+export interface Causes extends Pick<Failures, 'doubted' | 'reachedNames' | 'wellForPeers'> {
   /** The worst first, then those of the most names. */
   readonly causes: readonly Cause[];
   /** name -> the keys of its causes. */
@@ -63,6 +63,7 @@ export const noCauses: Causes = {
   lasting: new Map(),
   doubted: [],
   reachedNames: new Set(),
+  wellForPeers: new Set(),
 };
 
 /** The worst first. `words` continue "the name" and "2 names". */
@@ -119,7 +120,8 @@ export function* causesOf(state: State, view: OwnView, views: KeptViews = create
   }
   const causes = [...Array.from(groups.values(), causeOf), ...rollbacks];
   causes.sort((a, b) => b.level - a.level || b.counts.names - a.counts.names || (a.key < b.key ? -1 : 1));
-  return { causes, keysOfNames, keysOfRegions, lasting, doubted: failures.doubted, reachedNames: failures.reachedNames };
+  const { doubted, reachedNames, wellForPeers } = failures;
+  return { causes, keysOfNames, keysOfRegions, lasting, doubted, reachedNames, wellForPeers };
 }
 
 /** The servers of a stale agent are removed after some minutes, which is no recovery. */

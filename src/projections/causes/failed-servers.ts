@@ -36,7 +36,7 @@ import { healthOf } from '../health/health.ts';
 import { outsideFailureOf } from '../health/outside-checks.ts';
 import { latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { KeptViews } from '../kept-views.ts';
-import { isKept } from '../outliers/comparisons.ts';
+import { hasCommonCause, isKept } from '../outliers/comparisons.ts';
 import { decidingOverride } from '../overrides/overrides.ts';
 import { agentDrainStatusOf, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -80,6 +80,8 @@ export interface Failures {
   readonly doubted: readonly Server[];
   /** The names that are critical by the checks of this overwatch, although their clients receive only servers that peers reach. */
   readonly reachedNames: ReadonlySet<string>;
+  /** The names whose servers all fail in part here, and pass the checks of a peer. */
+  readonly wellForPeers: ReadonlySet<string>;
 }
 
 export const familyNames: Readonly<Record<Family, string>> = { A: 'IPv4', AAAA: 'IPv6' };
@@ -118,6 +120,7 @@ interface FailingServer extends Pick<FailedServer, 'server' | 'evidence'> {
 export function* failuresOf(views: KeptViews, peers: PeerResults | undefined): Steps<Failures> {
   const all: ServiceFailures[] = [];
   const reachedNames = new Set<string>();
+  const wellForPeers = new Set<string>();
   yield* views.complete(serviceFailuresOf);
   for (const service of servicesOf(views.state.configuration)) {
     let own = views.of(serviceFailuresOf, service);
@@ -126,9 +129,15 @@ export function* failuresOf(views: KeptViews, peers: PeerResults | undefined): S
     if (own === undefined) continue;
     all.push(own);
     if (own.isReached) reachedNames.add(service);
+    if (isWellForPeers(views.state, service, own, peers)) wellForPeers.add(service);
   }
   const failed = all.flatMap((own) => own.failed);
-  return { failed, tallies: yield* talliesOf(all, failed), doubted: all.flatMap((own) => own.doubted), reachedNames };
+  return { failed, tallies: yield* talliesOf(all, failed), doubted: all.flatMap((own) => own.doubted), reachedNames, wellForPeers };
+}
+
+function isWellForPeers(state: State, service: string, { counted }: ServiceFailures, peers: PeerResults | undefined): boolean {
+  if (peers === undefined || !hasCommonCause(state, service)) return false;
+  return counted.every(({ server, kind }) => kind !== 'healthy' || peers.get(backendKey(server)) === 'reached');
 }
 
 /** Computes the answer only of a name with a failed server. Undefined: there is no such service. */
@@ -180,7 +189,7 @@ function countServers(state: State, domain: Domain, peers: PeerResults | undefin
     if ((isDecided || server.weight === 0) && own === 'unknown') continue;
     const evidence = own === 'failed' && !status.unready ? outsideEvidenceOf(state, server, peers) : undefined;
     const isHeld = own === 'failed' && isFrozen && effective.failing === true;
-    if (isHeld) doubted.push(server);
+    if (isHeld || (own === 'healthy' && hasCommonCause(state, domain.name))) doubted.push(server);
     const kind = isHeld && evidence !== 'dead' && evidence !== 'fails-elsewhere' ? 'healthy' : own;
     counted.push({ server, family: familyOf(server.address), kind, isReached: evidence === 'reached' });
     if (kind === 'failed') failing.push({ server, effective, status, evidence });

@@ -52,6 +52,8 @@ export interface Evidence extends Tally, Harm {
   readonly pattern: Outlier['pattern'] | undefined;
   /** 0: no recent result is bad. */
   readonly lastBadAt: number;
+  /** The same for the results that count like failures. */
+  readonly lastLostAt: number;
   /** The positions of the newest bad results. */
   readonly causes: readonly number[];
 }
@@ -64,6 +66,7 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
   const results = record.results.filter(({ at }) => at > now - resultsMs);
   const bad = results.filter(({ harm }) => harm > 0);
   const slow = bad.filter(({ outcome }) => outcome !== 'failed');
+  const lost = bad.filter(({ harm }) => harm === 100);
   const episodes = episodesIn(results);
   const lastBadAt = bad.at(-1)?.at ?? 0;
   const isDead = record.failedRun >= deadAfterFailures;
@@ -73,7 +76,7 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
     failed: bad.length - slow.length,
     slow: slow.length,
     harm: harmOf(bad),
-    lost: bad.filter(({ harm }) => harm === 100).length,
+    lost: lost.length,
     spanMs: now - (results[0]?.at ?? now),
     isDead,
     isTroubled: !isDead && lastBadAt > now - lookMs && (episodes >= troubleFrom || slow.length >= troubleFrom),
@@ -82,6 +85,7 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
     slowShareNow: harmShare({ harm: harmOf(slow.filter(isNew)), checks: results.filter(isNew).length }),
     pattern: patternOf(episodes, outagesIn(record, now), slow),
     lastBadAt,
+    lastLostAt: lost.at(-1)?.at ?? 0,
     causes: bad.slice(-patternFrom.episodes).map(({ position }) => position),
   };
 }

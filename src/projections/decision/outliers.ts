@@ -87,8 +87,7 @@ export function nextHolds(before: Holds, members: readonly Member[], isRecoverin
   for (const outlier of before.outliers) {
     const { address, relapses } = outlier;
     const member = byAddress.get(address);
-    const lastBadAt = Math.max(member?.evidence.lastBadAt ?? 0, member?.lastFailedAt ?? 0);
-    const until = Math.max(outlier.until, lastBadAt + holdMsOf(relapses));
+    const until = Math.max(outlier.until, (member === undefined ? 0 : cleanSinceOf(member)) + holdMsOf(relapses));
     const isUndone = member !== undefined && responds(member) && hasHarmed(outlier, member, others);
     const sparedUntil = isUndone ? now + sparedMs : (former.get(address)?.sparedUntil ?? 0);
     if (isUndone || until <= now) former.set(address, { address, endedAt: now, relapses, sparedUntil });
@@ -106,6 +105,11 @@ export function nextHolds(before: Holds, members: readonly Member[], isRecoverin
       outliers.push({ address: member.address, since: now, until: now + holdMsOf(relapses), relapses, ...finding });
   }
   return { outliers, former: [...former.values()] };
+}
+
+/** Every server has a slow response now and then, so one alone extends no hold. */
+function cleanSinceOf({ evidence, lastFailedAt }: Member): number {
+  return Math.max(lastFailedAt, evidence.pattern === 'slowness' ? evidence.lastBadAt : evidence.lastLostAt);
 }
 
 /** The first two rows for a held address. Resolvers follow a removal within their TTL, so only an early slowness counts as its effect. */

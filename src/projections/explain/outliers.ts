@@ -48,7 +48,8 @@ export function comparedOf(state: State, service: string, { address, servers }: 
   const all = comparison.common?.results;
   const together = all === undefined || all.servers === 1 ? '' : `, the ${all.servers} servers together ${shareText(all)}`;
   const results = checks === 0 ? '' : `: ${resultsText(own)} in ${spanText(spanMs)}${together}`;
-  const text = `kept, because ${keptBecause(comparison, isSpared, state.at)}${results}`;
+  const ofAgent = servers.some(({ condition }) => condition.isLateForAgent) ? '; the check of its agent has only timed out' : '';
+  const text = `kept, because ${keptBecause(comparison, isSpared, state.at)}${results}${ofAgent}`;
   return { verdict: 'kept', reason: undefined, outlier, evidence: { own, spanMs, causes: [...causes] }, text };
 }
 

@@ -4,6 +4,7 @@
  *
  *     its status   its newest check                                     result
  *     any          succeeded, but bypassed a load balancer that fails   undecided
+ *     any          succeeded, but all servers of the name fail in part  undecided
  *     healthy      succeeded                                            passing
  *     unhealthy    failed                                               failing
  *     any          any, or none                                         undecided
@@ -11,6 +12,7 @@
 
 import { groupBy } from '../../base/maps.ts';
 import { families, familyOf } from '../answers/address-family.ts';
+import { hasCommonCause } from '../outliers/comparisons.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { isValidationEnabled } from './check-settings.ts';
@@ -30,12 +32,13 @@ export interface CheckResult {
 /** One for each server of the service. Empty if checks are disabled. */
 export function checkResultsOf(state: State, service: string, now: number): CheckResult[] {
   if (!isValidationEnabled(state.configuration)) return [];
+  const areAllIll = hasCommonCause(state, service);
   return Array.from(serversOf(state.registry, service), ({ address, port }) => {
     const health = healthOf(state.health, service, address, port);
     return {
       address,
       port,
-      result: health?.last.ok && failsOutside(health) ? 'undecided' : resultKindOf(health),
+      result: health?.last.ok && (failsOutside(health) || areAllIll) ? 'undecided' : resultKindOf(health),
       statusAgeMs: now - (health?.since ?? now),
       checkAgeMs: now - (health?.lastAt ?? now),
     };

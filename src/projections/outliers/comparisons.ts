@@ -43,6 +43,10 @@ export function stayOf(comparison: Comparison, address: string): { reason: StayR
   return undefined;
 }
 
+export function hasCommonCause({ comparisons }: Pick<State, 'comparisons'>, service: string): boolean {
+  return (comparisons.get(service)?.common ?? null) !== null;
+}
+
 /** Whether the address is kept for any clients. */
 export function isKept({ comparisons }: Pick<State, 'comparisons'>, service: string, address: string): boolean {
   return comparisons.get(service)?.views.some((view) => verdictsIn(view).get(address) === 'kept') ?? false;

@@ -14,6 +14,7 @@
 import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import type { CommonCause, Comparison, Outlier, ServerRecord } from '../../events/health/outliers.ts';
+import type { Causes } from '../causes/causes.ts';
 import { evidenceIn, recentRemovals, removalsMs } from '../decision/evidence.ts';
 import { outlierText, resultsText, spanText } from '../explain/outliers.ts';
 import { outlierOf, stayOf } from '../outliers/comparisons.ts';
@@ -31,16 +32,15 @@ const recentMs = 60_000;
 
 const flappingRemedy = 'Find out why the server fails repeatedly, such as a crash loop or packet loss.';
 
+/** These explain why many servers fail now and then, so they are listed before those failures. */
 export const partialFailureRules = {
   'service-overloaded': {
-    meaning: 'All servers of a name fail in part or are slow, so no removal helps. Critical while requests fail or take seconds',
+    meaning:
+      'All servers of a name fail in part or are slow, so no removal helps. Critical while requests fail or take seconds, unless they pass for a peer',
     severities: ['warning', 'critical'],
     remedy: 'Add capacity, reduce the load, or repair what the servers have in common. Drain nothing: the others would get more load.',
     runbook: 'runbooks/partial-failures.md#service-overloaded',
-    find: ({ state }) =>
-      [...state.comparisons.values()].flatMap(({ service, common, views }) =>
-        common === null ? [] : { severity: severityOf(common, state.at), describe: () => describeOverload(service, common, views) },
-      ),
+    find: ({ state, causes }) => [...state.comparisons.values()].flatMap((comparison) => overloadOf(state, comparison, causes) ?? []),
   },
   'server-outlier': {
     meaning: 'A server fails in part or is slow, and other servers of its name are clearly better. The text says if it is not ejected',
@@ -49,6 +49,9 @@ export const partialFailureRules = {
     runbook: 'runbooks/partial-failures.md#server-outlier',
     find: ({ state }) => byAddress(heldIn(state), (held, names) => describeOutlier(state, held, names)),
   },
+} satisfies Record<string, Rule>;
+
+export const flappingRules = {
   'server-flapping': {
     meaning: 'A server became unhealthy twice in ten minutes, or fails checks again and again, and clients receive it in between',
     severities: ['warning'],
@@ -59,20 +62,39 @@ export const partialFailureRules = {
 } satisfies Record<string, Rule>;
 
 /** For the page of a service. They have codes of their own, so `rankings.ts` omits them. The worst first. */
-export function comparisonProblems(state: State, service: string): readonly ServiceProblem[] {
+export function comparisonProblems(state: State, service: string, causes: Pick<Causes, 'wellForPeers'>): readonly ServiceProblem[] {
   const comparison = state.comparisons.get(service);
   if (comparison === undefined) return [];
-  const { common, outliers, views } = comparison;
+  const { outliers } = comparison;
+  const overload = overloadOf(state, comparison, causes);
   const problems: ServiceProblem[] = [];
-  if (common !== null) problems.push({ severity: severityOf(common, state.at), text: describeOverload(service, common, views).text });
+  if (overload !== undefined) problems.push({ severity: overload.severity, text: overload.describe().text });
   const addresses = firstThree(outliers.map(({ address }) => address));
   if (outliers.length > 0)
     problems.push({ severity: 'warning', text: `${addresses} ${outliers.length === 1 ? 'is an outlier' : 'are outliers'}` });
   return problems;
 }
 
-function severityOf({ severeAt }: CommonCause, now: number): Severity {
-  return severeAt !== null && severeAt > now - recentMs ? 'critical' : 'warning';
+function overloadOf(
+  state: State,
+  { service, common, views }: Comparison,
+  { wellForPeers }: Pick<Causes, 'wellForPeers'>,
+): { readonly severity: Severity; describe(): Description } | undefined {
+  if (common === null) return undefined;
+  if (wellForPeers.has(service)) return { severity: 'warning', describe: () => describeBadPath(service, common) };
+  const isSevere = common.severeAt !== null && common.severeAt > state.at - recentMs;
+  return { severity: isSevere ? 'critical' : 'warning', describe: () => describeOverload(service, common, views) };
+}
+
+function describeBadPath(service: string, { since, results }: CommonCause): Description {
+  return {
+    subject: service,
+    title: `The servers of ${service} fail in part, but not for peers`,
+    text: `its servers ${resultsText(results)} of this overwatch, but pass those of a peer`,
+    since,
+    remedy: 'Examine the network between this overwatch and the servers. Drain nothing: the servers may work.',
+    command: shellCommand`opengslb explain ${service}`,
+  };
 }
 
 function describeOverload(service: string, { since, results }: CommonCause, views: Comparison['views']): Description {

@@ -15,7 +15,7 @@ import { dependencyRules } from './dependency-rules.ts';
 import { expiryRules } from './expiry-rules.ts';
 import type { Facts, Fault } from './facts.ts';
 import { faultRules, nodeRules } from './node-rules.ts';
-import { partialFailureRules } from './partial-failure-rules.ts';
+import { flappingRules, partialFailureRules } from './partial-failure-rules.ts';
 import { peerRules } from './peer-rules.ts';
 import { proxyRules } from './proxy-rules.ts';
 import { rankingOf, rankingsOf } from './rankings.ts';
@@ -27,8 +27,9 @@ import { takeoverRules } from './takeover-rules.ts';
 /** The faults come last, when the other rules have run. */
 const table = {
   ...nodeRules,
-  ...serviceRules,
   ...partialFailureRules,
+  ...serviceRules,
+  ...flappingRules,
   ...proxyRules,
   ...clientRules,
   ...peerRules,
@@ -94,9 +95,14 @@ export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, 
   return { ...applyRules(evidence, faults, limit), services: services - templates, faults };
 }
 
-/** Only those of the code `service-overloaded`, which need nothing but the state. */
-export function overloadProblemsOf(state: State, limit: number): Pick<Problems, 'problems' | 'counts'> {
-  const groups = applyRule('service-overloaded', { state, causes: noCauses, impaired: [], unusableStandbys: [], emptied: [] }, limit);
+/** Only those of the code `service-overloaded`, which need nothing but the state and the causes. */
+export function overloadProblemsOf(
+  state: State,
+  { wellForPeers }: Pick<Causes, 'wellForPeers'>,
+  limit: number,
+): Pick<Problems, 'problems' | 'counts'> {
+  const causes = { ...noCauses, wellForPeers };
+  const groups = applyRule('service-overloaded', { state, causes, impaired: [], unusableStandbys: [], emptied: [] }, limit);
   return { problems: groups.flatMap(({ problems }) => problems), counts: groups.map(({ count }) => count) };
 }
 

@@ -21,6 +21,7 @@ import { targetIn } from '../answers/family-groups.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { withoutHolds } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
+import { outlierOf } from '../outliers/comparisons.ts';
 import { isWeak } from '../routing/region-health.ts';
 import { effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
@@ -47,6 +48,9 @@ export function pauseReason(state: State, { service, to }: Pick<TrafficShift, 's
   const targets = serversInUse(state, service).filter((server) => isTarget(to, server));
   const all = targets.map((server) => ({ server, ...effectiveStatusOf(state, server) }));
   const worst = all.find(({ status, heldBack }) => status !== 'healthy' || heldBack !== undefined);
+  const outlier = targets.find(({ address }) => outlierOf(state, service, address) !== undefined);
+  if (worst === undefined && outlier !== undefined)
+    return `${outlier.address} is held as an outlier, until its checks have passed for some minutes`;
   if (worst === undefined) return all.length === 0 ? 'the target has no server' : 'the target has too little healthy weight';
   const text = `${endpointText(worst.server.address, worst.server.port)} is ${worst.status}: ${worst.reason}`;
   const isBelow = groupsWithin(state, service, undefined).some((group) => to.kind === 'region' && isWeak(group, to.name));

@@ -246,13 +246,26 @@ function serviceRows({ services, total }: SomeServices, problems: readonly SeenP
   const inOrder = [...services].sort((a, b) => rankOf(a) - rankOf(b));
   const shown = total <= servicesShown ? inOrder : inOrder.filter(({ name }) => ranks.has(name)).slice(0, servicesShown);
   const rows = shown.map(
-    ({ name, behind, algorithm, tiers, nodata, active_fallback_cname: cname, servers, candidates, ttl, dns_names: dnsNames }) => [
+    ({
       name,
-      behind === undefined ? tierText(tiers, nodata, cname) : proxiedText(tiers, behind),
+      behind,
+      algorithm,
+      tiers,
+      nodata,
+      active_fallback_cname: cname,
+      servers,
+      candidates,
+      ttl,
+      dns_names: dnsNames,
+      kept = 0,
+      ejected = 0,
+    }) => [
+      name,
+      behind === undefined ? tierText(kept > 0 ? { A: 'overloaded' } : tiers, nodata, cname) : proxiedText(tiers, behind),
       algorithm,
       `${ttl} s`,
       String(servers),
-      Object.entries(candidates)
+      Object.entries({ ...candidates, healthy: (candidates.healthy ?? 0) - kept - ejected, kept, ejected })
         .filter(([, count]) => count > 0)
         .map(([tier, count]) => `${count} ${tier}`)
         .join(', '),

@@ -80,7 +80,7 @@ export function prepareChecks(
     maxConcurrent,
     record(results, target) {
       const [first, ...others] = results;
-      looks.notice(results, target);
+      if (!looks.notice(results, target)) return;
       // At most half an interval, so that the times of results stay comparable (`failover-state.ts`) and current (`outdatedIntervals`).
       engine.observeResults([first, ...others].map(recorded), Math.floor(target.timeoutMs / 2));
       if (!first.ok) vantagePoints.repeat(target, [first, ...others]);

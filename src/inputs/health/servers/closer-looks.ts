@@ -8,8 +8,8 @@
  *     a further failure of a dead server                         nothing
  *     failed, late or slow; or the first success of a dead one   the server and its siblings
  *
- * An endpoint has at most one look open, and all looks share a budget, so neither an overloaded server nor a lost site gets a flood. A
- * look waits beyond the timeout, to tell a late server from a dead one.
+ * An endpoint has at most one look open, and all looks share a budget, so neither an overloaded server nor a lost site gets a flood.
+ * `look-limits.ts` protects each single server. A look waits beyond the timeout, to tell a late server from a dead one.
  */
 
 import { groupBy } from '../../../base/maps.ts';
@@ -29,11 +29,12 @@ import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
 import type { HealthChecker } from '../health-checker.ts';
 import { createRunningChecks } from '../scheduling/running-checks.ts';
 import type { ScheduledCheck, ServerCheckResult, SharedCheck } from '../shared-checks.ts';
+import { createLookLimits, isRateLimited } from './look-limits.ts';
 import { createUsualTimes } from './usual-times.ts';
 
 export interface CloserLooks {
-  /** Call it with the results of each scheduled check, before they are applied. */
-  notice(results: readonly [ServerCheckResult, ...ServerCheckResult[]], target: CheckTarget): void;
+  /** Call it with the results of each scheduled check, before they are applied. False: looks have caused them, so they must not count. */
+  notice(results: readonly [ServerCheckResult, ...ServerCheckResult[]], target: CheckTarget): boolean;
   readonly listener: Listener;
   /** Resolves when the last look has ended. No further result is recorded. */
   stop(): Promise<void>;
@@ -80,6 +81,7 @@ const patientTargetOf = memoize((target: CheckTarget): CheckTarget => {
 export function createCloserLooks({ engine, clock, checks, checkOf, targets, openMax }: CloserLooksParts): CloserLooks {
   const { state } = engine;
   const usualTimes = createUsualTimes();
+  const limits = createLookLimits();
   const running = createRunningChecks();
   /** The one that has waited longest comes first. */
   const looks = new Map<SharedCheck, Look>();
@@ -122,11 +124,12 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
       else if (credit <= 0 || open.size >= openMax) break;
       else if (look.nextAt <= now && !open.has(check.endpoint)) {
         looks.delete(check);
-        if (start(check)) started.push([check, look]);
+        if (start(check, now)) started.push([check, look]);
       }
     }
     for (const [check, look] of started) {
-      look.nextAt = now + (now < look.fastUntil ? paceMs.fast : paceMs.slow) - tickMs / 2;
+      const pauseMs = limits.started(check.target, usualTimes.get(check.target), now);
+      look.nextAt = now + Math.max(pauseMs, now < look.fastUntil ? paceMs.fast : paceMs.slow) - tickMs / 2;
       looks.set(check, look);
     }
     cancelTick = looks.size === 0 ? undefined : clock.schedule(nextTickAt(now), tick);
@@ -134,9 +137,10 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
 
   const watchedBy = ({ backends }: SharedCheck) => backends.map(({ target }) => target).filter((server) => isWatched(state, server));
 
-  function start(check: SharedCheck): boolean {
-    const count = watchedBy(check).length;
-    if (count === 0) return false;
+  function start(check: SharedCheck, now: number): boolean {
+    const watched = watchedBy(check);
+    const count = watched.length;
+    if (count === 0 || !limits.allows(check.target, usualTimes.get(check.target), watched, now)) return false;
     credit -= count;
     const abort = running.add();
     open.set(check.endpoint, abort);
@@ -154,6 +158,7 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
     const results = watchedBy(check).map(({ service, address, port }) => ({ service, address, port, ...resultOf(measured) }));
     const [first] = results;
     if (first === undefined) return;
+    if (isRateLimited(first)) return void limits.limited(check.target, results, clock.now());
     const usualUs = usualTimes.get(check.target) ?? recordOf(state, first)?.usualUs ?? null;
     const isBad = !measured.ok || late || usualTimes.isSlow(check.target, measured.totalUs);
     for (const result of results) react(result, isBad, false);
@@ -163,10 +168,12 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
 
   return {
     notice(results, target) {
-      if (state.configuration?.configuration.overwatch.validation.outlier_detection !== true) return;
+      if (state.configuration?.configuration.overwatch.validation.outlier_detection !== true) return true;
       const [first] = results;
+      if (isRateLimited(first)) return !limits.limited(target, results, clock.now());
       const isBad = !first.ok || usualTimes.add(target, first.totalUs, clock.now(), () => recordOf(state, first)?.usualUs);
       if (isBad || state.serverRecords.size > 0) for (const result of results) react(result, isBad, true);
+      return true;
     },
     listener({ cause }) {
       if (!('event' in cause) || cause.event.type !== 'override.set' || cause.event.data.action !== 'up') return;

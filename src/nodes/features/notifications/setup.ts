@@ -39,7 +39,7 @@ export function setupNotifications(
     logger,
     version,
     ...sources,
-    overloads: () => overloadCauses(engine.state, { node: log.node, now: clock.now() }),
+    overloads: (found) => overloadCauses(engine.state, found, { node: log.node, now: clock.now() }),
     webhooks: () => withSharedWebhooks(ofFile(), engine.state.intent, secrets),
     zones: () => engine.state.configuration?.zones ?? [],
     isInformed: () => isReady() || clock.now() - startedAt > uninformedMsMax,

@@ -85,12 +85,17 @@ function encodeService(context: OverwatchContext, answer: ServiceAnswer): z.outp
   const candidates = { healthy: 0, draining: 0, unknown: 0, unhealthy: 0, excluded: 0 };
   for (const candidate of answer.candidates) candidates[candidate.tier ?? 'excluded'] += 1;
   const servers = answer.candidates.reduce((sum, candidate) => sum + candidate.servers.length, 0);
+  const [kept = 0, ejected = 0] = ['kept', 'outlier'].map(
+    (wanted) => answer.candidates.filter((each) => each.tier === 'healthy' && each.servers.some(({ rule }) => rule === wanted)).length,
+  );
   return {
     ...describeService({ state: context.engine.state, dnsNameProblems: context.dnsNames.problems }, answer),
     tiers: Object.fromEntries(tiers),
     ...(isNodata && { nodata: true }),
     ...(cname !== undefined && { active_fallback_cname: cname }),
     candidates,
+    ...(kept > 0 && { kept }),
+    ...(ejected > 0 && { ejected }),
     servers,
   };
 }

@@ -99,6 +99,13 @@ describe('an outlier', () => {
     assert.deepEqual(name.answered(), [a, b]);
   });
 
+  it('returns although a response is a little slow now and then', () => {
+    const name = illName([a, b]);
+    name.play(20, { [a]: 'm' });
+    name.play(310, { [a]: `${'.'.repeat(29)}m` });
+    assert.deepEqual(name.answered(), [a, b]);
+  });
+
   for (const action of ['up', 'drain']) {
     it(`ends with the override ${action}`, () => {
       const name = illName([a, b]);

@@ -4,13 +4,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { problemsOfNodes, readProblemList } from '../../../../src/cli/client/problems/problems.ts';
-import { outlierWarnings } from '../../../../src/commands/servers/outlier-warnings.ts';
+import { outlierPrimaryWarnings, outlierWarnings } from '../../../../src/commands/servers/outlier-warnings.ts';
 import { overviewOf } from '../../../../src/history/overview.ts';
 import { encodeProblems } from '../../../../src/history/problems/problem-shapes.ts';
 import { notifiedProblems, overloadCauses } from '../../../../src/outputs/notifications/notified-problems.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
 import { problemsOf } from '../../../../src/projections/problems/problems.ts';
+import { pauseReason } from '../../../../src/projections/traffic-moves/shift-targets.ts';
 import { contentsOfAnswer, returningStatus } from '../../../../src/projections/waits/address-status.ts';
 import * as given from '../../../support/given.ts';
 import { crashes, detecting, healthyPair, illness } from '../../../support/partial-failures.ts';
@@ -64,7 +65,7 @@ test('reports a common cause alone, also while its kept servers are unhealthy', 
   assert.match(problem.text, /2 servers are overloaded.*kept in the answers.*192\.0\.2\.1 and 192\.0\.2\.2/);
   assert.equal(overviewOf(state).totals.critical, 1);
   assert.deepEqual(
-    overloadCauses(state, sender).map(({ key, level }) => [key, level]),
+    overloadCauses(state, { wellForPeers: new Set() }, sender).map(({ key, level }) => [key, level]),
     [[`problem:service-overloaded:${app}`, 2]],
   );
 });
@@ -99,6 +100,14 @@ test('warns about a drain that leaves only an outlier', () => {
   const warnings = (address, from) => outlierWarnings(stateOf(...history, at(30_000, overridden(address, 'drain'))), from);
   assert.equal(warnings(b, position)[0].message, `${app} now relies on servers that fail in part: ${a}`);
   assert.deepEqual([warnings(a, position), warnings(b, position + 1)], [[], []]);
+});
+
+test('names the outlier when a person sends clients to it, by a failover or a shift', () => {
+  const state = stateOf(...healthyPair(), ...illness([a]));
+  const warnings = (A) =>
+    outlierPrimaryWarnings([{ type: 'primary.chosen', data: { service: app, primaries: [{ A, AAAA: null }] } }], state);
+  assert.deepEqual([warnings(a).map(({ kind }) => kind), warnings(b)], [['ill-server'], []]);
+  assert.match(pauseReason(state, { service: app, to: { kind: 'address', name: a } }), /^192\.0\.2\.1 is held as an outlier/);
 });
 
 test('the command line shows one line for overwatches that count other numbers of checks', () => {

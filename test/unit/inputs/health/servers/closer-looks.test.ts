@@ -22,9 +22,9 @@ function looking(servers, respond, { validation = {}, logError = undefined } = {
   const check = (target) =>
     new Promise((resolve) => {
       started.push(target.address);
-      const [ms, ok] = respond(target.address);
+      const [ms, ok, words] = respond(target.address);
       const afterMs = Math.min(ms, target.timeoutMs);
-      const { data } = checked(target.address, ok && ms < target.timeoutMs ? 'ok' : 'failed', { totalUs: 1_000 * afterMs });
+      const { data } = checked(target.address, ok && ms < target.timeoutMs ? 'ok' : 'failed', { totalUs: 1_000 * afterMs, ...words });
       clock.schedule(clock.now() + afterMs, () => resolve(data));
     });
   const observe = (...observed) => {
@@ -39,10 +39,11 @@ function looking(servers, respond, { validation = {}, logError = undefined } = {
     events,
     record,
     count: (address) => started.filter((each) => each === address).length,
-    scheduled(address, outcome, totalUs = 1_000) {
-      const event = checked(address, outcome, { totalUs });
-      looks.notice([event.data], checkOf(event.data).target);
+    scheduled(address, outcome, totalUs = 1_000, words = {}) {
+      const event = checked(address, outcome, { totalUs, ...words });
+      const counts = looks.notice([event.data], checkOf(event.data).target);
       record(event);
+      return counts;
     },
     async wait(seconds) {
       for (let step = 0; step < 20 * seconds; step += 1) {
@@ -69,12 +70,12 @@ describe('a closer look', () => {
 
   it('follows a slow check, but not a distant one, also at a short interval', async () => {
     const node = looking([a, b], well, { validation: { check_interval: '1s' } });
-    for (const totalUs of [900_000, 1_500_000]) node.scheduled(a, 'ok', totalUs);
+    for (const totalUs of [400_000, 900_000]) node.scheduled(a, 'ok', totalUs);
     await node.wait(1);
     assert.deepEqual(node.started, []);
     node.scheduled(a, 'ok', 3_000_000);
     await node.wait(1);
-    assert.deepEqual([node.started, node.events[0].usualUs], [[a, b], 900_000]);
+    assert.deepEqual([node.started, node.events[0].usualUs], [[a, b], 400_000]);
   });
 
   it('waits beyond the timeout, with one check open at a time', async () => {
@@ -108,6 +109,39 @@ describe('a closer look', () => {
       await node.wait(2);
       assert.deepEqual(node.started, []);
     }
+  });
+
+  it('slows down at a server that keeps failing in part', async () => {
+    let requests = 0;
+    const node = looking([a], () => [1, requests++ % 2 === 0]);
+    node.scheduled(a, 'failed');
+    await node.wait(300);
+    const before = node.count(a);
+    await node.wait(60);
+    assert.deepEqual([before, node.count(a) - before], [280, 20]);
+  });
+
+  it('leaves time between expensive checks, and omits those that would delay a scheduled one', async () => {
+    const node = looking([a, b], (address) => [address === a ? 2_000 : 3_000, true]);
+    node.scheduled(a, 'ok', 2_000_000);
+    node.scheduled(b, 'ok', 3_000_000);
+    node.scheduled(a, 'failed');
+    await node.wait(30);
+    assert.deepEqual([a, b].map(node.count), [4, 0]);
+  });
+
+  it('ends at a rate limit, whose status then counts as no failure', async () => {
+    const limited = { status: 429 };
+    const [node, unseen] = [1, 2].map(() => looking([a, b], (address) => [1, address === b, address === a && limited]));
+    node.scheduled(a, 'failed');
+    await node.wait(10);
+    node.scheduled(b, 'failed');
+    await node.wait(10);
+    assert.deepEqual([node.started, node.events.map(({ address }) => address)], [[a, b], [b]]);
+    assert.deepEqual(
+      [node, unseen].map((each) => each.scheduled(a, 'failed', 1_000, limited)),
+      [false, true],
+    );
   });
 
   it('shares a budget with all others, in turn', async () => {
