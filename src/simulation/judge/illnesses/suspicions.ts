@@ -22,6 +22,7 @@ interface Past {
   badSince: number;
   badAt: number;
   respondedAt: number;
+  slowAt: number;
   sparedAt: number;
   /** The shortest hold is doubled by relapses, which need no time once holds are undone. */
   mayHaveRelapsed: boolean;
@@ -83,14 +84,15 @@ export function withSuspicions(
   });
   for (const own of suspected.filter(({ suspicion }) => suspicion?.mayBeHeld)) {
     const siblings = suspected.filter((other) => other !== own && other.family === own.family);
-    if (siblings.some(({ suspicion }) => suspicion?.mayRespond) && !siblings.some(isSteady))
+    const hasSlowSibling = siblings.some((other) => pastOf(other).now - pastOf(other).slowAt <= troubleMs);
+    if (hasSlowSibling || (siblings.some(({ suspicion }) => suspicion?.mayRespond) && !siblings.some(isSteady)))
       Object.assign(pastOf(own), { sparedAt: pastOf(own).now, mayHaveRelapsed: true });
   }
   return suspected;
 }
 
 function newPast(): Past {
-  const never = { failedAt: -Infinity, badAt: -Infinity, respondedAt: -Infinity, sparedAt: -Infinity };
+  const never = { failedAt: -Infinity, badAt: -Infinity, respondedAt: -Infinity, slowAt: -Infinity, sparedAt: -Infinity };
   return { ...never, now: 0, isFailing: false, badSince: Infinity, mayHaveRelapsed: false };
 }
 
@@ -112,6 +114,7 @@ function notePresent({ truth, overwatch, elapsedMs }: NameContext, address: Addr
   else if (isBad) Object.assign(past, { badSince: Math.min(past.badSince, past.now), badAt: past.now });
   // A freeze keeps the holds, and its results do not count.
   if (mayRespond || mayBeFrozen) past.respondedAt = past.now;
+  if (isSlow && mayRespond) past.slowAt = past.now;
   if (sight !== 'works') past.failedAt = past.now;
   past.isFailing = sight === 'fails';
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { commandCheckFails } from '../../../../src/events/agents/heartbeats.ts';
-import { answerOf, candidatesWithin } from '../../../../src/projections/answers/answers.ts';
-import { changesNothing } from '../../../../src/projections/health/repetition.ts';
-import { healthIfRoutine } from '../../../../src/projections/health/routine-results.ts';
-import { recordOf } from '../../../../src/projections/outliers/server-records.ts';
-import { freezeEnded, frozen } from '../../../support/freezes.ts';
+import { commandCheckFails } from '../../../../../src/events/agents/heartbeats.ts';
+import { answerOf, candidatesWithin } from '../../../../../src/projections/answers/answers.ts';
+import { changesNothing } from '../../../../../src/projections/health/repetition.ts';
+import { healthIfRoutine } from '../../../../../src/projections/health/routine-results.ts';
+import { recordOf } from '../../../../../src/projections/outliers/server-records.ts';
+import { freezeEnded, frozen } from '../../../../support/freezes.ts';
 import {
   a,
   a6,
@@ -31,8 +31,8 @@ import {
   received,
   times,
   updated,
-} from '../../../support/given.ts';
-import { detecting, illInstallation, illName, resultOf } from '../../../support/ill-servers.ts';
+} from '../../../../support/given.ts';
+import { detecting, illInstallation, illName, resultOf } from '../../../../support/ill-servers.ts';
 
 const [d, e] = ['192.0.2.4', '192.0.2.5'];
 const fifth = '.x...';
