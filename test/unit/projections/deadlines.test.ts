@@ -42,6 +42,7 @@ describe('deadlines', () => {
       'shift-step',
       'freeze-expires',
       'address-drain-expires',
+      'comparison-due',
     ]);
   });
 
@@ -139,6 +140,7 @@ function takeFromModel(model: Map<string, Deadline>, to: number): Deadline[] {
       'shift-step',
       'freeze-expires',
       'address-drain-expires',
+      'comparison-due',
     ].indexOf(deadline.kind);
   const due = [...model.values()].filter(({ at }) => at <= to);
   for (const deadline of due) model.delete(`${deadline.kind} ${deadline.key}`);

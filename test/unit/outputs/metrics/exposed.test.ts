@@ -191,6 +191,10 @@ overwatch_backends_by_authority{authority="tool-override"} 1
 overwatch_backends_by_authority{authority="validation"} 0
 overwatch_backends_healthy 2
 overwatch_backends_total 5
+overwatch_closer_looks_total{result="failed"} 0
+overwatch_closer_looks_total{result="late"} 0
+overwatch_closer_looks_total{result="passed"} 0
+overwatch_closer_looks_total{result="slow"} 0
 overwatch_overrides_active 4
 overwatch_overrides_by_authority{authority="human"} 3
 overwatch_overrides_by_authority{authority="tool"} 1
