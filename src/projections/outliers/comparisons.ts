@@ -30,7 +30,7 @@ export function outlierOf({ comparisons }: Pick<State, 'comparisons'>, service: 
 }
 
 /** Why clients with these allowed regions may receive the outlier. Undefined: it is ejected, or out of use. */
-export function stayReasonOf(comparison: Comparison, address: string, allowed?: ClientView['allowed']): StayReason | undefined {
+function stayReasonOf(comparison: Comparison, address: string, allowed?: ClientView['allowed']): StayReason | undefined {
   return viewOf(comparison, allowed)?.staying.find((each) => each.address === address)?.reason;
 }
 
