@@ -31,7 +31,8 @@ test('an explanation cites the events that decide an answer', () => {
       const definitions = fold(events.filter(isDefinition), at);
       for (const service of services) {
         const explained = explain(state, service);
-        if (explained === undefined) continue;
+        // A verdict depends on minutes of results of all servers, of which an explanation cites the newest bad ones.
+        if (explained === undefined || state.comparisons.get(service)?.views.length) continue;
         const cited = new Set(explained.events);
         const again = explain(
           fold(

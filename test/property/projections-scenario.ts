@@ -133,7 +133,7 @@ const check: fc.Arbitrary<Happening> = fc
 
 /** Enough results for a pattern of one server, beside siblings that are well or ill. */
 const illness: fc.Arbitrary<Happening> = fc
-  .record({ service: backendFields.service, signs: fc.array(fc.constantFrom('.', '.', '.x', 'x.x', 'l', 's', 'x'), { minLength: 4 }) })
+  .record({ service: backendFields.service, signs: fc.array(fc.constantFrom('.', '.', '.x', 'x.x', '.ll', 's', 'x'), { minLength: 4 }) })
   .map(({ service, signs }) => () => {
     const resultsAt = (round: number) =>
       addresses.flatMap((address, index) =>

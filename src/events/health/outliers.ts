@@ -28,6 +28,8 @@ const recentResult = z.strictObject({
   position,
   /** `slow`: it passed within the timeout, but took much longer than usual. `late`: it passed after the timeout. */
   outcome: z.enum(['passed', 'slow', 'late', 'failed']),
+  /** Set if it failed with a reply, such as an HTTP status. A queue does not explain that, as it would a timeout. */
+  isError: z.literal(true).optional(),
   /** What such a response costs a client, in percent of a failure. */
   harm: z.int().min(0).max(100),
 });

@@ -43,7 +43,9 @@ export interface Evidence extends Tally, Harm {
   readonly spanMs: number;
   readonly isDead: boolean;
   readonly isTroubled: boolean;
-  /** Whether it has two slow results, so that load may explain its timeouts too. */
+  /** The failures with a reply. */
+  readonly errors: number;
+  /** Whether a queue may explain all its trouble: it has two slow results, and no pattern of errors. */
   readonly isSlow: boolean;
   /** The time of the first slow result; 0: none. */
   readonly slowSince: number;
@@ -67,6 +69,7 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
   const bad = results.filter(({ harm }) => harm > 0);
   const slow = bad.filter(({ outcome }) => outcome !== 'failed');
   const lost = bad.filter(({ harm }) => harm === 100);
+  const errors = bad.filter(({ isError }) => isError).length;
   const episodes = episodesIn(results);
   const lastBadAt = bad.at(-1)?.at ?? 0;
   const isDead = record.failedRun >= deadAfterFailures;
@@ -80,7 +83,8 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
     spanMs: now - (results[0]?.at ?? now),
     isDead,
     isTroubled: !isDead && lastBadAt > now - lookMs && (episodes >= troubleFrom || slow.length >= troubleFrom),
-    isSlow: slow.length >= troubleFrom,
+    errors,
+    isSlow: slow.length >= troubleFrom && errors < patternFrom.episodes,
     slowSince: slow[0]?.at ?? 0,
     slowShareNow: harmShare({ harm: harmOf(slow.filter(isNew)), checks: results.filter(isNew).length }),
     pattern: patternOf(episodes, outagesIn(record, now), slow),
@@ -122,8 +126,8 @@ export function harmShare({ harm, checks }: Harm): number {
 }
 
 /** Whether most of its requests get errors. Slow siblings are then still the better choice, however slow they are. */
-export function failsMostly({ isSlow, failed, checks }: Evidence): boolean {
-  return !isSlow && 2 * failed > checks;
+export function failsMostly({ errors, checks }: Evidence): boolean {
+  return 2 * errors > checks;
 }
 
 /** What counts of the results of others in a comparison with this server. */

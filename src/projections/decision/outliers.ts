@@ -4,7 +4,9 @@
  *     the address   and                                                              then
  *     is not held   it is spared and slow                                            nothing: the load may be the cause
  *     is not held   it has a pattern, and is clearly worse than the better half      its hold begins
- *     is held       all others are troubled, and are at least half as bad            its hold ends, and it is spared
+ *     is held       it has become slow since, although it has no clients             its hold goes on: the removal caused nothing
+ *     is held       all others are troubled, and are at least half as bad            its hold ends; if they are slow or it has
+ *                                                                                    relapsed, it is spared
  *     is held       another has become slow soon afterwards, and is twice as bad     its hold ends, and it is spared
  *     is held       it has passed all checks for the length of its hold              its hold ends
  *
@@ -89,7 +91,8 @@ export function nextHolds(before: Holds, members: readonly Member[], isRecoverin
     const member = byAddress.get(address);
     const until = Math.max(outlier.until, (member === undefined ? 0 : cleanSinceOf(member)) + holdMsOf(relapses));
     const isUndone = member !== undefined && responds(member) && hasHarmed(outlier, member, others);
-    const sparedUntil = isUndone ? now + sparedMs : (former.get(address)?.sparedUntil ?? 0);
+    const isSpared = isUndone && (relapses > 0 || others.some(({ evidence }) => evidence.isSlow));
+    const sparedUntil = isSpared ? now + sparedMs : (former.get(address)?.sparedUntil ?? 0);
     if (isUndone || until <= now) former.set(address, { address, endedAt: now, relapses, sparedUntil });
     else if (member === undefined || until === outlier.until) outliers.push(outlier);
     else outliers.push({ ...outlier, ...findingOf(member, betterHalf), until });
@@ -112,8 +115,9 @@ function cleanSinceOf({ evidence, lastFailedAt }: Member): number {
   return Math.max(lastFailedAt, evidence.pattern === 'slowness' ? evidence.lastBadAt : evidence.lastLostAt);
 }
 
-/** The first two rows for a held address. Resolvers follow a removal within their TTL, so only an early slowness counts as its effect. */
+/** The first three rows for a held address. Resolvers follow a removal within their TTL, so only an early slowness counts as its effect. */
 function hasHarmed({ since }: Outlier, { evidence: own }: Member, others: readonly Member[]): boolean {
+  if (own.slowSince > since && own.slow > 1) return false;
   const isOverloaded = ({ evidence: { pattern, slowSince, slowShareNow } }: Member): boolean =>
     pattern === 'slowness' && slowSince > since && slowSince < since + resultsMs && slowShareNow >= 2 * harmShare(own);
   return others.some(isOverloaded) || (others.length > 0 && areAllAsBad(others, own));

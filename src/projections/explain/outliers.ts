@@ -96,7 +96,7 @@ export function comparisonText(state: State, service: string): string {
   const [spared, passed] = [true, false].map((wanted) => ended.filter(({ sparedUntil }) => sparedUntil > state.at === wanted));
   const positions = newest?.causes.length ? ` (checks #${newest.causes.join(', #')})` : '';
   const parts = [
-    ...listed('the hold ended, because all checks passed', passed ?? []),
+    ...listed('the hold ended, because the server is no longer worse than the others', passed ?? []),
     ...listed(`the hold ended, because ${stayTexts.spared}`, spared ?? []),
     ...(newest === undefined ? [] : [`${newest.address} is ${outlierText(state, comparison, newest)}${positions}`]),
     ...listed('further outliers', outliers.slice(0, -1)),

@@ -75,7 +75,12 @@ export function evolveRecord(state: MutableState, event: EventOf<'validation.rec
   const before = recordOf(state, server) ?? emptyRecord(server);
   if (!data.ok && before.failedRun >= deadAfterFailures) return false;
   const usualUs = look?.usualUs ?? before.usualUs;
-  const result = { at, position, ...outcomeOf(data, look?.late ?? false, usualUs) };
+  const result = {
+    at,
+    position,
+    ...outcomeOf(data, look?.late ?? false, usualUs),
+    ...(!data.ok && hasReply(data) && { isError: true as const }),
+  };
   const counts = hasReply(data) || !needsVotes(state, data.service);
   const recent = before.results.slice(1 - resultsMax).filter((each) => each.at > at - resultsMs);
   if (!data.ok && endsOutage(recent, at - data.totalUs / 1_000)) return false;

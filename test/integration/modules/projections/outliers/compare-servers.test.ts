@@ -299,6 +299,24 @@ describe('a common cause', () => {
     assert.deepEqual(name.answered(), [b]);
   });
 
+  it('undoes no removal after a stall of all servers', () => {
+    const name = illName([a, b]);
+    name.play(20, { [a]: fifth });
+    name.play(30, { [a]: 'ls', [b]: 'ls' });
+    name.play(35, { [a]: fifth });
+    assert.deepEqual(name.answered(), [b]);
+  });
+
+  it('spares an outlier after errors of the others only if that happens again', () => {
+    const name = illName([a, b]);
+    const sparedAfterRound = () => {
+      name.play(130, { [a]: fifth });
+      name.play(40, { [a]: fifth, [b]: '..x' });
+      return name.comparison().former[0].sparedUntil > name.state.at;
+    };
+    assert.deepEqual([sparedAfterRound(), sparedAfterRound()], [false, true]);
+  });
+
   it('undoes a removal within seconds, however long the sibling was well', () => {
     const name = illName([a, b]);
     name.play(110, { [a]: 's' });
