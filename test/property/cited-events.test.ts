@@ -9,7 +9,7 @@ import { advance, evolve } from '../../src/projections/evolve.ts';
 import { effectiveStatusOf } from '../../src/projections/servers/effective-status.ts';
 import { allServers, type Server } from '../../src/projections/servers/registry.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { scenario, services } from './projections-scenario.ts';
+import { scenarioWithoutSeries as scenario, services } from './projections-scenario.ts';
 
 function fold(events: readonly Event[], at: number): State {
   const state = initialState();
@@ -31,8 +31,7 @@ test('an explanation cites the events that decide an answer', () => {
       const definitions = fold(events.filter(isDefinition), at);
       for (const service of services) {
         const explained = explain(state, service);
-        // A verdict depends on minutes of results of all servers, of which an explanation cites the newest bad ones.
-        if (explained === undefined || state.comparisons.get(service)?.views.length) continue;
+        if (explained === undefined) continue;
         const cited = new Set(explained.events);
         const again = explain(
           fold(

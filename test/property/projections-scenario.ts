@@ -335,7 +335,7 @@ const ofNetworks: fc.Arbitrary<Happening> = fc.oneof(
   ),
 );
 
-const happening: fc.Arbitrary<Happening> = fc.oneof(
+const happenings = [
   { weight: 2, arbitrary: ofNetworks },
   { weight: 4, arbitrary: ofKeys },
   { weight: 12, arbitrary: ofAgents },
@@ -349,19 +349,20 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   { weight: 1, arbitrary: applying },
   { weight: 3, arbitrary: ofSettings },
   { weight: 1, arbitrary: restart },
-);
+];
+const happening: fc.Arbitrary<Happening> = fc.oneof(...happenings);
 
-const step = fc.record({
-  waitMs: fc.oneof({ weight: 20, arbitrary: fc.constantFrom(0, 0, 1, 2, 5, 20) }, fc.constantFrom(86_400_000, 300, 100_000)),
-  happening,
-  /** The idempotency key of the command that caused it. */
-  key: fc.option(fc.constantFrom('first', 'second'), { freq: 3 }),
-});
+const stepOf = (happening: fc.Arbitrary<Happening>) =>
+  fc.record({
+    waitMs: fc.oneof({ weight: 20, arbitrary: fc.constantFrom(0, 0, 1, 2, 5, 20) }, fc.constantFrom(86_400_000, 300, 100_000)),
+    happening,
+    /** The idempotency key of the command that caused it. */
+    key: fc.option(fc.constantFrom('first', 'second'), { freq: 3 }),
+  });
 
 /** A configuration and events from 1,000,000 on. */
-export const scenario: fc.Arbitrary<Scenario> = fc
-  .tuple(configuration, fc.array(step, { maxLength: 60, size: 'max' }))
-  .map(([first, steps]) => {
+const scenarioOf = (happening: fc.Arbitrary<Happening>): fc.Arbitrary<Scenario> =>
+  fc.tuple(configuration, fc.array(stepOf(happening), { maxLength: 60, size: 'max' })).map(([first, steps]) => {
     let now = 1_000_000;
     const moments: Moment[] = [at(now, ...configured(first), ...agents.map((agent) => pinned(agent, { services: [...services] })))];
     for (const { waitMs, happening, key } of steps) {
@@ -372,7 +373,12 @@ export const scenario: fc.Arbitrary<Scenario> = fc
     return { moments, events: events(...moments) };
   });
 
+export const scenario = scenarioOf(happening);
+
+/** Without long series of results. Verdicts and averages of latency rest on more results than an explanation cites. */
+export const scenarioWithoutSeries = scenarioOf(fc.oneof(...happenings.filter(({ arbitrary }) => arbitrary !== illness)));
+
 /** Events that could come next at any time. */
 export const whatIf: fc.Arbitrary<Happening> = fc
   .array(happening, { minLength: 1, maxLength: 3 })
-  .map((happenings) => (now) => happenings.flatMap((happening) => happening(now)));
+  .map((several) => (now) => several.flatMap((happening) => happening(now)));

@@ -25,7 +25,7 @@ export const serverSchema = z.strictObject({
   updated_at: isoTime,
   position: z.int().describe('Position of the event that registered it.'),
   health: statusSchema,
-  verdict: z.enum(['ejected', 'staying', 'kept']).optional().describe('Set for an outlier or a kept address, whatever its status.'),
+  compared: z.enum(['ejected', 'staying', 'kept']).optional().describe('Set for an outlier or a kept address, whatever its status.'),
 });
 
 const host = z.string().regex(/^[\x21-\x7e]{1,253}$/, 'expected a host name, with a port or without');

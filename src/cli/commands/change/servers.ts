@@ -71,7 +71,7 @@ function listCommand(io: Io): Command {
 }
 
 function serverRows(servers: readonly ShownServer[]): string {
-  const rows = servers.map(({ service, address, port, dns_name: dnsName = '', region, weight, source, health, verdict }) => [
+  const rows = servers.map(({ service, address, port, dns_name: dnsName = '', region, weight, source, health, compared }) => [
     plain(service),
     plain(endpointText(address, port)),
     plain(dnsName),
@@ -80,7 +80,7 @@ function serverRows(servers: readonly ShownServer[]): string {
     String(weight),
     plain(source),
     plain(health.decided_by),
-    plain(verdict === undefined ? health.reason : `${verdictTexts[verdict] ?? verdict}; ${health.reason}`),
+    plain(compared === undefined ? health.reason : `${verdictTexts[compared] ?? compared}; ${health.reason}`),
   ]);
   return filledColumns(['service', 'server', 'DNS name', 'region', 'status', 'weight', 'source', 'decided by', 'reason'], rows);
 }

@@ -61,7 +61,7 @@ const narrowed = {
 
 function encodeServer(state: State, server: Server): z.output<typeof checkedServer> {
   const { service, address, port, region, weight, host, healthCheck: check, dnsName, source, position } = server;
-  const verdict = shownVerdictOf(state, server.service, address);
+  const compared = shownVerdictOf(state, server.service, address);
   return {
     service,
     address,
@@ -76,7 +76,7 @@ function encodeServer(state: State, server: Server): z.output<typeof checkedServ
     updated_at: formatTime(server.updatedAt),
     position,
     health: encodeStatus(effectiveStatusOf(state, server)),
-    ...(verdict !== undefined && { verdict }),
+    ...(compared !== undefined && { compared }),
   };
 }
 
