@@ -205,7 +205,7 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
   },
   'server-outlier': {
     state: () => stateOf(...healthyPair(), ...illness([a])),
-    line: `server ${a}: for ${app}, it is an outlier: failed 4 of 7 checks`,
+    line: `server ${a}: for ${app}, it is an outlier: failed 10 of 19 checks`,
     row: `${a} fails in part, and has left the answers`,
   },
   'server-flapping': {
