@@ -43,9 +43,9 @@ export const comparisonSchema = z.strictObject({
   reason: z.string().optional().describe('Why it is `staying`, such as `half-of-weight`.'),
   since: isoTime.optional().describe('When the hold of an outlier began.'),
   until: isoTime.optional().describe('When the hold ends if all further checks pass.'),
-  results: tally.describe('Of the address: when its hold began, or else now.'),
+  results: tally.describe('Of the address: the newest evidence for its hold. Of a kept address: its present results.'),
   seconds: z.int().describe('The time that these results cover.'),
-  others: tally.extend({ servers: z.int() }).optional().describe('Of the better half of the other servers, when the hold began.'),
+  others: tally.extend({ servers: z.int() }).optional().describe('Of the better half of the other servers, at the same time.'),
   causes: z.array(z.int()).describe('Positions of the last failed or slow checks among the results.'),
 });
 

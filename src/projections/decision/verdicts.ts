@@ -11,7 +11,8 @@
  *     would leave less than the stated `capacity` needs                  stays: `capacity`
  *     any other                                                          is ejected
  *
- * A slow server may only carry the load of failed siblings, so their weight counts as taken out too. Where the clients of a server go to the rest of its region, and that rest is ill too, the outliers of the region leave together or stay.
+ * A slow server may only carry the load of failed siblings, so their weight counts as taken out too. Where the clients of a server go
+ * to the rest of its region, and that rest is ill too, the outliers of the region leave together or stay.
  *
  * A removal helps only if its clients get a better server. Otherwise the cause is common, such as overload, and each removal makes it worse:
  *

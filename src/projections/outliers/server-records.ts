@@ -30,7 +30,7 @@ import { administrativeOf } from '../servers/status.ts';
 import type { MutableState, State } from '../state.ts';
 import { isKept } from './comparisons.ts';
 
-type ServerKey = Pick<Server, 'service' | 'address' | 'port'>;
+export type ServerKey = Pick<Server, 'service' | 'address' | 'port'>;
 
 /** Two minutes of closer looks, and of checks every two seconds. */
 const resultsMax = 180;

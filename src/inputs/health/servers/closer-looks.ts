@@ -20,7 +20,7 @@ import type { Clock } from '../../../platform/clock.ts';
 import { familyOf } from '../../../projections/answers/address-family.ts';
 import { deadAfterFailures, lookMs, resultsMs } from '../../../projections/decision/evidence.ts';
 import { outlierOf } from '../../../projections/outliers/comparisons.ts';
-import { detectsOutliers, isInUse, recordOf } from '../../../projections/outliers/server-records.ts';
+import { detectsOutliers, isInUse, recordOf, type ServerKey } from '../../../projections/outliers/server-records.ts';
 import { serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import { type CheckTarget, type Measured, resultOf } from '../check.ts';
@@ -56,8 +56,6 @@ interface Look {
   until: number;
   nextAt: number;
 }
-
-type ServerKey = Pick<ScheduledCheck, 'service' | 'address' | 'port'>;
 
 const paceMs = { fast: 1_000, slow: 5_000 } as const;
 const tickMs = 100;
