@@ -16,7 +16,7 @@ export function simulatedStorage(seed = 1) {
   const locks: LogLocks = new Set();
   function startProcess() {
     const lifetime = createLifetime(scheduler);
-    return { lifetime, logs: simulatedLogs(disk.filesFor(lifetime), locks, lifetime) };
+    return { lifetime, logs: simulatedLogs(disk, locks, lifetime) };
   }
   return { disk, startProcess };
 }

@@ -109,7 +109,8 @@ export function createMachine(
 
   function partsFor(lifetime: Lifetime): MachineParts {
     const time = simulatedTime(scheduler, lifetime, () => clockOffsetMs, slowdown);
-    const files = disk.filesFor(lifetime);
+    let isNode = false;
+    const files = disk.filesFor(lifetime, () => isNode);
     starts += 1;
     return {
       name,
@@ -117,14 +118,18 @@ export function createMachine(
       files,
       randomness: seededRandomness(seed, `${name} process ${starts}`),
       network: link.networkFor(lifetime, time),
-      logs: simulatedLogs(files, locks, lifetime),
+      logs: simulatedLogs(disk, locks, lifetime),
       systemctl: systemd.systemctlFor(lifetime),
-      nodeHost: (host) => ({
-        ...host,
-        probes: simulatedProbes(lifetime, (server) => request(server, true)),
-        addInvariant: checkingInvariants(lifetime, name, stepListeners),
-        startDnsWorkers: async () => simulatedDnsWorkers(host, (probe) => (dns = probe)),
-      }),
+      async nodeHost(host) {
+        if (disk.isHung()) await new Promise<void>((resolve) => disk.serve(lifetime, resolve));
+        isNode = true;
+        return {
+          ...host,
+          probes: simulatedProbes(lifetime, (server) => request(server, true)),
+          addInvariant: checkingInvariants(lifetime, name, stepListeners),
+          startDnsWorkers: async () => simulatedDnsWorkers(host, (probe) => (dns = probe)),
+        };
+      },
     };
   }
 

@@ -11,6 +11,7 @@ import { linkOf, type StoredRecord, sameHash, wholeChain } from '../../engine/lo
 import { broken, type EventLog, type LogEnd, noHash } from '../../engine/log/log.ts';
 import type { LogStorage, OwnLogOptions } from '../../engine/log/log-storage.ts';
 import type { Files } from '../../platform/host/files.ts';
+import type { SimulatedDisk } from './disk/disk.ts';
 import type { Lifetime } from './lifetime.ts';
 import {
   appendBatch,
@@ -30,6 +31,7 @@ import {
 export type LogLocks = Set<number>;
 
 interface Place {
+  readonly disk: SimulatedDisk;
   readonly files: Files;
   readonly locks: LogLocks;
   readonly lifetime: Lifetime;
@@ -39,9 +41,10 @@ interface Place {
 /** Batches in a chunk: enough to keep the overhead low, few enough that a reader can stop early. */
 const chunkLength = 256;
 
-export function simulatedLogs(files: Files, locks: LogLocks, lifetime: Lifetime): LogStorage {
+export function simulatedLogs(disk: SimulatedDisk, locks: LogLocks, lifetime: Lifetime): LogStorage {
+  const files = disk.filesFor(lifetime);
   const at = <T>(directory: string, work: (place: Place) => T): Promise<T> => {
-    const place = { files, locks, lifetime, directory };
+    const place = { disk, files, locks, lifetime, directory };
     return inEvent(place, () => work(place));
   };
   return {
@@ -76,10 +79,10 @@ export function simulatedLogs(files: Files, locks: LogLocks, lifetime: Lifetime)
   };
 }
 
-/** The work takes a millisecond. If the process ends during it, its caller never continues. */
-function inEvent<T>({ lifetime, directory }: Place, work: () => T): Promise<T> {
+/** The work takes as long as one call of the disk. If the process ends during it, its caller never continues. */
+function inEvent<T>({ disk, lifetime, directory }: Place, work: () => T): Promise<T> {
   return new Promise((resolve, reject) => {
-    lifetime.after(1, () => {
+    disk.serve(lifetime, () => {
       try {
         const result = work();
         if (!lifetime.isEnded()) resolve(result);
@@ -191,6 +194,11 @@ function fileStore(place: Place, node: string): FileStore {
     replace,
     append,
     write(record, end, sync) {
+      const finish = (): boolean => {
+        if (sync) syncUpTo(end.position);
+        return sync;
+      };
+      if (place.disk.isHung()) return inEvent(place, () => append(record)).then(() => inEvent(place, finish));
       // The batch is with the kernel before the event, so the process can end between a write and its sync.
       try {
         append(record);
@@ -199,10 +207,7 @@ function fileStore(place: Place, node: string): FileStore {
           throw error;
         });
       }
-      return inEvent(place, () => {
-        if (sync) syncUpTo(end.position);
-        return sync;
-      });
+      return inEvent(place, finish);
     },
     sync: ({ position }) => inEvent(place, () => syncUpTo(position)),
     recover: (synced, records, end, isOurs) =>
@@ -222,6 +227,7 @@ function fileStore(place: Place, node: string): FileStore {
       reading.users += 1;
       try {
         const { length } = reading.firsts;
+        if (place.disk.isHung()) await inEvent(place, () => {});
         for (let index = indexAt(reading, from); index < length; index += chunkLength)
           yield readBatches(files, reading, index, Math.min(index + chunkLength, length));
       } finally {

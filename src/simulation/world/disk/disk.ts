@@ -9,6 +9,7 @@ import { seededRandom } from '../seeded-random.ts';
 import { diskFiles } from './files.ts';
 import type { Call } from './paths.ts';
 import { createSession } from './session.ts';
+import { type BlockingCall, createStalls, failingWhenBlocked, type Stalls } from './stalls.ts';
 import { copyVolume, newInode, type Volume, volumeAfterPowerLoss, volumeOf } from './volume.ts';
 
 /** Can be restored any number of times, on any disk. */
@@ -16,10 +17,17 @@ export interface DiskImage {
   readonly volume: Volume;
 }
 
-export interface SimulatedDisk {
+export interface SimulatedDisk extends Pick<Stalls, 'isHung' | 'serve'> {
   /** Direct access for set-up and tests: each change is synced at once, always finds space, and takes no time. */
   readonly files: Files;
-  filesFor(lifetime: Lifetime): Files;
+  /** While `mustNotBlock` holds and the disk hangs, a synchronous call throws `ETIMEDOUT`. Otherwise it takes no time. */
+  filesFor(lifetime: Lifetime, mustNotBlock?: () => boolean): Files;
+  /** Until the returned function is called, calls in the background wait, and so does the start of a node. It outlasts a power cut. */
+  hang(): () => void;
+  /** Until the returned function is called, each call in the background takes this much longer. */
+  slow(delayMs: number): () => void;
+  /** The synchronous calls that nodes have made while the disk hung. */
+  readonly blockingCalls: readonly BlockingCall[];
   /** Until the returned function is called, no process can extend a file or create a folder. Periods may overlap. */
   fill(): () => void;
   cutPower(): void;
@@ -40,11 +48,14 @@ interface DiskOptions {
 
 const lastingFolders = { '/dev': 0o755, '/etc': 0o755, '/root': 0o700, '/var': 0o755, '/var/lib': 0o755 };
 const foldersInMemory = { '/dev/shm': 0o1777, '/run': 0o755, '/tmp': 0o1777 };
+const pathWithoutDisk = /^\/(dev|proc|run|sys)\//;
 
 export function createDisk({ scheduler, seed, name }: DiskOptions): SimulatedDisk {
   const random = seededRandom(seed, `disk ${name}`);
   const listeners = new Set<(operation: Call) => void>();
   const fullPeriods = new Set<object>();
+  const stalls = createStalls();
+  const blockingCalls: BlockingCall[] = [];
   const blank = (): Volume => volumeOf(newInode('folder', 1, 0o755, scheduler.now()), 1);
   let volume = blank();
   const common = { volume: () => volume, now: scheduler.now };
@@ -59,10 +70,23 @@ export function createDisk({ scheduler, seed, name }: DiskOptions): SimulatedDis
 
   return {
     files,
-    filesFor({ isEnded, after }) {
-      const later = (callback: () => void): void => void after(1, callback);
-      return diskFiles(createSession({ ...common, isEnded, isFull: () => fullPeriods.size > 0, syncsAtOnce: false, announce, later }));
+    filesFor(lifetime, mustNotBlock) {
+      const { isEnded } = lifetime;
+      const later = (callback: () => void): void => stalls.serve(lifetime, callback);
+      const session = createSession({ ...common, isEnded, isFull: () => fullPeriods.size > 0, syncsAtOnce: false, announce, later });
+      return failingWhenBlocked(diskFiles(session), (operation, file) => {
+        if (!stalls.isHung() || isEnded() || !mustNotBlock?.()) return false;
+        const path = session.descriptors.get(file as number)?.path ?? String(file);
+        if (pathWithoutDisk.test(path)) return false;
+        blockingCalls.push({ operation, path });
+        return true;
+      });
     },
+    hang: () => stalls.begin(Infinity),
+    slow: stalls.begin,
+    isHung: stalls.isHung,
+    serve: stalls.serve,
+    blockingCalls,
     fill() {
       const period = {};
       fullPeriods.add(period);

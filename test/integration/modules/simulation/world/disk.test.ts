@@ -146,3 +146,31 @@ test('a call in the background takes effect in a later event of its process', as
 test('an option that the disk does not know is an error', () => {
   assert.throws(() => given().files.statSync('/etc', { bigint: true }), /does not support the option bigint/);
 });
+
+test('a call in the background waits until every hang has ended, and then for a slow disk', async () => {
+  const { scheduler, disk, files } = given();
+  void files.promises.appendFile('/etc/a', 'a');
+  const ends = [disk.hang(), disk.hang()];
+  disk.slow(500);
+  void files.promises.appendFile('/etc/a', 'b');
+  for (const end of ends) {
+    await scheduler.runUntil(scheduler.now() + 1000);
+    assert(!disk.files.existsSync('/etc/a'));
+    end();
+  }
+  await scheduler.runUntil(4000);
+  assert.equal(files.readFileSync('/etc/a', 'utf8'), 'ab');
+  assert.equal(files.statSync('/etc/a').mtimeMs, 3501);
+});
+
+test('a synchronous call that would block a node fails, and is listed', () => {
+  const { disk, lifetime } = given();
+  const files = disk.filesFor(lifetime, () => true);
+  const descriptor = files.openSync('/etc/a', 'w');
+  const end = disk.hang();
+  assert.throws(() => files.fsyncSync(descriptor), { code: 'ETIMEDOUT' });
+  files.mkdirSync('/run/a');
+  end();
+  files.fsyncSync(descriptor);
+  assert.deepEqual(disk.blockingCalls, [{ operation: 'fsyncSync', path: '/etc/a' }]);
+});
