@@ -102,7 +102,7 @@ export function createScenarioOverwatch({ world, machine, configuration, changed
       if (child.runningSince() === undefined) await child.start();
       const state = (await child.run(({ engine }) => engine.stop().then(() => engine.state))) as State;
       child.end('crash');
-      const logs = simulatedLogs(machine.disk.files, new Set(), createLifetime(world.scheduler));
+      const logs = simulatedLogs(machine.disk, new Set(), createLifetime(world.scheduler));
       return { state, log: await logs.openStopped(logFolder) };
     },
   };
