@@ -18,7 +18,11 @@ if (!isSupportedNode(process.versions.node)) {
 const args = process.argv.slice(2);
 // Logs, exports and configurations are for their owner only. LevelDB creates its files itself, with the mode that this leaves.
 process.umask(0o077);
-if (startsNode(args)) machineSignals.catchAsNode();
+if (startsNode(args)) {
+  machineSignals.catchAsNode();
+  // Calls to a hung disk must leave threads for name lookups. Node 20 has started its threads by now, and needs the variable from outside.
+  process.env.UV_THREADPOOL_SIZE = process.env.UV_THREADPOOL_SIZE || '16';
+}
 
 /** A command that never ends is no success. The code is that of Node for an unsettled top-level `await`. */
 function failUnfinished(): void {

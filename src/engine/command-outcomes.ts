@@ -40,6 +40,13 @@ export const stopping: Rejection = {
   remedy: 'repeat it after the restart with the same idempotency key',
 };
 
+/** The running node discards the late write. A node that ends before that may find the write in its log. */
+export const unknownResult: Rejection = {
+  rejected: 'log-unavailable',
+  error: 'the disk does not respond, so the result is unknown: the change is not active, but may apply after a restart of this node',
+  remedy: 'send the command to another overwatch, or repeat it with the same idempotency key when the disk responds',
+};
+
 export function unavailableRejection(error: LogError): Rejection {
   return { rejected: 'log-unavailable', error: error.message, remedy: error.remedy };
 }
@@ -56,8 +63,8 @@ export async function repeatOf(
       if (batch.last >= last) break;
     }
   } catch (error) {
-    if (error instanceof LogError && error.code === 'log-dropped') return eventsDeleted(first);
-    throw error;
+    if (!(error instanceof LogError)) throw error;
+    return error.code === 'log-dropped' ? eventsDeleted(first) : unavailableRejection(error);
   }
   return { events, repeated: true };
 }

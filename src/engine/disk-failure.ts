@@ -1,5 +1,5 @@
 /**
- * What the engine does while the log cannot be written, for example because the disk is full. DNS continues:
+ * What the engine does while the log cannot be written, for example because the disk is full or hangs. DNS continues:
  *
  *     disk              observations                                        commands    and
  *     available         appended, applied                                   decided     synced within 50 ms
@@ -62,6 +62,7 @@ export function createDiskFailure({ clock, log }: World, options: DiskFailureOpt
   const gap = createGap();
   let failure: LogError | undefined;
   let reopenIsDue = false;
+  let preparing: Promise<void> | undefined;
   let reopenings = 0;
   let cancelReopen: (() => void) | undefined;
   let dropped = 0;
@@ -70,9 +71,28 @@ export function createDiskFailure({ clock, log }: World, options: DiskFailureOpt
     failure = error;
     if (error.code !== 'log-unavailable') return;
     cancelReopen = clock.schedule(clock.now() + backoffMs(reopenBackoff, reopenings++), () => {
-      reopenIsDue = true;
-      onReopenDue();
+      preparing = prepareReopen();
     });
+  }
+
+  /** Runs beside the turns, because it takes as long as the disk hangs. */
+  async function prepareReopen(): Promise<void> {
+    if (!(await succeeds(log.prepareReopen()))) return;
+    reopenIsDue = true;
+    onReopenDue();
+  }
+
+  async function succeeds(attempt: Promise<void>): Promise<boolean> {
+    try {
+      await attempt;
+      return true;
+    } catch (error) {
+      if (!(error instanceof LogError)) throw error;
+      // A repeated error is not reported again.
+      if (error.message !== failure?.message) onError(error);
+      begin(error);
+      return false;
+    }
   }
 
   function drop(event: NewEvent, why: 'repetitions' | 'lost'): void {
@@ -114,16 +134,10 @@ export function createDiskFailure({ clock, log }: World, options: DiskFailureOpt
       return { events: batch.events, repeated: false };
     },
     async reopen() {
+      await preparing;
+      cancelReopen?.();
       reopenIsDue = false;
-      try {
-        await log.reopen();
-      } catch (error) {
-        if (!(error instanceof LogError)) throw error;
-        // A repeated error is not reported again.
-        if (error.message !== failure?.message) onError(error);
-        begin(error);
-        return;
-      }
+      if (!(await succeeds(log.reopen()))) return;
       failure = undefined;
       reopenings = 0;
       onRecovery();

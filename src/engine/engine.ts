@@ -135,7 +135,8 @@ export function createEngine(
   async function sync(): Promise<void> {
     if (!loop.isRunning() || disk.error !== undefined) return;
     return new Promise((resolve) => {
-      loop.runBetweenTurns(() => world.log.sync().finally(resolve));
+      // The turn before this task may find that the disk fails.
+      loop.runBetweenTurns(async () => (disk.error === undefined ? world.log.sync().finally(resolve) : resolve()));
       loop.wake();
     });
   }

@@ -18,12 +18,12 @@ import type { Event, NewEvent } from '../events/event.ts';
 import type { Time } from '../platform/host/time.ts';
 import { runUrgently } from '../platform/run-in-slices.ts';
 import type { State } from '../projections/state.ts';
-import { postponed, repeatOf, tooLarge, unavailableRejection } from './command-outcomes.ts';
+import { postponed, repeatOf, tooLarge, unavailableRejection, unknownResult } from './command-outcomes.ts';
 import type { CommandQueue, QueuedCommand } from './command-queue.ts';
 import type { DiskFailure } from './disk-failure.ts';
 import type { GroupCommit } from './group-commit.ts';
 import { isLarge } from './large-commands.ts';
-import type { LogError } from './log/log.ts';
+import { HungDiskError, type LogError } from './log/log.ts';
 import type { ObservationQueue } from './observation-queue.ts';
 import type { World } from './world.ts';
 
@@ -134,7 +134,7 @@ async function takeWithoutDisk({ observations, commands, disk }: TurnsOptions): 
 
 async function execute(
   time: Time,
-  { envelope, settle }: QueuedCommand,
+  { envelope, mayBuffer, settle }: QueuedCommand,
   { log, recentQueries }: World,
   { state, commit, commands }: TurnsOptions,
 ): Promise<void> {
@@ -143,12 +143,16 @@ async function execute(
     ? await runUrgently(time, mayBePostponed(envelope.command) ? untilOtherCommand(steps, commands) : steps)
     : runSteps(steps);
   if (isRejection(decision) || 'plan' in decision) return settle(decision);
-  if ('executed' in decision) return settle(await repeatOf(log, decision.executed));
+  // A read has no deadline of its own, so no turn waits for one.
+  if ('executed' in decision) return void repeatOf(log, decision.executed).then(settle);
   if (decision.facts.length === 0) return settle({ events: [], repeated: false });
   // Large commands are decided in steps. The event loop runs between them, and the state does not change.
   if (isLarge(time, envelope.command, state)) await nextTurn();
   const sync = commit.syncIsDue() || !isObservation(envelope.command);
-  const events = await appendFacts(time, decision.facts, sync, commit).catch(tooLarge);
+  const events = await appendFacts(time, decision.facts, sync, commit).catch((error: unknown) => {
+    if (error instanceof HungDiskError && !mayBuffer) settle(unknownResult);
+    return tooLarge(error);
+  });
   if (isRejection(events)) return settle(events);
   const outcome = { events, repeated: false };
   if (sync) settle(outcome);

@@ -222,6 +222,8 @@ async function openNode(
       if (metrics !== undefined) node.onChange(metrics.listener);
     },
     async serve(parts) {
+      // Until now the node has waited for a slow disk, because a rejected write could end its start.
+      log.startDeadlines(host.time);
       const metricsListener = metrics && (await serveMetrics(host.network, metrics, configuration.metrics, logger));
       node.onStop(() => metricsListener?.close());
       let apiPort: number | null = null;

@@ -14,9 +14,15 @@ export interface BatchStore {
   /**
    * Reopens the store, replaces everything after `synced` by `records`, and syncs: all or nothing. Rejects with
    * `log-tail-lost` or `log-broken` if `synced` is missing, or if a batch after it was synced that `isOurs` does not
-   * recognize.
+   * recognize. `isReopened`: the previous call was a successful `recover`, so the store need not be opened again.
    */
-  recover(synced: LogEnd, records: readonly StoredRecord[], end: LogEnd, isOurs: (hash: Uint8Array) => boolean): Promise<void>;
+  recover(
+    synced: LogEnd,
+    records: readonly StoredRecord[],
+    end: LogEnd,
+    isOurs: (hash: Uint8Array) => boolean,
+    isReopened?: boolean,
+  ): Promise<void>;
   /** Returns batches and blocks in order, in chunks, from the one that contains position `from` to the end. */
   read(from: number): AsyncIterable<readonly StoredRecord[]>;
   /** Records the new beginning of the log; synced when the promise resolves. */

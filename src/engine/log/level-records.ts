@@ -98,6 +98,7 @@ export async function* chunks(
   database: Database,
   from: Buffer,
   snapshot: ReturnType<Database['snapshot']>,
+  beforeClosing: () => Promise<unknown>,
 ): AsyncGenerator<readonly StoredRecord[]> {
   const iterator = database.iterator({ gte: from, lt: batchesEnd, highWaterMarkBytes: chunkBytesMax, snapshot });
   try {
@@ -124,6 +125,7 @@ export async function* chunks(
       if (group.length > 0) yield group;
     }
   } finally {
+    await beforeClosing();
     await iterator.close();
   }
 }

@@ -3,6 +3,9 @@
  * same atomic write:
  *
  *     a record for each batch  ->  a packed record of 32 KiB (`packed-records.ts`)  ->  a block of 2 MiB, by columns (`blocks`)
+ *
+ * LevelDB holds its mutex while it creates and deletes files, and properties, snapshots and iterators take that mutex in the calling
+ * thread. They are used only directly after a background call has had the mutex, so that a disk that hangs does not block the event loop.
  */
 import assert from 'node:assert/strict';
 import { machine } from '../../platform/host/machine.ts';
@@ -47,6 +50,8 @@ const bufferMargin = 32 * 1024;
 /** Batches that are removed in one step: some milliseconds of work, during which appending waits. */
 const removedAtOnce = 4096;
 
+const memoryBytesOf = (database: Database): number => Number(database.getProperty('leveldb.approximate-memory-usage'));
+
 export function levelStore(opened: Database, options: StoreOptions): BatchStore {
   const { openAgain, writeBufferBytes, blockBytes, onBlockFailure } = options;
   let database = opened;
@@ -57,6 +62,9 @@ export function levelStore(opened: Database, options: StoreOptions): BatchStore 
   let blocks = createBlockMaker(machine.time, blockBytes, onBlockFailure);
   /** Records before it are being deleted. */
   let beginning = 1;
+  /** The size of LevelDB's buffers after the last write. Only a write increases it. */
+  let memoryBytes = memoryBytesOf(opened);
+  let unlocking: Promise<unknown> | undefined;
 
   /** Returns the approximate size of the changes. */
   function replaceOlder(batch: ReturnType<Database['batch']>, singles: readonly StoredRecord[], packed: StoredRecord | undefined): number {
@@ -75,7 +83,33 @@ export function levelStore(opened: Database, options: StoreOptions): BatchStore 
    * the batch that may fill the buffer is synced, and a file is always complete before the next one begins.
    */
   function mayFillBuffer(bytes: number): boolean {
-    return Number(database.getProperty('leveldb.approximate-memory-usage')) + bytes + bufferMargin > writeBufferBytes;
+    return memoryBytes + bytes + bufferMargin > writeBufferBytes;
+  }
+
+  async function commit(batch: ReturnType<Database['batch']>, sync: boolean): Promise<void> {
+    await batch.write({ sync });
+    memoryBytes = memoryBytesOf(database);
+  }
+
+  /** Waits for LevelDB's mutex in another thread. Concurrent callers share that thread. */
+  function unlocked(): Promise<unknown> {
+    unlocking ??= database
+      .approximateSize(batchesEnd, batchesEnd)
+      .catch(() => undefined)
+      .finally(() => {
+        unlocking = undefined;
+      });
+    return unlocking;
+  }
+
+  /** After a failed write LevelDB rejects all others, even when there is space again. */
+  async function reopen(synced: LogEnd): Promise<void> {
+    // A write that completed after its deadline has recorded a position that the log may not reach again before a crash.
+    syncedPositionFile.write(synced.position);
+    await syncedPositionFile.close();
+    await unlocked();
+    await database.close();
+    database = await openAgain();
   }
 
   return {
@@ -87,21 +121,19 @@ export function levelStore(opened: Database, options: StoreOptions): BatchStore 
       const replacedBytes = replaceOlder(batch, singles ?? [], packed);
       const isSynced = sync || mayFillBuffer(record.bytes.length + replacedBytes);
       if (isSynced) batch.put(syncedKey, encodeChainPosition(end));
-      await batch.write({ sync: isSynced });
+      await commit(batch, isSynced);
       if (isSynced) syncedPositionFile.write(end.position);
       if (packed !== undefined) await blocks.add(packed);
       return isSynced;
     },
     async sync(end) {
       // LevelDB does not sync an empty batch, so the sync record is written.
-      await database.batch().put(syncedKey, encodeChainPosition(end)).write({ sync: true });
+      await commit(database.batch().put(syncedKey, encodeChainPosition(end)), true);
       syncedPositionFile.write(end.position);
     },
-    async recover(synced, records, end, isOurs) {
-      // After a failed write LevelDB rejects all others, even when there is space again; it must be reopened.
-      await syncedPositionFile.close();
-      await database.close();
-      database = await openAgain();
+    async recover(synced, records, end, isOurs, isReopened) {
+      if (!isReopened) await reopen(synced);
+      await unlocked();
       await checkSynced(database, synced, isOurs);
       packer = createPacker();
       blocks = createBlockMaker(machine.time, blockBytes, onBlockFailure);
@@ -112,17 +144,18 @@ export function levelStore(opened: Database, options: StoreOptions): BatchStore 
       const [entry] = await database.iterator({ lte: keyOfPosition(synced.position), reverse: true, limit: 1 }).all();
       if (entry !== undefined) batch.put(entry[0], recordFor(batchesOf(entry).filter(({ first }) => first <= synced.position)).bytes);
       for (const { first, bytes } of recordsFor(records)) batch.put(keyOfPosition(first), bytes);
-      await batch.put(formatKey, formatValue(format)).put(syncedKey, encodeChainPosition(end)).write({ sync: true });
+      await commit(batch.put(formatKey, formatValue(format)).put(syncedKey, encodeChainPosition(end)), true);
       syncedPositionFile.write(end.position);
     },
     async *read(from) {
       let snapshot: ReturnType<Database['snapshot']> | undefined;
       try {
+        await unlocked();
         // Batches may be packed between two reads.
         snapshot = database.snapshot();
         const [start] = await database.keys({ lte: keyOfPosition(from), reverse: true, limit: 1, snapshot }).all();
         let isFirst = true;
-        for await (const chunk of chunks(database, start ?? keyOfPosition(0), snapshot)) {
+        for await (const chunk of chunks(database, start ?? keyOfPosition(0), snapshot, unlocked)) {
           const before = isFirst ? chunk.findLastIndex(({ first }) => first <= from) : 0;
           yield before > 0 ? chunk.slice(before) : chunk;
           isFirst = false;
@@ -134,21 +167,20 @@ export function levelStore(opened: Database, options: StoreOptions): BatchStore 
       }
     },
     async recordStart({ position, previousHash }) {
+      await unlocked();
       const [entry] = await database.keys({ gte: keyOfPosition(position), limit: 1 }).all();
       assert(entry?.equals(keyOfPosition(position)), `no record begins at position ${position}`);
-      await database
-        .batch()
-        .put(beginsKey, encodeChainPosition({ position, hash: previousHash }))
-        .write({ sync: true });
+      await commit(database.batch().put(beginsKey, encodeChainPosition({ position, hash: previousHash })), true);
       beginning = position;
     },
     async remove(from, before) {
+      await unlocked();
       const keys = await database.keys({ gte: keyOfPosition(from), lt: keyOfPosition(before), limit: removedAtOnce }).all();
       if (keys.length === 0) return undefined;
       // `clear` would write without a sync, and could leave an incomplete file of LevelDB's log.
       const batch = database.batch();
       for (const key of keys) batch.del(key);
-      await batch.write({ sync: true });
+      await commit(batch, true);
       return keys.length < removedAtOnce ? undefined : Number((keys.at(-1) as Buffer).readBigUInt64BE()) + 1;
     },
     async reclaim(from, before) {
@@ -162,7 +194,7 @@ export function levelStore(opened: Database, options: StoreOptions): BatchStore 
     },
     async size(from) {
       const inTables = await database.approximateSize(keyOfPosition(from), batchesEnd);
-      return inTables + Number(database.getProperty('leveldb.approximate-memory-usage'));
+      return inTables + memoryBytesOf(database);
     },
     async close() {
       await syncedPositionFile.close();

@@ -7,6 +7,7 @@ import { formatTime } from '../../base/format-time.ts';
 import { CodedError } from '../../base/program-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Envelope, Event, EventOf, NewEvent } from '../../events/event.ts';
+import type { Time } from '../../platform/host/time.ts';
 
 /** The hash before the first batch. */
 export const noHash = new Uint8Array(32);
@@ -146,6 +147,13 @@ export interface EventLog extends Required<EventSource> {
    */
   reopen(): Promise<void>;
   /**
+   * Does the long part of `reopen` while events are still buffered: it waits for a write that hangs, and writes what is buffered by
+   * then. The failure lasts until `reopen` has written the rest.
+   */
+  prepareReopen(): Promise<void>;
+  /** From now on, a disk that hangs fails with a `HungDiskError` (`chained/store-deadlines.ts`). */
+  startDeadlines(time: Time): void;
+  /**
    * Deletes all events before `position`, which must be a synced checkpoint; they are hidden immediately. Resolves
    * when their disk space is released. The new beginning is synced before anything is deleted, so the same call can
    * continue after a crash. Appending and reading continue meanwhile.
@@ -163,7 +171,7 @@ export interface EventLog extends Required<EventSource> {
 
 /** One stable code for each cause. Programs match on the code, not on the message. */
 export type LogErrorCode =
-  /** The disk failed: full, read-only, or an I/O error. */
+  /** The disk failed: full, read-only, hung, or an I/O error. */
   | 'log-unavailable'
   /** Another process has opened the directory. */
   | 'log-in-use'
@@ -182,6 +190,14 @@ export type LogErrorCode =
 
 /** An error of the log, with its cause and a remedy. */
 export class LogError extends CodedError<LogErrorCode> {}
+
+/** A call to the disk has missed its deadline, and may still complete. */
+export class HungDiskError extends LogError {
+  constructor() {
+    const remedy = 'Use another overwatch, or repair the disk; the node continues automatically when the disk responds.';
+    super('log-unavailable', 'The log cannot be written: the disk does not respond.', remedy);
+  }
+}
 
 /** `location`: the position or positions, or a file. */
 export function broken(location: string, problem: string, cause?: unknown): LogError {

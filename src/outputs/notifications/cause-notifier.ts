@@ -29,8 +29,8 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   readonly problems: (limit: number) => Promise<Problems>;
   /** Names without an address that no cause explains. Webhooks with `problems` get them as problems instead. */
   readonly withoutAddress: () => Promise<readonly NotifiableCause[]>;
-  /** Overloaded names, which these webhooks get as problems too. */
-  readonly overloads?: (causes: Pick<Causes, 'wellForPeers'>) => readonly NotifiableCause[];
+  /** Overloaded names and a hung disk, which these webhooks get as problems too. */
+  readonly urgent?: (causes: Pick<Causes, 'wellForPeers'>) => readonly NotifiableCause[];
   /** Whether the status of the servers is known, after a start. */
   readonly isInformed: () => boolean;
 }
@@ -145,10 +145,10 @@ async function compare(running: Running): Promise<void> {
   const isIncomplete = found === undefined || names === undefined;
   // A cause that this node cannot see has not ended. A peer may still resolve it.
   if (isIncomplete) running.informedAt = Math.max(running.informedAt, clock.now());
-  const overloads = isInformed
-    ? await attempt(running, 'overloaded names cannot be found', async () => options.overloads?.(found ?? noCauses))
+  const urgent = isInformed
+    ? await attempt(running, 'urgent problems cannot be found', async () => options.urgent?.(found ?? noCauses))
     : [];
-  const withoutAddress = [...(names ?? []), ...(overloads ?? []), ...(isIncomplete ? [missingCauses({ node, now: clock.now() })] : [])];
+  const withoutAddress = [...(names ?? []), ...(urgent ?? []), ...(isIncomplete ? [missingCauses({ node, now: clock.now() })] : [])];
   const read = () => options.problems(problemLimits.listedMax);
   const list = needsProblems ? await attempt(running, 'problems cannot be judged, only causes are notified', read) : undefined;
   function viewOf(recipient: CauseRecipient): View {

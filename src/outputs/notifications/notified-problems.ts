@@ -4,13 +4,14 @@
  */
 
 import type { Causes, Level } from '../../projections/causes/causes.ts';
+import type { DiskFacts } from '../../projections/problems/facts.ts';
 import {
-  overloadProblemsOf,
   type Problem,
   type ProblemCode,
   type Problems,
   problemCodes,
   problemRules,
+  urgentProblemsOf,
 } from '../../projections/problems/problems.ts';
 import { counted, thisNode } from '../../projections/problems/words.ts';
 import type { State } from '../../projections/state.ts';
@@ -65,7 +66,7 @@ interface Sender {
 }
 
 /** `list` is undefined if the node could not judge its problems. */
-export function notifiedProblems(list: Problems | undefined, sender: Sender): NotifiedProblems {
+export function notifiedProblems(list: Pick<Problems, 'problems' | 'counts'> | undefined, sender: Sender): NotifiedProblems {
   const causes = list === undefined ? [] : notifiedCodes.flatMap((code) => causesOfCode(code, list, sender));
   const counts = list?.counts.some(({ code }) => code === incompleteCode) ? undefined : list?.counts;
   const cut = counts?.filter(({ severity, count }) => severity !== 'notice' && count > problemLimits.listedMax);
@@ -82,13 +83,14 @@ export function missingCauses(sender: Omit<Sender, 'sent'>): NotifiableCause {
   return causeOf({ code: incompleteCode, severity: 'warning', subject: thisNode, title: 'Failures may not be reported', text }, sender);
 }
 
-/** For a webhook without `problems`. The servers of an overloaded name are kept, so no cause tells it that clients fail. */
-export function overloadCauses(
+/** For a webhook without `problems`. No failed server would tell it of an overloaded name, whose servers are kept, or of a hung disk. */
+export function urgentCauses(
   state: State,
+  disk: DiskFacts,
   causes: Pick<Causes, 'wellForPeers'>,
   sender: Omit<Sender, 'sent'>,
 ): readonly NotifiableCause[] {
-  return causesOfCode('service-overloaded', overloadProblemsOf(state, causes, problemLimits.namedMax), { ...sender, sent: new Map() });
+  return notifiedProblems(urgentProblemsOf(state, disk, causes, problemLimits.namedMax), { ...sender, sent: new Map() }).causes;
 }
 
 function keyOfCode(code: ProblemCode, node: string): string {

@@ -13,6 +13,10 @@ export interface Facts {
   /** `restored` and `recovering` wait for a peer or a person. */
   readonly dataStatus: 'complete' | 'new' | 'restored' | 'recovering';
   readonly isLogWritable: boolean;
+  /** The data directory, if its disk does not respond; otherwise null. */
+  readonly hungFolder: string | null;
+  /** Whether the memory for events that wait for the disk is exhausted, so that check results are dropped. */
+  readonly isLogBufferFull: boolean;
   /** The size of the log, and the time since its oldest event; null: it still has its first event. */
   readonly logReach: { readonly bytes: number; readonly ms: number } | null;
   /** The size of the last scrape of the metrics; 0: there was none, or the node started with `metrics.detail`. */
@@ -140,6 +144,8 @@ export interface Overload {
   /** Of its healthy servers. */
   readonly capacity: number;
 }
+
+export type DiskFacts = Pick<Facts, 'isLogWritable' | 'hungFolder' | 'isLogBufferFull'>;
 
 export interface PeerFacts {
   readonly name: string;

@@ -15,6 +15,18 @@ export function shortcomingsText({ unready = [], isLogWritable = true, databaseE
 /** `status` joins the first three in one line, which is the sentence of `shortcomingsText`. */
 const largeScrapeBytes = 5_000_000;
 
+const hungDisk = {
+  title: 'The disk does not respond',
+  effect: 'the node follows its checks from memory',
+  remedy: 'Repair the disk, and send commands to another node meanwhile. Do not restart this node, because a start needs the disk.',
+};
+
+const fullBuffer = {
+  title: 'This node no longer follows its checks',
+  effect: 'the memory for waiting events is full, so the node no longer follows its checks',
+  remedy: 'Repair the disk now. If that takes long and another node works, stop this node.',
+};
+
 export const nodeRules = {
   'node-not-ready': {
     meaning: 'DNS does not answer, the first keys or check results are missing, or a monitor node does not reach its lease store',
@@ -29,13 +41,17 @@ export const nodeRules = {
     },
   },
   'log-not-writable': {
-    meaning: 'The node cannot store events',
-    severities: ['warning'],
+    meaning: 'The node cannot store events. The problem is critical if the disk hangs, or if the memory for waiting events is full',
+    severities: ['warning', 'critical'],
     remedy: 'Free space on the disk of the data directory, or repair it.',
     runbook: 'runbooks/log-not-writable.md',
-    find({ isLogWritable = true }) {
+    find({ isLogWritable = true, hungFolder = null, isLogBufferFull = false }) {
       if (isLogWritable) return [];
-      return [{ subject: thisNode, title: 'The log is not writable', text: shortcomingsText({ isLogWritable }) }];
+      const text = shortcomingsText({ isLogWritable });
+      if (hungFolder === null && !isLogBufferFull) return [{ subject: thisNode, title: 'The log is not writable', text }];
+      const cause = hungFolder === null ? 'the disk fails' : `the disk of ${hungFolder} does not respond`;
+      const { title, effect, remedy } = isLogBufferFull ? fullBuffer : hungDisk;
+      return [{ subject: thisNode, severity: 'critical', title, text: `${text}: ${cause}; ${effect}`, remedy }];
     },
   },
   'retention-cut-short': {

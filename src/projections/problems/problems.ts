@@ -13,7 +13,7 @@ import { clusterRules } from './cluster-rules.ts';
 import { delegationRules } from './delegation-rules.ts';
 import { dependencyRules } from './dependency-rules.ts';
 import { expiryRules } from './expiry-rules.ts';
-import type { Facts, Fault } from './facts.ts';
+import type { DiskFacts, Facts, Fault } from './facts.ts';
 import { faultRules, nodeRules } from './node-rules.ts';
 import { flappingRules, partialFailureRules } from './partial-failure-rules.ts';
 import { peerRules } from './peer-rules.ts';
@@ -95,14 +95,17 @@ export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, 
   return { ...applyRules(evidence, faults, limit), services: services - templates, faults };
 }
 
-/** Only those of the code `service-overloaded`, which need nothing but the state and the causes. */
-export function overloadProblemsOf(
+/** Every webhook receives these problems: overloaded names, and a critical failure of the disk. */
+export function urgentProblemsOf(
   state: State,
+  disk: DiskFacts,
   { wellForPeers }: Pick<Causes, 'wellForPeers'>,
   limit: number,
 ): Pick<Problems, 'problems' | 'counts'> {
   const causes = { ...noCauses, wellForPeers };
-  const groups = applyRule('service-overloaded', { state, causes, impaired: [], unusableStandbys: [], emptied: [] }, limit);
+  const evidence = { ...disk, state, causes, impaired: [], unusableStandbys: [], emptied: [] };
+  const ofDisk = applyRule('log-not-writable', evidence, limit).filter(({ count }) => count.severity === 'critical');
+  const groups = [...applyRule('service-overloaded', evidence, limit), ...ofDisk];
   return { problems: groups.flatMap(({ problems }) => problems), counts: groups.map(({ count }) => count) };
 }
 

@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { TooLargeError } from '../../../events/encoded-value.ts';
 import type { NewEvent } from '../../../events/event.ts';
 import type { Codec, EncodedBatch } from '../batch-codec.ts';
-import type { BatchStore } from '../batch-store.ts';
 import { hashOf, type StoredRecord, sameHash } from '../hash-chain.ts';
 import type { Batch, EventLog, LogEnd } from '../log.ts';
 import type { LogBounds } from './log-bounds.ts';
+import type { StoreWithDeadlines } from './store-deadlines.ts';
 import type { WriteQueue } from './write-queue.ts';
 
-export interface Appender extends Pick<EventLog, 'append' | 'buffer' | 'reopen'> {
+export interface Appender extends Pick<EventLog, 'append' | 'buffer' | 'reopen' | 'prepareReopen'> {
   /** Like `sync` of the log, but also while the log closes. */
   syncAll(): Promise<void>;
   /** Whether each batch is synced, whatever its caller asks for. */
@@ -20,7 +20,7 @@ export interface Appender extends Pick<EventLog, 'append' | 'buffer' | 'reopen'>
 }
 
 export interface AppenderOptions {
-  readonly store: Pick<BatchStore, 'write' | 'sync' | 'recover'>;
+  readonly store: Pick<StoreWithDeadlines, 'write' | 'sync' | 'recover' | 'writesEnded'>;
   readonly node: string;
   readonly codec: Codec;
   readonly bufferBytesMax: number;
@@ -30,11 +30,22 @@ export function createAppender(bounds: LogBounds, writes: WriteQueue, options: A
   const { store, codec, node, bufferBytesMax } = options;
   let appending = false;
   let syncsEachBatch = false;
+  let isReopened = false;
   /** The hash of the batch whose write was rejected: not appended, but it may be on the disk. */
   let rejected: Uint8Array | undefined;
 
   const isOurs = (hash: Uint8Array): boolean =>
     (rejected !== undefined && sameHash(hash, rejected)) || bounds.unsynced().some(({ bytes }) => sameHash(hash, hashOf(bytes)));
+
+  async function writeUnsynced(): Promise<void> {
+    writes.assertUsable();
+    assert(writes.failure() !== undefined, 'a log is reopened only after a disk failure');
+    const [records, end, wasReopened] = [[...bounds.unsynced()], bounds.end(), isReopened];
+    isReopened = false;
+    await writes.recover(() => store.recover(bounds.synced(), records, end, isOurs, wasReopened));
+    rejected = undefined;
+    bounds.markSynced(end);
+  }
 
   return {
     async append(events, at, { sync, inSlices }) {
@@ -71,16 +82,15 @@ export function createAppender(bounds: LogBounds, writes: WriteQueue, options: A
         throw error;
       }
     },
+    async prepareReopen() {
+      await store.writesEnded();
+      await writeUnsynced();
+      isReopened = true;
+    },
     async reopen() {
-      writes.assertUsable();
-      assert(writes.failure() !== undefined, 'a log is reopened only after a disk failure');
-      await writes.recover(
-        () => store.recover(bounds.synced(), bounds.unsynced(), bounds.end(), isOurs),
-        () => {
-          rejected = undefined;
-          bounds.markSynced();
-        },
-      );
+      await writeUnsynced();
+      assert(bounds.unsynced().length === 0, 'no event is buffered while the log is reopened');
+      writes.endFailure();
     },
     syncAll: () =>
       writes.write(async () => {

@@ -13,6 +13,7 @@ import { type BatchReaderOptions, createBatchReader } from './batch-reader.ts';
 import { createDeleter } from './deleter.ts';
 import { followLog } from './follow-log.ts';
 import { type Beginning, createLogBounds } from './log-bounds.ts';
+import { withDeadlines } from './store-deadlines.ts';
 import { createWriteQueue } from './write-queue.ts';
 
 export interface ChainedLogOptions extends Pick<BatchReaderOptions, 'pause' | 'isOfQuestion'> {
@@ -35,12 +36,13 @@ export interface ChainedLogOptions extends Pick<BatchReaderOptions, 'pause' | 'i
 const bufferBytesMaxDefault = 64 * 1024 * 1024;
 
 export function openChainedLog(options: ChainedLogOptions): EventLog {
-  const { store, node, codec, bufferBytesMax = bufferBytesMaxDefault } = options;
+  const { node, codec, bufferBytesMax = bufferBytesMaxDefault } = options;
+  const store = withDeadlines(options.store);
   const appendSignal = createAppendSignal();
   const bounds = createLogBounds(options.start ?? { ...wholeChain, at: 0 }, options.end, appendSignal.notify);
   const writes = createWriteQueue(options.failure);
   const appender = createAppender(bounds, writes, { store, node, codec, bufferBytesMax });
-  const reader = createBatchReader(bounds, options);
+  const reader = createBatchReader(bounds, { ...options, store });
   const deleter = createDeleter({ store, bounds, writes, appender, reader });
   let closing: Promise<void> | undefined;
 
@@ -76,6 +78,8 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
     },
     bufferedBytesMax: bufferBytesMax,
     reopen: appender.reopen,
+    prepareReopen: appender.prepareReopen,
+    startDeadlines: store.startDeadlines,
     async sync() {
       writes.assertUsable();
       await appender.syncAll();

@@ -23,8 +23,8 @@ export interface LogBounds {
   addWritten(record: StoredRecord, next: LogEnd): void;
   /** The same for a batch that exists in memory only. */
   addBuffered(record: StoredRecord, next: LogEnd): void;
-  /** Everything up to the end is on stable storage. */
-  markSynced(): void;
+  /** Everything up to this end is on stable storage, and later batches are buffered. Default: the end of the log. */
+  markSynced(upTo?: LogEnd): void;
   moveStart(next: Beginning): void;
 }
 
@@ -53,10 +53,10 @@ export function createLogBounds(initialStart: Beginning, initialEnd: LogEnd, onS
       bufferedBytes += record.bytes.length;
       add(record, next);
     },
-    markSynced() {
-      synced = end;
-      unsynced = [];
-      bufferedBytes = 0;
+    markSynced(upTo = end) {
+      synced = upTo;
+      unsynced = unsynced.filter(({ first }) => first > upTo.position);
+      bufferedBytes = unsynced.reduce((sum, { bytes }) => sum + bytes.length, 0);
       onSynced();
     },
     moveStart(next) {

@@ -5,8 +5,9 @@ export interface WriteQueue {
   /** The error with which writes are rejected; undefined: the store can be written. */
   failure(): LogError | undefined;
   write<T>(work: () => Promise<T>): Promise<T>;
-  /** Runs `work` after all queued writes. If it succeeds, the failure ends, and `onRecovered` is called before any other write. */
-  recover(work: () => Promise<void>, onRecovered: () => void): Promise<void>;
+  /** Runs `work` after all queued writes. Its error replaces the failure. */
+  recover(work: () => Promise<void>): Promise<void>;
+  endFailure(): void;
   /** Number of attempts to recover. */
   recoveries(): number;
   /** From now on, only work that was requested before is completed. */
@@ -39,7 +40,7 @@ export function createWriteQueue(initialFailure: LogError | undefined): WriteQue
       lastWrite = turn.catch(() => undefined);
       return turn;
     },
-    async recover(work, onRecovered) {
+    async recover(work) {
       await lastWrite;
       recoveries += 1;
       try {
@@ -48,8 +49,9 @@ export function createWriteQueue(initialFailure: LogError | undefined): WriteQue
         failure = cause instanceof LogError && passedThroughErrors.includes(cause.code) ? cause : unavailable(cause);
         throw failure;
       }
+    },
+    endFailure() {
       failure = undefined;
-      onRecovered();
     },
     recoveries: () => recoveries,
     beginClosing() {

@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import { durationMs } from '../../../base/values/duration.ts';
 import { type CauseNotifierOptions, createCauseNotifier } from '../../../outputs/notifications/cause-notifier.ts';
 import { type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-records.ts';
-import { overloadCauses } from '../../../outputs/notifications/notified-problems.ts';
+import { urgentCauses } from '../../../outputs/notifications/notified-problems.ts';
 import { withSharedWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
 import type { Files } from '../../../platform/host/files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
+import { diskFactsOf } from '../../disk-facts.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { webhookMetrics, webhookRoutes, webhooksOf } from '../../webhooks.ts';
@@ -39,7 +40,7 @@ export function setupNotifications(
     logger,
     version,
     ...sources,
-    overloads: (found) => overloadCauses(engine.state, found, { node: log.node, now: clock.now() }),
+    urgent: (found) => urgentCauses(engine.state, diskFactsOf(node), found, { node: log.node, now: clock.now() }),
     webhooks: () => withSharedWebhooks(ofFile(), engine.state.intent, secrets),
     zones: () => engine.state.configuration?.zones ?? [],
     isInformed: () => isReady() || clock.now() - startedAt > uninformedMsMax,

@@ -4,16 +4,17 @@ import { clockOffsetSeconds } from '../../../platform/clock.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { Causes } from '../../../projections/causes/causes.ts';
 import { createKeptViews, type KeptViews } from '../../../projections/kept-views.ts';
-import type { Facts } from '../../../projections/problems/facts.ts';
+import type { DiskFacts, Facts } from '../../../projections/problems/facts.ts';
 import { type NameWithoutAddress, namesWithoutAddress } from '../../../projections/problems/names-without-address.ts';
 import { type Problems, problemsOf } from '../../../projections/problems/problems.ts';
 import { rankingOf } from '../../../projections/problems/rankings.ts';
 import { followCertificates } from '../../certificate-files.ts';
+import { diskFactsOf } from '../../disk-facts.ts';
 import { type FactSources, readFacts } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { problemMetrics } from './metrics.ts';
 
-type OwnFact = 'node' | 'isLogWritable' | 'logReach' | 'isReloadRejected' | 'clockOffsetSeconds' | 'certificates';
+type OwnFact = 'node' | keyof DiskFacts | 'logReach' | 'isReloadRejected' | 'clockOffsetSeconds' | 'certificates';
 
 /** An overwatch has every fact, so one without a source does not compile. */
 export type OverwatchFacts = FactSources<Exclude<keyof Facts, OwnFact | 'faults'>>;
@@ -28,7 +29,7 @@ export interface NodeProblems {
 
 /** `ofServices`: omitted on a monitor node, which has none. */
 export function setupProblems(
-  node: Pick<Node, 'host' | 'engine' | 'world' | 'logger' | 'onReload' | 'metrics'> & Partial<Pick<Node, 'configuration'>>,
+  node: Pick<Node, 'host' | 'folder' | 'engine' | 'world' | 'logger' | 'onReload' | 'metrics'> & Partial<Pick<Node, 'configuration'>>,
   facts: OverwatchFacts | (MonitorFacts & FactSources<'exports'>),
   ofServices?: { readonly views: KeptViews; readonly causes: () => Promise<Causes> },
 ): NodeProblems {
@@ -40,7 +41,9 @@ export function setupProblems(
   });
   const own: FactSources<OwnFact> = {
     node: () => world.log.node,
-    isLogWritable: () => engine.logError === undefined,
+    isLogWritable: () => diskFactsOf(node).isLogWritable,
+    hungFolder: () => diskFactsOf(node).hungFolder,
+    isLogBufferFull: () => diskFactsOf(node).isLogBufferFull,
     async logReach() {
       const { position, at } = world.log.oldest;
       // A failing disk is a problem of its own.

@@ -905,10 +905,10 @@ describe('a log that cannot be written', () => {
   it('is reopened after 1, 2, 4 .. 30 seconds, and reported once', async () => {
     const { clock, engine, log, troubles } = await running();
     const tries: number[] = [];
-    const { reopen } = log;
-    log.reopen = () => {
+    const { prepareReopen } = log;
+    log.prepareReopen = () => {
       tries.push((clock.now() - start) / 1_000);
-      return reopen();
+      return prepareReopen();
     };
     log.refuse(diskFull());
     engine.observe(checked(a, 'ok'));
@@ -924,10 +924,10 @@ describe('a log that cannot be written', () => {
   it('is reopened after one second at the next failure', async () => {
     const { clock, engine, log } = await running();
     const tries: number[] = [];
-    const { reopen } = log;
-    log.reopen = () => {
+    const { prepareReopen } = log;
+    log.prepareReopen = () => {
       tries.push((clock.now() - start) / 1_000);
-      return reopen();
+      return prepareReopen();
     };
     log.refuse(diskFull());
     engine.observe(checked(a, 'ok'));

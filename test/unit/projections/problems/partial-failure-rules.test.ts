@@ -7,7 +7,7 @@ import { problemsOfNodes, readProblemList } from '../../../../src/cli/client/pro
 import { outlierPrimaryWarnings, outlierWarnings } from '../../../../src/commands/servers/outlier-warnings.ts';
 import { overviewOf } from '../../../../src/history/overview.ts';
 import { encodeProblems } from '../../../../src/history/problems/problem-shapes.ts';
-import { notifiedProblems, overloadCauses } from '../../../../src/outputs/notifications/notified-problems.ts';
+import { notifiedProblems, urgentCauses } from '../../../../src/outputs/notifications/notified-problems.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
 import { problemsOf } from '../../../../src/projections/problems/problems.ts';
@@ -65,7 +65,7 @@ test('reports a common cause alone, also while its kept servers are unhealthy', 
   assert.match(problem.text, /2 servers are overloaded.*kept in the answers.*192\.0\.2\.1 and 192\.0\.2\.2/);
   assert.equal(overviewOf(state).totals.critical, 1);
   assert.deepEqual(
-    overloadCauses(state, { wellForPeers: new Set() }, sender).map(({ key, level }) => [key, level]),
+    urgentCauses(state, {}, { wellForPeers: new Set() }, sender).map(({ key, level }) => [key, level]),
     [[`problem:service-overloaded:${app}`, 2]],
   );
 });
