@@ -236,6 +236,7 @@ async function openNode(
         if (stop !== undefined) node.onStop(stop);
         await start();
       }
+      if (host.guardFiles) closers.engine.push(host.guardFiles());
       return {
         engine,
         apiPort,

@@ -3,12 +3,12 @@ import { dirname, join } from 'node:path';
 import { describeError } from '../base/program-error.ts';
 import {
   applyRestore,
-  changeState,
+  claimRestore,
   completeRestores,
   endRestore,
   previousDataOf,
   restoredFolders,
-  restoresIn,
+  restoresAmong,
   revertRestore,
   type StagedRestore,
 } from '../engine/backup/staged-restore.ts';
@@ -35,18 +35,17 @@ export function completeInterruptedRestore(host: Host, folder: string, logger: P
 /** Resolves when this node has claimed a staged restore; never after `signal` was aborted. */
 export function nextRestore(host: Host, folder: string, signal: AbortSignal, logger: Pick<Logger, 'warn'>): Promise<StagedRestore> {
   return new Promise((claim) => {
-    const timer = host.time
-      .setInterval(() => {
-        const [staged] = restoresIn(host.files, folder, 'ready');
-        try {
-          if (signal.aborted || staged === undefined || !changeState(host.files, staged, 'ready', 'applying')) return;
-          host.time.clear(timer);
-          claim(staged);
-        } catch (error) {
-          logger.warn({ err: error }, 'cannot take over backup');
-        }
-      }, pollMs)
-      .unref();
+    async function poll(): Promise<void> {
+      const [staged] = restoresAmong(await host.files.promises.readdir(folder).catch(() => []), folder, 'ready');
+      if (signal.aborted) return;
+      try {
+        if (staged !== undefined && (await claimRestore(host.files, staged))) return signal.aborted ? undefined : claim(staged);
+      } catch (error) {
+        logger.warn({ err: error }, 'cannot take over backup');
+      }
+      host.time.setTimeout(poll, pollMs).unref();
+    }
+    host.time.setTimeout(poll, pollMs).unref();
   });
 }
 

@@ -10,7 +10,7 @@ import { CodedError } from '../base/program-error.ts';
 import { shellCommand } from '../base/shell-command.ts';
 import { checkedMode, modeRemedy } from './file-modes.ts';
 import type { Host } from './host/host.ts';
-import { makeSyncedFolder, replaceSynced } from './synced-files.ts';
+import { diskRemedyOf, isDiskHung, makeSyncedFolder, replaceSynced } from './synced-files.ts';
 
 /** One stable code for each cause; programs match on the code. */
 export type SecretsErrorCode =
@@ -57,7 +57,7 @@ export function withSecretsErrors<T>(path: string, work: (path: string) => T): T
     throw new SecretsError(
       'secrets-unavailable',
       `${path} cannot be used: ${reason}`,
-      'free disk space for overwatch.data_dir, and grant this user write permission',
+      (isDiskHung(error) && diskRemedyOf(error)) || 'free disk space for overwatch.data_dir, and grant this user write permission',
       error,
     );
   }

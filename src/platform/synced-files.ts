@@ -5,15 +5,23 @@
 import { constants } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import type { Files } from './host/files.ts';
+import { unlessMissing } from './unless-missing.ts';
 
 /** Whether a write failed because the disk is full or read-only, and not because of this user or this file. */
 export function isDiskUnwritable(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT', 'EROFS'].includes((error as NodeJS.ErrnoException).code ?? '');
 }
 
+/** Whether a synchronous call, or the cause of the error, gave up on a disk that hangs. That says nothing about the file. */
+export function isDiskHung(error: unknown): boolean {
+  // A socket has the same code.
+  return error instanceof Error && (error.message.startsWith('ETIMEDOUT: the disk') || isDiskHung(error.cause));
+}
+
 /** The remedy for a failed write of a node, if its disk is the reason for the error or for one of its causes. */
 export function diskRemedyOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
+  if (isDiskHung(error)) return 'the disk of the node does not respond: repair it, and try again';
   if (!isDiskUnwritable(error)) return diskRemedyOf(error.cause);
   return 'the disk of the node is full or read-only: free space there or repair the disk, and try again';
 }
@@ -114,11 +122,26 @@ export function syncFolder(files: Files, path: string): void {
   }
 }
 
-/** Replaces a private file atomically and creates its folder. Does not block the event loop while the disk syncs the content. */
+export async function syncFolderInBackground(files: Files, path: string): Promise<void> {
+  if (process.platform === 'win32') return;
+  const folder = await files.promises.open(path, 'r');
+  await folder.sync().finally(() => folder.close());
+}
+
+async function makeFolderInBackground(files: Files, folder: string): Promise<void> {
+  if (folder === dirname(folder) || (await unlessMissing(files.promises.stat(folder))) !== undefined) return;
+  await makeFolderInBackground(files, dirname(folder));
+  await files.promises.mkdir(folder, { recursive: true, mode: 0o700 });
+  for (const changed of [folder, dirname(folder)]) await syncFolderInBackground(files, changed);
+}
+
+/** Replaces a private file atomically and creates its folder, without blocking the event loop. */
 export async function replaceInBackground(files: Files, path: string, bytes: Uint8Array): Promise<void> {
-  makeSyncedFolder(files, dirname(path));
+  await makeFolderInBackground(files, dirname(path));
   try {
-    const file = await files.promises.open(`${path}.new`, 'w', 0o600);
+    // A file left by a crash may have another mode, which opening would keep.
+    await files.promises.rm(`${path}.new`, { force: true });
+    const file = await files.promises.open(`${path}.new`, 'wx', 0o600);
     await file
       .writeFile(bytes)
       .then(() => file.sync())
@@ -128,5 +151,5 @@ export async function replaceInBackground(files: Files, path: string, bytes: Uin
     await files.promises.rm(`${path}.new`, { force: true }).catch(() => {});
     throw error;
   }
-  syncFolder(files, dirname(path));
+  await syncFolderInBackground(files, dirname(path));
 }

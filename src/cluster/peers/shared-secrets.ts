@@ -210,7 +210,11 @@ export function openSharedSecrets(
       creating = token.catch(() => {});
       return token;
     },
-    start: () => exchangeAfter(0),
+    start() {
+      // This reads all secrets, because the message about a disk that hangs needs that of its webhook.
+      lacking();
+      exchangeAfter(0);
+    },
     stop() {
       cancel?.();
       cancel = undefined;

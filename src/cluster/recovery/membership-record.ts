@@ -3,6 +3,7 @@
  * has had peers, or zones that were added at run time, has one. It is a copy: the log and `secrets/` take precedence.
  */
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { intentChange } from '../../events/intent/intent.ts';
 import type { Files } from '../../platform/host/files.ts';
@@ -42,13 +43,22 @@ export function readMembership(files: Files, dataFolder: string, node: string, l
   }
 }
 
-export function writeMembership(
+export async function writeMembership(
   files: Files,
   dataFolder: string,
   content: Pick<MembershipRecord, 'node' | 'position' | 'members'>,
 ): Promise<void> {
-  const record: MembershipRecord = { version: 1, ...content, identity: identityIn(files, dataFolder) };
+  let identity = await identityInBackground(files, dataFolder);
+  // A renewal between two reads would pair a key with another certificate.
+  for (let before = {}; !isDeepStrictEqual(identity, before); ) [before, identity] = [identity, await identityInBackground(files, dataFolder)];
+  const record: MembershipRecord = { version: 1, ...content, identity };
   return replaceInBackground(files, recordPath(dataFolder), Buffer.from(`${JSON.stringify(record)}\n`));
+}
+
+async function identityInBackground({ promises }: Files, dataFolder: string): Promise<MembershipRecord['identity']> {
+  const secrets = join(dataFolder, 'secrets');
+  const names = (await promises.readdir(secrets)).filter((name) => identityFile.test(name));
+  return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await promises.readFile(join(secrets, name), 'utf8')])));
 }
 
 function identityIn(files: Files, dataFolder: string): MembershipRecord['identity'] {

@@ -3,11 +3,12 @@
  * file, waits begin again, so its errors are logged and end nothing. A file that lacks a change would end a wait early after a restart. So a
  * file that cannot be replaced is renamed, which a full disk allows, and its waits begin again too.
  */
+import { dirname } from 'node:path';
 import { z } from 'zod';
 import { errorCode } from '../../platform/error-code.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { renameSynced, replaceInBackground } from '../../platform/synced-files.ts';
+import { replaceInBackground, syncFolderInBackground } from '../../platform/synced-files.ts';
 import { type Sightings, sightingsSchema, withRestartedWaits } from './sightings.ts';
 
 const fileSchema = z.object({ version: z.literal(1), zones: z.array(z.tuple([z.string(), sightingsSchema])) });
@@ -45,7 +46,8 @@ export async function openSightingsFile(files: Files, path: string, now: number,
     } catch (error) {
       if (!isOutdated) warn(error);
       isOutdated = true;
-      return renameSynced(files, path, outdatedPath);
+      await files.promises.rename(path, outdatedPath);
+      return syncFolderInBackground(files, dirname(path));
     }
     if (isOutdated) await files.promises.rm(outdatedPath, { force: true });
     isOutdated = false;

@@ -10,7 +10,8 @@
 import { basename, dirname, join } from 'node:path';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
-import { renameSynced, syncFolder } from '../../platform/synced-files.ts';
+import { renameSynced, syncFolder, syncFolderInBackground } from '../../platform/synced-files.ts';
+import { unlessMissing } from '../../platform/unless-missing.ts';
 
 export type RestoreState = 'ready' | 'applying' | 'reverting' | 'failed';
 
@@ -20,16 +21,22 @@ export const restoredFolders = ['log', 'secrets', 'security', 'snapshots'] as co
 /** The path of a staged restore, without its state. */
 export type StagedRestore = string;
 
-export function restoresIn(files: Files, folder: string, state: RestoreState): readonly StagedRestore[] {
+/** `names`: the entries of `folder`. */
+export function restoresAmong(names: readonly string[], folder: string, state: RestoreState): readonly StagedRestore[] {
   const form = new RegExp(`^(restore-[\\dTZ-]+)\\.${state}$`);
+  return names.flatMap((name) => form.exec(name)?.[1] ?? []).map((staged) => join(folder, staged));
+}
+
+/** For a running node: changes `ready` to `applying` in the background. False: the command has withdrawn it. */
+export async function claimRestore(files: Files, staged: StagedRestore): Promise<boolean> {
+  const isClaimed = await unlessMissing(files.promises.rename(`${staged}.ready`, `${staged}.applying`).then(() => true));
+  if (isClaimed) await syncFolderInBackground(files, dirname(staged));
+  return isClaimed === true;
+}
+
+function restoresIn(files: Files, folder: string, state: RestoreState): readonly StagedRestore[] {
   try {
-    return files.readdirSync(folder).flatMap(
-      (name) =>
-        form
-          .exec(name)
-          ?.slice(1)
-          .map((staged) => join(folder, staged)) ?? [],
-    );
+    return restoresAmong(files.readdirSync(folder), folder, state);
   } catch {
     // There is none yet, or opening the log reports the error.
     return [];

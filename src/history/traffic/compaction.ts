@@ -12,11 +12,11 @@ const levelBytesMax = 128 * 1024 * 1024;
 
 /** Everything before `end` is stored. Deletes first, for a full disk. */
 export async function compact(files: TrafficFiles, end: number, isStopping: () => boolean): Promise<void> {
-  for (const level of levels) removeExpired(files, level, end);
+  for (const level of levels) await removeExpired(files, level, end);
   for (const level of levels) {
     const { next } = level;
     if (next === undefined) return;
-    const chunks = files.list();
+    const chunks = await files.listInBackground();
     const starts = new Set(chunks.flatMap((chunk) => (chunk.level === level ? floorTo(chunk.from, next.lengthMs) : [])));
     for (const chunk of chunks) if (chunk.level === next) starts.delete(chunk.from);
     for (const from of starts) {
@@ -29,21 +29,18 @@ export async function compact(files: TrafficFiles, end: number, isStopping: () =
   }
 }
 
-function removeExpired(files: TrafficFiles, level: Level, end: number): void {
+async function removeExpired(files: TrafficFiles, level: Level, end: number): Promise<void> {
   const { next, keptMs, lengthMs } = level;
-  if (next === undefined) {
-    files.remove(level, (from) => from + lengthMs <= end - keptMs);
-    return;
-  }
-  const merged = new Set(files.list().flatMap((chunk) => (chunk.level === next ? chunk.from : [])));
+  if (next === undefined) return files.remove(level, (from) => from + lengthMs <= end - keptMs);
+  const merged = new Set((await files.listInBackground()).flatMap((chunk) => (chunk.level === next ? chunk.from : [])));
   let [keptFrom, bytesKept] = [floorTo(end - keptMs, next.lengthMs), 0];
-  files.remove(level, (from, bytes) => {
+  await files.remove(level, (from, bytes) => {
     bytesKept += bytes;
     if (bytesKept > levelBytesMax) keptFrom = Math.max(keptFrom, floorTo(from, next.lengthMs) + next.lengthMs);
     return false;
   });
   // Files that could never be merged expire too.
-  files.remove(level, (from) => from < keptFrom && (merged.has(floorTo(from, next.lengthMs)) || from < end - days.keptMs));
+  await files.remove(level, (from) => from < keptFrom && (merged.has(floorTo(from, next.lengthMs)) || from < end - days.keptMs));
 }
 
 /** The totals of each minute of a chunk. */

@@ -9,6 +9,7 @@ import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
+import { isDiskHung } from '../../platform/synced-files.ts';
 import { compact } from './compaction.ts';
 import { addCount, type ByService, columns, finestStepMs, seriesOf } from './series.ts';
 import { type Chunk, type Contents, minutes, openTrafficFiles, stepsOf } from './traffic-files.ts';
@@ -48,6 +49,9 @@ export function createRecorder(host: Host, { folder, clock, warn, take }: Record
   /** The counts before this time are taken. */
   let takenUntil = Number.POSITIVE_INFINITY;
   let [taking, storing] = [Promise.resolve(), Promise.resolve()];
+  /** The minutes that an earlier run has stored. */
+  let begun = new Set<number>();
+  let isQueued = false;
   let isFailing = false;
   let isStopping = false;
   let cancelTimer = () => {};
@@ -58,7 +62,10 @@ export function createRecorder(host: Host, { folder, clock, warn, take }: Record
   }
 
   function store(): void {
+    if (isQueued) return;
+    isQueued = true;
     storing = storing.then(async () => {
+      isQueued = false;
       try {
         for (let minute = unstored[0]; minute !== undefined; minute = unstored[0]) {
           await files.write(minutes, minute.from, minute);
@@ -81,7 +88,7 @@ export function createRecorder(host: Host, { folder, clock, warn, take }: Record
   }
 
   function* storedMinute(from: number): Steps<Minute> {
-    const stored = files.list().find((chunk) => chunk.level === minutes && chunk.from === from);
+    const stored = begun.has(from) ? files.list().find((chunk) => chunk.level === minutes && chunk.from === from) : undefined;
     const services: ByService = new Map();
     for (const [service, series] of stored?.read('services') ?? []) yield void services.set(service, series);
     return { from, totals: stored?.totals() ?? { series: {} }, services, busiest: new Map() };
@@ -117,7 +124,8 @@ export function createRecorder(host: Host, { folder, clock, warn, take }: Record
       try {
         while (takenUntil < end) await takeCounts();
       } catch (error) {
-        warn({ err: error }, 'cannot count traffic, please report this error');
+        if (isDiskHung(error)) report(error as Error);
+        else warn({ err: error }, 'cannot count traffic, please report this error');
         takenUntil = clock.now();
         closeMinute();
       }
@@ -141,6 +149,7 @@ export function createRecorder(host: Host, { folder, clock, warn, take }: Record
 
   return {
     start() {
+      begun = new Set(files.list().flatMap(({ level, from }) => (level === minutes ? from : [])));
       takenUntil = clock.now();
       schedule();
     },

@@ -15,7 +15,7 @@ import type { Host } from '../../platform/host/host.ts';
 import { encodeKeyedFile, readKeyedFile } from '../../platform/keyed-file.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
-import { replaceInBackground } from '../../platform/synced-files.ts';
+import { isDiskHung, replaceInBackground } from '../../platform/synced-files.ts';
 import { type ByService, finestStepMs, type Series } from './series.ts';
 
 export interface Level {
@@ -59,11 +59,13 @@ export interface Chunk {
 export interface TrafficFiles {
   /** In order of time, without unreadable ones. */
   list(): Chunk[];
+  /** The same without blocking the event loop. */
+  listInBackground(): Promise<Chunk[]>;
   /** Runs the steps in slices. If a file turns out to be unreadable, it is reported, and the steps begin again without it. */
   reading<T>(steps: () => Steps<T>): Promise<T>;
   write(level: Level, from: number, contents: Contents): Promise<void>;
   /** Deletes those files of a level for which `isExpired` holds. It receives their sizes too, the newest first. */
-  remove(level: Level, isExpired: (from: number, bytes: number) => boolean): void;
+  remove(level: Level, isExpired: (from: number, bytes: number) => boolean): Promise<void>;
 }
 
 const partNumbers = { totals: 0, services: 1, busiest: 2 } as const;
@@ -76,8 +78,11 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
   const folder = join(dataFolder, 'traffic', 'v1');
   const nameOf = (level: Level, from: number) => `${formatTime(from).slice(0, 16).replace(':', '-')}.${level.name}`;
   const unreadable = new Set<string>();
+  const sizes = new Map<string, number>();
 
-  function report(name: string, { code, message: reason }: NodeJS.ErrnoException): void {
+  function report(name: string, error: NodeJS.ErrnoException): void {
+    if (isDiskHung(error)) throw error;
+    const { code, message: reason } = error;
     // A missing file has expired meanwhile.
     if (code === 'ENOENT' || unreadable.has(name)) return;
     const remedy = 'restore it from a backup and restart, or delete it; until then its period may have no data';
@@ -92,6 +97,10 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
       report('', error as Error);
       return [];
     }
+  }
+
+  async function namesInBackground(): Promise<string[]> {
+    return (await host.files.promises.readdir(folder).catch((error) => void report('', error)))?.sort() ?? [];
   }
 
   function* read<T>(name: string, part: keyof typeof partNumbers, key?: string): Generator<readonly [string, T]> {
@@ -116,8 +125,11 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
     };
   }
 
+  const chunksOf = (all: readonly string[]) => all.flatMap((name) => (unreadable.has(name) ? [] : (chunkOf(name) ?? [])));
+
   return {
-    list: () => names().flatMap((name) => (unreadable.has(name) ? [] : (chunkOf(name) ?? []))),
+    list: () => chunksOf(names()),
+    listInBackground: async () => chunksOf(await namesInBackground()),
     async reading(steps) {
       for (;;) {
         try {
@@ -135,13 +147,18 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
         await runInSlices(host.time, encodeKeyedFile([new Map([[totalsKey, totals]]), services, busiest])),
       );
       unreadable.delete(name);
+      sizes.delete(name);
     },
-    remove(level, isExpired) {
-      for (const name of names().reverse()) {
+    async remove(level, isExpired) {
+      for (const name of (await namesInBackground()).reverse()) {
         // After a crash, a file that was being written remains.
         const [chunk, path] = [chunkOf(name.replace(/\.new$/, '')), join(folder, name)];
-        if (chunk?.level !== level || !(name.endsWith('.new') || isExpired(chunk.from, host.files.statSync(path).size))) continue;
-        host.files.rmSync(path, { force: true });
+        if (chunk?.level !== level) continue;
+        const bytes = sizes.get(name) ?? (await host.files.promises.stat(path)).size;
+        sizes.set(name, bytes);
+        if (!name.endsWith('.new') && !isExpired(chunk.from, bytes)) continue;
+        await host.files.promises.rm(path, { force: true });
+        sizes.delete(name);
         unreadable.delete(name);
       }
     },

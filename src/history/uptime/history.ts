@@ -78,7 +78,7 @@ export function followUptime(host: Host, { log, folder, clock, warn, holders }: 
     // Once a day is enough for the older part of a long log.
     if (storedPosition > 0 && log.synced.at - at > hourMs && open.from % dayMs !== 0) return;
     await store();
-    removeExpiredHours(open, files);
+    await removeExpiredHours(open, files);
   }
 
   async function endOthersTime(term: DataOf<'lease.gained'>): Promise<void> {
@@ -155,9 +155,8 @@ export async function storeHoursBefore(
   }
 }
 
-export function removeExpiredHours(open: OpenHours, files: SummaryFiles): void {
-  const isExpired = ([from, to]: Period) => to - from === hourMs && to <= floorTo(open.from - hoursKeptMs, dayMs);
-  for (const period of files.periods().filter(isExpired)) files.remove(period);
+export function removeExpiredHours(open: OpenHours, files: SummaryFiles): Promise<void> {
+  return files.remove(([from, to]) => to - from === hourMs && to <= floorTo(open.from - hoursKeptMs, dayMs));
 }
 
 /** Of the first open hour. */

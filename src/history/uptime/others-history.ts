@@ -98,7 +98,7 @@ export function openOthersHistory(host: Host, { folder, holders, source, isStopp
     if (end <= open.from) return;
     await storeHoursBefore(host.time, open, files, end, isStopping);
     await store();
-    removeExpiredHours(open, files);
+    await removeExpiredHours(open, files);
   }
 
   async function readTenure(from: number, end: number, monitors: readonly MonitorSettings[]): Promise<void> {

@@ -17,7 +17,8 @@ import type { Host } from '../../platform/host/host.ts';
 import { encodeKeyedFile, readKeyedFile } from '../../platform/keyed-file.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
-import { keepDamaged, replaceInBackground } from '../../platform/synced-files.ts';
+import { isDiskHung, keepDamaged, replaceInBackground } from '../../platform/synced-files.ts';
+import { unlessMissing } from '../../platform/unless-missing.ts';
 import type { OpenHours, Track } from './open-hours.ts';
 import type { Period, Timeline } from './timeline.ts';
 import type { Timings } from './timings.ts';
@@ -39,11 +40,11 @@ export interface Progress {
 export interface SummaryFiles {
   /** The hours and days that have a summary. */
   periods(): Period[];
-  /** Of the monitor `id`, or of all. A missing or damaged summary has none. */
+  /** Of the monitor `id`, or of all. A missing or damaged summary has none. Throws if the disk hangs. */
   read<Part extends keyof Parts>(period: Period, part: Part, id?: string): Iterable<readonly [id: string, Parts[Part]]>;
   /** `period`: an hour or a day. */
   write(period: Period, summary: Summary): Promise<void>;
-  remove(period: Period): void;
+  remove(isExpired: (period: Period) => boolean): Promise<void>;
   /** Undefined: missing or damaged. */
   readOpen(): { readonly open: OpenHours; readonly progress: Progress } | undefined;
   /** `open` must not change meanwhile. */
@@ -65,6 +66,7 @@ export function openSummaryFiles(host: Host, dataFolder: string, warn: Warn, sub
       try {
         if (host.files.existsSync(path)) yield* readKeyedFile<Parts[typeof part]>(host.files, path, part === 'timings' ? 1 : 0, id);
       } catch (error) {
+        if (isDiskHung(error)) throw error;
         const remedy = 'restore the file from a backup, or delete it; until then its period has no data';
         if (!reported.has(path)) warn({ file: path, reason: (error as Error).message, remedy }, 'cannot read a summary of uptime');
         reported.add(path);
@@ -74,7 +76,10 @@ export function openSummaryFiles(host: Host, dataFolder: string, warn: Warn, sub
       if (timelines.size + timings.size === 0) return;
       await replaceInBackground(host.files, pathOf(period), await runInSlices(host.time, encodeKeyedFile([timelines, timings])));
     },
-    remove: (period) => host.files.rmSync(pathOf(period), { force: true }),
+    async remove(isExpired) {
+      const names = (await unlessMissing(host.files.promises.readdir(folder))) ?? [];
+      for (const period of names.flatMap(periodOfName).filter(isExpired)) await host.files.promises.rm(pathOf(period), { force: true });
+    },
     readOpen() {
       if (!host.files.existsSync(openPath)) return undefined;
       try {

@@ -162,6 +162,7 @@ async function openListeners(host: Host, options: ListenerOptions): Promise<Agen
   const reload = createReload(host, options);
   const ports = { gossipPort: gossip.port, metricsPort: metricsListener?.port ?? null };
   logger.info({ agent: name, boot, ...ports, socket: socket.path }, 'agent started');
+  if (host.guardFiles) closers.unshift(host.guardFiles());
   supervisor.ready(`Watching ${report().backends().length} backends`);
   return {
     ...ports,

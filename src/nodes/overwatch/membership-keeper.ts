@@ -23,9 +23,11 @@ export function keepRecord(node: Node, hasRecord: boolean): Promise<void> {
   let isNeeded = hasRecord;
   let writing = Promise.resolve();
   let due: { readonly at: number; readonly cancel: () => void } | undefined;
+  let isQueued = false;
   let isStopped = false;
 
   async function write(): Promise<void> {
+    isQueued = false;
     isNeeded ||= needsRecord(state);
     // With an empty log on disk, the record would make the next start a recovery.
     if (!isNeeded || log.synced.position === 0) return;
@@ -41,7 +43,8 @@ export function keepRecord(node: Node, hasRecord: boolean): Promise<void> {
   function writeNow(): Promise<void> {
     due?.cancel();
     due = undefined;
-    writing = writing.then(write);
+    if (!isQueued) writing = writing.then(write);
+    isQueued = true;
     return writing;
   }
 

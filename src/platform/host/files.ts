@@ -1,5 +1,6 @@
 /** The files of a host: the part of `node:fs` that the program uses, under the same names. */
 import fs from 'node:fs';
+import { createGuardedFiles } from './guarded-files.ts';
 
 type Calls =
   | 'accessSync'
@@ -38,4 +39,15 @@ export interface Files extends Pick<typeof fs, Calls> {
   readonly promises: Pick<typeof fs.promises, BackgroundCalls>;
 }
 
-export const machineFiles: Files = fs;
+let guarded: typeof fs | undefined;
+let runningNodes = 0;
+
+export const machineFiles: Files = new Proxy(fs, {
+  get: (_fs, name) => Reflect.get(runningNodes > 0 ? (guarded ??= createGuardedFiles()) : fs, name),
+});
+
+/** Applies `guarded-files.ts` to this thread, until the returned function is called. */
+export function guardFiles(): () => void {
+  runningNodes++;
+  return () => void runningNodes--;
+}

@@ -18,6 +18,8 @@ export interface Host {
   readonly time: Time;
   readonly randomness: Randomness;
   readonly files: Files;
+  /** A node calls it after its start. Until it calls the result, synchronous calls throw ETIMEDOUT if the disk hangs. Omitted: they always do. */
+  readonly guardFiles?: () => () => void;
   /** The folder for temporary files. */
   readonly temporaryFolder: () => string;
   /** Removes a file or a folder when the process ends, unless it is killed. Returns a function that removes it earlier. */

@@ -1,6 +1,6 @@
 /** The host of production. Only entry points, threads and the borders that no simulation runs import it (`test/house/borders.ts`). */
 import { hostname, tmpdir } from 'node:os';
-import { machineFiles } from './files.ts';
+import { guardFiles, machineFiles } from './files.ts';
 import type { Host } from './host.ts';
 import { machineNetwork } from './network.ts';
 import { machineRandomness } from './randomness.ts';
@@ -15,6 +15,7 @@ export const machine: Host = {
   time: machineTime,
   randomness: machineRandomness,
   files: machineFiles,
+  guardFiles,
   temporaryFolder: tmpdir,
   removeAtExit,
   network: machineNetwork,

@@ -3,7 +3,8 @@
  *
  *     the thread                                        counts
  *     sleeps, as on a lock or in a system call          all
- *     runs, or waits for a processor, a disk or swap    its CPU time, and at least a tenth
+ *     runs, or waits for a processor                    its CPU time, and at least a tenth
+ *     waits for a disk or swap                          its CPU time: it cannot be ended, and another would wait too
  *     is unknown, as on other systems than Linux        all
  */
 import { readFileSync } from 'node:fs';
@@ -31,5 +32,5 @@ export function readThreadActivity(kernelId: number): ThreadActivity | undefined
 export function countedMs(intervalMs: number, before: ThreadActivity | undefined, after: ThreadActivity | undefined): number {
   if (after?.state !== 'R' && after?.state !== 'D') return intervalMs;
   const cpuMs = after.cpuMs - (before ?? after).cpuMs;
-  return Math.min(intervalMs, Math.max(intervalMs / 10, cpuMs));
+  return Math.min(intervalMs, Math.max(after.state === 'D' ? 0 : intervalMs / 10, cpuMs));
 }

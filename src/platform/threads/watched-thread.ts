@@ -92,7 +92,7 @@ export class WatchedThread extends Worker {
 
   /** Whether an exit of the process might wait for it. */
   get isBlocked(): boolean {
-    return this.#isHung || this.#silentMs > checkEveryMs;
+    return this.#isHung || this.#silentMs > checkEveryMs || this.#activity?.state === 'D';
   }
 
   /** Safe at any moment, and resolves as `ended` does. */

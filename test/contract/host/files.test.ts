@@ -6,6 +6,7 @@ import { after, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { type Files, machineFiles } from '../../../src/platform/host/files.ts';
+import { createGuardedFiles } from '../../../src/platform/host/guarded-files.ts';
 import { createDisk } from '../../../src/simulation/world/disk/disk.ts';
 import { createScheduler } from '../../../src/simulation/world/scheduler.ts';
 import { tries } from '../../support/tries.ts';
@@ -15,6 +16,8 @@ const skip = process.platform !== 'linux' && 'needs Linux';
 const base = realpathSync(mkdtempSync(`${tmpdir()}/opengslb-files-`));
 after(() => rmSync(base, { recursive: true }));
 
+const guardedFiles = createGuardedFiles();
+
 function simulatedFiles(): Files {
   const { files } = createDisk({ scheduler: createScheduler(0), seed: 1, name: 'ns1' });
   files.mkdirSync(base, { recursive: true });
@@ -23,6 +26,7 @@ function simulatedFiles(): Files {
 
 for (const [kind, files] of [
   ['machine', machineFiles],
+  ['running node', guardedFiles],
   ['simulated', simulatedFiles()],
 ] as const) {
   describe(`files: ${kind}`, { skip }, () => {
@@ -176,11 +180,12 @@ function outcomesOf(files: Files, steps: readonly (readonly [CallName, Step])[])
   }
 }
 
-test('any sequence of calls has the same results and error codes on both', { skip }, () => {
+test('any sequence of calls has the same results and error codes on all', { skip }, () => {
   const call = fc.constantFrom(...(Object.keys(callsOf(machineFiles, [])) as CallName[]));
   fc.assert(
     fc.property(fc.array(fc.tuple(call, step), { maxLength: 80, size: 'max' }), (steps) => {
-      assert.deepEqual(outcomesOf(simulatedFiles(), steps), outcomesOf(machineFiles, steps));
+      const expected = outcomesOf(machineFiles, steps);
+      for (const files of [simulatedFiles(), guardedFiles]) assert.deepEqual(outcomesOf(files, steps), expected);
     }),
     tries(400),
   );

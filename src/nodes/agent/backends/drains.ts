@@ -162,12 +162,15 @@ export function watchDrainFile(host: Host, { path, clock, changed }: DrainFileOp
     watcher = undefined;
   };
 
-  const poll = () => {
+  const poll = async () => {
     cancel = clock.schedule(clock.now() + pollIntervalMs, poll);
+    if (isWaiting) return;
+    // Opening a watcher blocks the event loop, so it follows a check, which has brought the path into the cache of the kernel.
+    await check();
+    if (isClosed) return;
     // A watcher stays with a folder that was moved or removed; a new one follows the path.
     closeWatcher();
     openWatcher();
-    void check();
   };
 
   openWatcher();

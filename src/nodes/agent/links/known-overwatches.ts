@@ -58,6 +58,7 @@ const itemsMax = 256;
 export function openKnownOverwatches({ folder, pins, configured, logger }: KnownOverwatchesOptions): KnownOverwatches {
   const nothing: Stored = { seeds: [], announced: [], removed: [] };
   let stored = folder.read(file, fileSchema) ?? nothing;
+  let written = JSON.stringify(stored);
   const silent = new Set<string>();
 
   const seeds = () => stored.seeds.filter(({ address }) => configured().includes(address));
@@ -77,9 +78,11 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
     try {
       const { seeds, announced, removed } = next();
       stored = { seeds: seeds.slice(-itemsMax), announced: announced.slice(-itemsMax), removed: removed.slice(-itemsMax) };
-      if (JSON.stringify(stored) !== JSON.stringify(folder.read(file, fileSchema))) folder.write(file, stored);
+      if (JSON.stringify(stored) !== written) folder.write(file, stored);
+      written = JSON.stringify(stored);
       return true;
     } catch (error) {
+      written = '';
       logger.warn({ reason: describeError(error).message }, 'cannot store overwatches');
       return false;
     } finally {

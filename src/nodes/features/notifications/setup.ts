@@ -6,10 +6,11 @@ import { type CauseNotifierOptions, createCauseNotifier } from '../../../outputs
 import { type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-records.ts';
 import { urgentCauses } from '../../../outputs/notifications/notified-problems.ts';
 import { withSharedWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
-import type { Files } from '../../../platform/host/files.ts';
+import { createFileWriter } from '../../../platform/background-files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
 import { diskFactsOf } from '../../disk-facts.ts';
+import { keepDamaged } from '../../../platform/synced-files.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { webhookMetrics, webhookRoutes, webhooksOf } from '../../webhooks.ts';
@@ -32,7 +33,7 @@ export function setupNotifications(
   const startedAt = clock.now();
   const ofFile = webhooksOf(node);
   const notifier = createCauseNotifier(node.host, {
-    ...openFile(node.host.files, join(node.folder, 'notifications.json'), logger),
+    ...openFile(node, join(node.folder, 'notifications.json')),
     node: log.node,
     channel,
     clock,
@@ -59,13 +60,10 @@ export function setupNotifications(
   return { facts: { webhooks: notifier.webhooks } };
 }
 
-/** A message that is repeated is better than none, so neither a damaged file nor a full disk stops the notifications. */
-function openFile(
-  files: Files,
-  path: string,
-  logger: Node['logger'],
-): { stored: StoredCauses | undefined; store(stored: StoredCauses): void } {
-  let canStore = true;
+/** A message that is repeated is better than none, so neither a damaged file nor a full or hung disk stops the notifications. */
+function openFile({ host: { files }, logger, onStop }: Node, path: string): Pick<CauseNotifierOptions, 'stored' | 'store'> {
+  const writer = createFileWriter(files, path, (reason) => logger.warn({ reason }, 'notifications cannot be stored, some may be repeated'));
+  onStop(writer.flush);
   function read(): StoredCauses | undefined {
     try {
       return storedCauses.parse(parseJson(files.readFileSync(path, 'utf8')));
@@ -75,16 +73,5 @@ function openFile(
       return undefined;
     }
   }
-  return {
-    stored: read(),
-    store(stored) {
-      try {
-        replaceSynced(files, path, JSON.stringify(stored), 0o600);
-        canStore = true;
-      } catch (error) {
-        if (canStore) logger.warn({ reason: (error as Error).message }, 'notifications cannot be stored, some may be repeated');
-        canStore = false;
-      }
-    },
-  };
+  return { stored: read(), store: (stored) => writer.write(JSON.stringify(stored)) };
 }

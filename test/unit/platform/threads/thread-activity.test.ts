@@ -7,7 +7,7 @@ for (const [what, after, expected] of [
   ['spins', { state: 'R', cpuMs: 6_000 }, 1_000],
   ['gets a third of a processor', { state: 'R', cpuMs: 5_330 }, 330],
   ['gets no processor', { state: 'R', cpuMs: 5_000 }, 100],
-  ['waits for swap', { state: 'D', cpuMs: 5_000 }, 100],
+  ['waits for a disk or swap', { state: 'D', cpuMs: 5_000 }, 0],
   ['spun while the main thread stalled', { state: 'R', cpuMs: 60_000 }, 1_000],
   ['is unknown', undefined, 1_000],
 ] as const)
