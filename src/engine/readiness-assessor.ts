@@ -5,6 +5,7 @@ import type { Clock } from '../platform/clock.ts';
 import { deadlineSignal } from '../platform/deadline-signal.ts';
 import type { Time } from '../platform/host/time.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
+import { isDiskHung } from '../platform/synced-files.ts';
 import { affectedServices } from '../projections/preview.ts';
 import type { Demand } from '../projections/readiness/demand.ts';
 import { type Readiness, type ReadinessOptions, readinessOf } from '../projections/readiness/readiness.ts';
@@ -39,7 +40,7 @@ export function createAssessor(time: Time, state: State, clock: Clock, busiestDe
 
   async function readDemand(): Promise<Demand | undefined> {
     const now = clock.now();
-    known = await busiestDemand(now - defaultPeriodMs, now);
+    known = await busiestDemand(now - defaultPeriodMs, now).catch((error) => (isDiskHung(error) ? known : Promise.reject(error)));
     validUntil = known?.overwatches.missing.length === 0 ? now + demandAgeMsMax : 0;
     return known;
   }

@@ -7,11 +7,12 @@
  *     authorities                      the next to expire without a successor of its name; if all have expired, the last
  */
 import { X509Certificate } from 'node:crypto';
+import { getOrCreate } from '../base/maps.ts';
 import { memoize } from '../base/memoize.ts';
 import { configuredConnections } from '../commands/settings/connections.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { pathText } from '../inputs/configuration/problem.ts';
-import type { Files } from '../platform/host/files.ts';
+import { followText } from '../platform/background-files.ts';
 import { readPostgresParameters } from '../platform/postgres/postgres-parameters.ts';
 import type { CertificateFacts } from '../projections/problems/facts.ts';
 import type { Node } from './node.ts';
@@ -22,17 +23,25 @@ interface CertificateFile extends Pick<CertificateFacts, 'setting' | 'path' | 'r
   readonly hasAuthorities: boolean;
 }
 
+const pollMs = 2_000;
+
 /** Returns the source of the fact `certificates`. */
 export function followCertificates(
-  node: Pick<Node, 'host' | 'engine' | 'world' | 'onReload'> & Partial<Pick<Node, 'configuration'>>,
+  node: Pick<Node, 'host' | 'engine' | 'world' | 'onReload'> & Partial<Pick<Node, 'configuration' | 'onStart' | 'onStop'>>,
 ): () => readonly CertificateFacts[] {
   const { host, engine, world } = node;
-  const ofStart = postgresFiles(node.configuration?.postgres?.url, host.env).map((file) => ({ file, all: datesIn(host.files, file.path) }));
+  const ofStart = postgresFiles(node.configuration?.postgres?.url, host.env).map((file) => ({
+    file,
+    all: datesIn(followText(host.files, file.path)()),
+  }));
   const loaded = new Map<string, readonly Dates[]>();
+  const texts = new Map<string, () => string>();
   function load(file: CertificateFile): { readonly file: CertificateFile; readonly all: readonly Dates[] } {
     const key = `${file.readAt} ${file.path}`;
     const known = loaded.get(key);
-    const read = known === undefined || file.readAt === 'use' ? datesIn(host.files, file.path) : [];
+    const follow = () => followText(host.files, file.path);
+    const text = () => (file.readAt === 'use' ? getOrCreate(texts, key, follow) : follow())();
+    const read = known === undefined || file.readAt === 'use' ? datesIn(text()) : [];
     // The user of a file that cannot be read keeps the previous content too.
     const all = read.length > 0 ? read : (known ?? []);
     loaded.set(key, all);
@@ -51,7 +60,12 @@ export function followCertificates(
   node.onReload((isApplied) => {
     if (!isApplied) return;
     loaded.clear();
+    texts.clear();
     list();
+  });
+  node.onStart?.(() => {
+    const timer = host.time.setInterval(() => texts.forEach((readAgain) => void readAgain()), pollMs).unref();
+    node.onStop?.(() => host.time.clear(timer));
   });
   list();
   return list;
@@ -64,9 +78,9 @@ function decisiveAuthority(all: readonly Dates[], now: number): Dates | undefine
 }
 
 /** The first to expire first. The user of the file reports that it cannot be read. */
-function datesIn(files: Files, path: string): readonly Dates[] {
+function datesIn(pem: string): readonly Dates[] {
   try {
-    const texts = files.readFileSync(path, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+    const texts = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
     return texts
       .map((text) => new X509Certificate(text))
       .map(({ subject = 'a certificate', validFrom, validTo }) => ({

@@ -1,6 +1,7 @@
-/** Small files that a running node writes and reads by itself. No caller waits for the disk, so one that hangs delays nothing else. */
+/** Small files that a running node writes and reads by itself. A disk that hangs does not stop their users. */
 import type { Files } from './host/files.ts';
-import { replaceInBackground } from './synced-files.ts';
+import type { Time } from './host/time.ts';
+import { isDiskHung, replaceInBackground } from './synced-files.ts';
 
 export interface FileWriter {
   /** Replaces the file as soon as the disk allows. Only the newest content waits for it. */
@@ -61,4 +62,45 @@ export function followText(files: Files, path: string): () => string {
       .then((read) => void ([text, reading] = [read, undefined]));
     return text;
   };
+}
+
+const briefMs = 500;
+
+/**
+ * For a caller that prefers current files, but can do without. The function resolves after a run of `read` that began after its call, or
+ * when a run has taken too long. One run is under way at a time, and none may reject.
+ */
+export function briefly(time: Time, read: () => Promise<void>): () => Promise<void> {
+  let isReading = false;
+  let current = Promise.resolve();
+  let next: Promise<void> | undefined;
+
+  function run(): Promise<void> {
+    next = undefined;
+    if (isReading) return current;
+    isReading = true;
+    current = new Promise((resolve) => {
+      const timer = time.setTimeout(resolve, briefMs);
+      void read().finally(() => {
+        isReading = false;
+        time.clear(timer);
+        resolve();
+      });
+    });
+    return current;
+  }
+  return () => (next ??= current.then(run));
+}
+
+const lastResults = new WeakMap<Files, Map<string, string>>();
+
+/** For credentials that each new connection reads again. While the disk hangs, the last result of `read` under this key is returned. */
+export function readOrRecall(files: Files, key: string, read: () => string): string {
+  const results = lastResults.get(files) ?? new Map<string, string>();
+  try {
+    lastResults.set(files, results.set(key, read()));
+  } catch (error) {
+    if (!isDiskHung(error) || !results.has(key)) throw error;
+  }
+  return results.get(key) as string;
 }

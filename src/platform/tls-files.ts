@@ -5,6 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { CodedError, describeError } from '../base/program-error.ts';
+import { readOrRecall } from './background-files.ts';
 import type { Files } from './host/files.ts';
 import type { Host } from './host/host.ts';
 
@@ -82,7 +83,8 @@ export const systemBundles = [
 
 /** The file with the authorities of the operating system. */
 export const systemCaPath = (host: Host): string =>
-  host.env.SSL_CERT_FILE || (systemBundles.find((path) => host.files.existsSync(path)) ?? systemBundles[0]);
+  host.env.SSL_CERT_FILE ||
+  readOrRecall(host.files, 'system bundle', () => systemBundles.find((path) => host.files.existsSync(path)) ?? systemBundles[0]);
 
 /** PEM; undefined: the paths name none. Throws a TlsFileError. */
 function readAuthorities(host: Host, { caPath, systemCa }: TlsFiles): string[] | undefined {
@@ -102,7 +104,7 @@ function readPart(
   validate: (pem: string) => unknown,
 ): string | undefined {
   if (path === undefined) return undefined;
-  const pem = attempt('tls-file-unreadable', file, () => files.readFileSync(path, 'utf8'));
+  const pem = attempt('tls-file-unreadable', file, () => readOrRecall(files, path, () => files.readFileSync(path, 'utf8')));
   attempt('tls-file-invalid', file, () => validate(pem));
   return pem;
 }

@@ -4,10 +4,12 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import { createSecureContext, type Server as TlsServer } from 'node:tls';
 import type { FastifyBaseLogger, FastifyInstance, RawServerDefault } from 'fastify';
 import type { ZodTypeProvider } from 'fastify-type-provider-zod';
 import { CodedError } from '../../base/program-error.ts';
+import { briefly } from '../../platform/background-files.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { type ListenAddress, listenAddressInvalid, listenError, openOnAddress, parseListenAddress } from '../../platform/listen.ts';
@@ -51,9 +53,14 @@ export type ApiTlsErrorCode =
 /** Why the API cannot use TLS, with a remedy. */
 export class ApiTlsError extends CodedError<ApiTlsErrorCode> {}
 
-export function readTls(files: Files, { cert_path: certPath, key_path: keyPath }: TlsPaths): Tls {
-  const cert = readPart(files, 'api.tls.cert_path', certPath);
-  const key = readPart(files, 'api.tls.key_path', keyPath);
+/** A connection does not wait for a slow disk, so the files are also read without one. */
+const renewalPollMs = 10_000;
+
+export function readTls(files: Files, paths: TlsPaths): Tls {
+  return checkedTls({ cert: readPart(files, 'cert_path', paths), key: readPart(files, 'key_path', paths) }, paths);
+}
+
+function checkedTls({ cert, key }: Tls, { cert_path: certPath, key_path: keyPath }: TlsPaths): Tls {
   attempt({ cert }, `${certPath} contains no PEM certificate`, 'set api.tls.cert_path to a PEM file that begins with the certificate');
   attempt({ key }, `${keyPath} contains no PEM private key`, 'set api.tls.key_path to a PEM file with the key, without a passphrase');
   attempt(
@@ -71,51 +78,61 @@ export function readTls(files: Files, { cert_path: certPath, key_path: keyPath }
 export function followRenewals(host: Host, api: Api, paths: TlsPaths, first: Tls, issuer: IssuerOptions): void {
   const { logger } = issuer;
   const server = api.server as unknown as TlsServer;
-  const versionOf = (path: string) => {
-    try {
-      const { ino, size, mtimeMs } = host.files.statSync(path);
-      return `${ino} ${size} ${mtimeMs}`;
-    } catch (error) {
-      return (error as NodeJS.ErrnoException).code;
-    }
-  };
-  const version = () => `${versionOf(paths.cert_path)} ${versionOf(paths.key_path)}`;
-  let used = version();
+  let used = first;
   let failed = '';
   let inUse = first;
   let served = servedCertificate(host, first, issuer);
-  // Before the listener that starts the handshake.
-  server.prependListener('connection', () => {
+  const read = (field: keyof TlsPaths) =>
+    host.files.promises.readFile(paths[field]).catch((error) => Promise.reject(unreadable(field, paths, error)));
+
+  async function load(): Promise<void> {
     try {
-      const found = version();
-      if (found !== used) {
-        served = servedCertificate(host, readTls(host.files, paths), issuer);
-        used = found;
-        logger.info({ path: paths.cert_path }, 'API certificate renewed');
-      }
+      const found = { cert: await read('cert_path'), key: await read('key_path') };
+      if (found.cert.equals(used.cert) && found.key.equals(used.key)) return;
+      served = servedCertificate(host, checkedTls(found, paths), issuer);
+      used = found;
+      logger.info({ path: paths.cert_path }, 'API certificate renewed');
     } catch (error) {
       const { message: reason, remedy } = error as ApiTlsError;
       if (reason !== failed) logger.error({ reason, remedy }, 'cannot load the renewed API certificate, the previous one stays in use');
       failed = reason;
     }
+  }
+
+  function serveCurrent(): void {
     const current = served();
     if (current !== inUse) server.setSecureContext(current);
     inUse = current;
+  }
+
+  const loadBriefly = briefly(host.time, load);
+  const timer = host.time.setInterval(loadBriefly, renewalPollMs).unref();
+  api.addHook('onClose', async () => host.time.clear(timer));
+  // Node's own listener starts the handshake. A simulated server has none, and does not wait for the files.
+  const handshakes = server.listeners('connection');
+  server.removeAllListeners('connection').on('connection', async (socket: Socket) => {
+    socket.on('error', () => {});
+    if (handshakes.length === 0) serveCurrent();
+    await loadBriefly();
+    serveCurrent();
+    for (const start of handshakes) {
+      if (socket.readableEnded || socket.destroyed) socket.destroy();
+      else start.call(server, socket);
+    }
   });
 }
 
-function readPart(files: Files, field: string, path: string): Buffer {
+function readPart(files: Files, field: keyof TlsPaths, paths: TlsPaths): Buffer {
   try {
-    return files.readFileSync(path);
+    return files.readFileSync(paths[field]);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new ApiTlsError(
-      'api-tls-unreadable',
-      `cannot read ${field}: ${why}`,
-      `grant this user read access to ${path}, or correct ${field}`,
-      error,
-    );
+    throw unreadable(field, paths, error as Error);
   }
+}
+
+function unreadable(field: keyof TlsPaths, paths: TlsPaths, error: Error): ApiTlsError {
+  const remedy = `grant this user read access to ${paths[field]}, or correct api.tls.${field}`;
+  return new ApiTlsError('api-tls-unreadable', `cannot read api.tls.${field}: ${error.message}`, remedy, error);
 }
 
 function attempt(parts: Partial<Tls>, sentence: string, remedy: string): void {

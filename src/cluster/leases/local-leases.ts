@@ -3,8 +3,10 @@
  * file, so that they survive a restart.
  */
 import { z } from 'zod';
+import { createFileWriter } from '../../platform/background-files.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
+import type { Logger } from '../../platform/logger.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import { keepDamaged, replaceSynced } from '../../platform/synced-files.ts';
 import type { LeaseStore, Term } from './lease-store.ts';
@@ -20,13 +22,23 @@ const notesBytesMax = 256 * 1024 * 1024;
 
 /**
  * `clock`: never goes back, also not behind the events of the log. `last`: the last terms before this start, which continue. `notesFile`: is
- * created with the first note; without it, notes are lost with the process.
+ * written in the background, from the first note on; without it, notes are lost with the process.
  */
-export function createLocalLeases(host: Host, clock: Pick<Clock, 'now'>, last: readonly Term[] = [], notesFile?: string): LeaseStore {
+export function createLocalLeases(
+  host: Host,
+  clock: Pick<Clock, 'now'>,
+  last: readonly Term[] = [],
+  notesFile?: string,
+  logger?: Pick<Logger, 'warn'>,
+): LeaseStore {
   const leases = new Map<string, Lease>(last.map((term) => [term.lease, { term, expiresAt: 0, isFree: false }]));
   const notes = notesFile === undefined ? new Map<string, string>() : storedNotes(host, notesFile);
+  const warn = (reason: string) => logger?.warn({ reason }, 'notifications cannot be stored, some may be repeated');
+  const writer = notesFile === undefined ? undefined : createFileWriter(host.files, notesFile, warn);
   return {
     async acquire({ lease, holder, ttlMs }) {
+      // Each renewal repeats a write that has failed.
+      void writer?.flush();
       const now = clock.now();
       const current = leases.get(lease);
       const isOwn = current !== undefined && !current.isFree && current.term.holder === holder;
@@ -51,10 +63,10 @@ export function createLocalLeases(host: Host, clock: Pick<Clock, 'now'>, last: r
       const isHeld = current?.term.token === token && !current.isFree && current.expiresAt > clock.now();
       if (!isHeld) return false;
       notes.set(lease, text);
-      if (notesFile !== undefined) replaceSynced(host.files, notesFile, JSON.stringify(Object.fromEntries(notes)), 0o600);
+      writer?.write(JSON.stringify(Object.fromEntries(notes)));
       return true;
     },
-    close: async () => {},
+    close: async () => writer?.flush(),
   };
 }
 

@@ -40,7 +40,7 @@ export function openNodeLeases(host: Host, node: LeasingNode, settings: LeaseSet
     return last && { term: { lease, holder, token: last.token, beganAt: last.beganAt }, isHeld: last.isHeld };
   };
   const last = [...engine.state.leases.keys()].flatMap((lease) => termOf(lease)?.term ?? []).filter((term) => !isProvisional(term));
-  const store = openLeaseStore(host, settings, { clock: world.clock, folder, last });
+  const store = openLeaseStore(host, settings, { clock: world.clock, folder, last, logger });
   node.onStop(() => store.close());
   const lastTerm = (lease: string) => {
     const last = termOf(lease);

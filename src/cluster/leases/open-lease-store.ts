@@ -4,6 +4,7 @@ import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
+import type { Logger } from '../../platform/logger.ts';
 import { tlsFilePathsOf } from '../../platform/tls-files.ts';
 import { openEtcdLeases } from './etcd-leases.ts';
 import { openEtcdValues } from './etcd-values.ts';
@@ -35,16 +36,17 @@ export interface LocalLeaseOptions {
   readonly folder: string;
   /** The last terms of this node, which continue in memory. */
   readonly last?: readonly Term[];
+  readonly logger?: Pick<Logger, 'warn'>;
 }
 
 /** Throws a `PostgresError` if `postgres.url` is not valid. */
-export function openLeaseStore(host: Host, settings: LeaseSettings, { clock, folder, last }: LocalLeaseOptions): LeaseStore {
+export function openLeaseStore(host: Host, settings: LeaseSettings, { clock, folder, last, logger }: LocalLeaseOptions): LeaseStore {
   const { ttl, postgres, etcd } = settings;
   const store = leaseStoreOf(settings);
   const timeoutMs = timeoutMsOf(ttl);
   if (store === 'postgres' && postgres !== undefined) return openPostgresLeases(host, { url: postgres.url, timeoutMs });
   if (store === 'etcd' && etcd !== undefined) return openEtcdLeases(host, { ...etcd, tls: tlsFilePathsOf(etcd), timeoutMs, clock });
-  return createLocalLeases(host, clock, last, join(folder, 'lease-notes.json'));
+  return createLocalLeases(host, clock, last, join(folder, 'lease-notes.json'), logger);
 }
 
 /** The shared values in the same store. */

@@ -64,6 +64,11 @@ export function isWithdrawn(invitation: Invitation, state: Credentials): boolean
 export function openInvitations(host: Host, file: string, clock: Pick<Clock, 'systemNow'>, state: Credentials): Invitations {
   let known: ReadonlyMap<string, Invitation> | undefined;
   let cancellations = 0;
+  try {
+    known = read();
+  } catch {
+    // A damaged file does not prevent the start. Each use reads it again, and reports the error.
+  }
 
   function read(): ReadonlyMap<string, Invitation> {
     const text = withSecretsErrors(file, () => readPrivateFile(host, file, fileBytesMax))?.toString() ?? '{}';

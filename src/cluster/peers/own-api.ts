@@ -3,29 +3,23 @@ import { X509Certificate } from 'node:crypto';
 import { memoizePairs } from '../../base/memoize.ts';
 import { joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import { followText } from '../../platform/background-files.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { MemberApi } from '../../projections/intent/peers.ts';
 
-/** Undefined: the API has no self-signed certificate for the address of the nameserver, as `init` and `join` write one. */
-export function ownApi(
+/** The function returns undefined unless the API has a self-signed certificate for the address, as `init` and `join` write one. */
+export function followOwnApi(
   files: Files,
   { enabled, address, tls }: Configuration['api'],
-  nameserverAddress: string | undefined,
-): MemberApi | undefined {
-  if (!enabled || tls === undefined || nameserverAddress === undefined) return undefined;
-  const certificate = selfSignedFor(textAt(files, tls.cert_path), nameserverAddress);
-  return certificate === ''
-    ? undefined
-    : { url: `https://${joinHostPort(nameserverAddress, splitHostPort(address).port ?? 0)}`, certificate };
-}
-
-/** The API reports a file that it cannot use. */
-function textAt(files: Files, path: string): string {
-  try {
-    return files.readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
+): (nameserverAddress: string | undefined) => MemberApi | undefined {
+  const text = enabled && tls !== undefined ? followText(files, tls.cert_path) : undefined;
+  return (nameserverAddress) => {
+    if (text === undefined || nameserverAddress === undefined) return undefined;
+    const certificate = selfSignedFor(text(), nameserverAddress);
+    return certificate === ''
+      ? undefined
+      : { url: `https://${joinHostPort(nameserverAddress, splitHostPort(address).port ?? 0)}`, certificate };
+  };
 }
 
 /** The file is read every few seconds, and rarely changes. */

@@ -8,6 +8,7 @@
  */
 import { join } from 'node:path';
 import { formatTime } from '../../base/format-time.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { dayMs, hourMs, minuteMs } from '../../base/values/duration.ts';
@@ -57,9 +58,9 @@ export interface Chunk {
 }
 
 export interface TrafficFiles {
-  /** In order of time, without unreadable ones. */
+  /** In order of time, without unreadable ones. Only the first call reads the folder. */
   list(): Chunk[];
-  /** The same without blocking the event loop. */
+  /** The same after reading the folder again. */
   listInBackground(): Promise<Chunk[]>;
   /** Runs the steps in slices. If a file turns out to be unreadable, it is reported, and the steps begin again without it. */
   reading<T>(steps: () => Steps<T>): Promise<T>;
@@ -78,6 +79,9 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
   const folder = join(dataFolder, 'traffic', 'v1');
   const nameOf = (level: Level, from: number) => `${formatTime(from).slice(0, 16).replace(':', '-')}.${level.name}`;
   const unreadable = new Set<string>();
+  // The node compares its load with the recorded one every few seconds, which must not wait for the disk.
+  let listed: readonly string[] | undefined;
+  const knownTotals = new Map<string, Totals>();
   const sizes = new Map<string, number>();
 
   function report(name: string, error: NodeJS.ErrnoException): void {
@@ -100,7 +104,8 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
   }
 
   async function namesInBackground(): Promise<string[]> {
-    return (await host.files.promises.readdir(folder).catch((error) => void report('', error)))?.sort() ?? [];
+    listed = (await host.files.promises.readdir(folder).catch((error) => void report('', error)))?.sort() ?? [];
+    return [...listed];
   }
 
   function* read<T>(name: string, part: keyof typeof partNumbers, key?: string): Generator<readonly [string, T]> {
@@ -120,7 +125,7 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
     return {
       level,
       from,
-      totals: () => [...read<Totals>(name, 'totals', totalsKey)][0]?.[1] ?? { series: {} },
+      totals: () => getOrCreate(knownTotals, name, () => [...read<Totals>(name, 'totals', totalsKey)][0]?.[1] ?? { series: {} }),
       read: (part, service) => read<Series>(name, part, service),
     };
   }
@@ -128,7 +133,7 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
   const chunksOf = (all: readonly string[]) => all.flatMap((name) => (unreadable.has(name) ? [] : (chunkOf(name) ?? [])));
 
   return {
-    list: () => chunksOf(names()),
+    list: () => chunksOf((listed ??= names())),
     listInBackground: async () => chunksOf(await namesInBackground()),
     async reading(steps) {
       for (;;) {
@@ -148,6 +153,8 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
       );
       unreadable.delete(name);
       sizes.delete(name);
+      knownTotals.set(name, totals);
+      listed &&= [...new Set([...listed, name])].sort();
     },
     async remove(level, isExpired) {
       for (const name of (await namesInBackground()).reverse()) {
@@ -158,8 +165,8 @@ export function openTrafficFiles(host: Host, dataFolder: string, warn: Warn): Tr
         sizes.set(name, bytes);
         if (!name.endsWith('.new') && !isExpired(chunk.from, bytes)) continue;
         await host.files.promises.rm(path, { force: true });
-        sizes.delete(name);
-        unreadable.delete(name);
+        listed = listed?.filter((other) => other !== name);
+        for (const known of [sizes, knownTotals, unreadable]) known.delete(name);
       }
     },
   };

@@ -11,7 +11,7 @@ import type { SharedSecrets } from '../../cluster/peers/shared-secrets.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
-import { replaceSynced } from '../../platform/synced-files.ts';
+import { replaceInBackground } from '../../platform/synced-files.ts';
 import { rekeyOf } from '../../projections/agents/rekey.ts';
 import { changesSection } from '../../projections/intent/intent.ts';
 import { keyChangesFor, type SharedKeyChange } from '../../projections/keys/shared-keys.ts';
@@ -54,7 +54,8 @@ export function followSharedKeys(node: Runtime, secrets: SharedSecrets, agents: 
     for (const change of due) {
       if (!(await apply(change))) return;
       applied.add(change.id);
-      replaceSynced(node.host.files, file, JSON.stringify(changes.map(({ id }) => id).filter((id) => applied.has(id))), 0o600);
+      const ids = changes.map(({ id }) => id).filter((id) => applied.has(id));
+      await replaceInBackground(node.host.files, file, Buffer.from(JSON.stringify(ids)));
     }
     // The recipients of a rekey need not wait for their next heartbeat.
     if (due.length > 0 && rekeyOf(engine.state.intent) !== undefined)

@@ -6,6 +6,7 @@
 import type { Dirent } from 'node:fs';
 import { isAbsolute, join, parse } from 'node:path';
 import type { Files } from '../../platform/host/files.ts';
+import { isDiskHung } from '../../platform/synced-files.ts';
 import { configurationLimits } from './limits.ts';
 
 export function isPattern(text: string): boolean {
@@ -65,7 +66,8 @@ export function matchFiles(files: Files, pattern: string, folder: string): Match
 function folderEntries(files: Files, path: string): Dirent[] {
   try {
     return files.readdirSync(path, { withFileTypes: true });
-  } catch {
+  } catch (error) {
+    if (isDiskHung(error)) throw error;
     return [];
   }
 }
@@ -73,7 +75,8 @@ function folderEntries(files: Files, path: string): Dirent[] {
 function isFile(files: Files, path: string): boolean {
   try {
     return files.statSync(path).isFile();
-  } catch {
+  } catch (error) {
+    if (isDiskHung(error)) throw error;
     return false;
   }
 }

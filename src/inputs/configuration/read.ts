@@ -12,6 +12,7 @@ import { configurationProblems, problemsOfValidPart } from '../../commands/setti
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { conditionProblems } from '../../platform/compile-condition.ts';
 import type { Host } from '../../platform/host/host.ts';
+import { isDiskHung } from '../../platform/synced-files.ts';
 import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
@@ -62,8 +63,13 @@ export function readConfiguration(host: Host, options: ReadConfigurationOptions)
 
 /** The same for a running node, which has read a pipe to its end. */
 export function readConfigurationAgain(host: Host, options: ReadConfigurationOptions): ReadConfiguration {
-  if (!isPipe(host.files, options.path)) return readConfiguration(host, options);
-  const explanation = { message: 'is a pipe, which cannot be read again', remedy: 'restart the node; start it with a file to use reloads' };
+  let explanation = { message: 'is a pipe, which cannot be read again', remedy: 'restart the node; start it with a file to use reloads' };
+  try {
+    if (!isPipe(host.files, options.path)) return readConfiguration(host, options);
+  } catch (error) {
+    if (!isDiskHung(error)) throw error;
+    explanation = { message: `cannot be read: ${(error as Error).message}`, remedy: 'repair the disk' };
+  }
   throw new ConfigurationError([{ file: options.path, line: 1, column: 1, path: '', ...explanation }]);
 }
 

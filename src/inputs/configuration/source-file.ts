@@ -11,6 +11,7 @@ import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { FileContent, System } from '../../platform/host/system.ts';
+import { isDiskHung } from '../../platform/synced-files.ts';
 import { configurationLimits } from './limits.ts';
 
 export interface SourceFile {
@@ -87,6 +88,7 @@ function contentOf(host: Host, file: string, mayBePipe: boolean, expected: strin
     if (mayBePipe && bytes.length === 0) return { problem: ['the pipe is empty', 'check the command that writes to it'] };
     return { bytes, mode: status.isFile() ? checkedMode(host.env, status.mode) : 0 };
   } catch (error) {
+    if (isDiskHung(error)) throw error;
     const code = String((error as NodeJS.ErrnoException | undefined)?.code ?? error);
     return { problem: reasons[code] ?? [`cannot be read (${code})`, 'check the path'] };
   } finally {

@@ -14,7 +14,7 @@ import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { openPostgres } from '../../platform/postgres/postgres.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
-import { keepDamaged, replaceSynced } from '../../platform/synced-files.ts';
+import { keepDamaged, replaceInBackground } from '../../platform/synced-files.ts';
 import { withSecondMonitorDefaults } from '../configuration/compatibility.ts';
 import { redactMonitors } from '../configuration/secrets.ts';
 import { monitorsOfRows, type RowProblem } from './database-rows.ts';
@@ -76,11 +76,11 @@ export async function followDatabaseMonitors(node: Runtime, options: DatabaseMon
     const monitors = node.configuration.compatibility === secondRelease ? read.monitors.map(withSecondMonitorDefaults) : read.monitors;
     const redacted = redactMonitors(monitors, node.redactionKey);
     const before = secrets;
-    // Both until the events are applied, which look up secrets immediately.
-    secrets = new Map([...before, ...redacted.secrets]);
     const isNew = [...redacted.secrets.keys()].some((digest) => !before.has(digest));
     if (isNew || before.size !== redacted.secrets.size)
-      replaceSynced(node.host.files, file, JSON.stringify(Object.fromEntries(redacted.secrets)), 0o600);
+      await replaceInBackground(node.host.files, file, Buffer.from(JSON.stringify(Object.fromEntries(redacted.secrets))));
+    // Both until the events are applied, which look up secrets immediately.
+    secrets = new Map([...before, ...redacted.secrets]);
     const command = { kind: 'defineMonitors', monitors: redacted.monitors } as const;
     const outcome = await engine.execute({ actor: { kind: 'system', name: 'database' }, command });
     if (isRejection(outcome)) throw new ProgramError(outcome.error, outcome.remedy);

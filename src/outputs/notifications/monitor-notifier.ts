@@ -47,7 +47,7 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
   const { datacenter, monitors, isInMaintenance, clock, logger } = options;
   const aborting = new AbortController();
   const recipients = new Map<string, Recipient>();
-  const currentSession = openSessions(host, options);
+  const sessions = openSessions(host, options);
   const databaseStatus = followDatabase();
   /** Since when this node runs the checks; undefined: it does not. */
   let activeSince: number | undefined;
@@ -96,7 +96,7 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
     checkRouting();
     activeSince = 'term' in options.lease.status() ? (activeSince ?? clock.now()) : undefined;
     const database = databaseStatus(options.databaseFailure?.(), clock.now());
-    const session = recipients.size === 0 ? undefined : await currentSession();
+    const session = recipients.size === 0 ? undefined : await sessions.current();
     if (session === undefined) return;
     for (const name of session.sent.keys()) if (!recipients.has(name)) session.sent.delete(name);
     const statuses = reportedStatuses(session.token, activeSince ?? clock.now());
@@ -139,6 +139,7 @@ export function startNotifier(host: Host, options: NotifierOptions): Notifier {
         clock,
         aborting,
       );
+      await sessions.flush();
     },
   };
 }

@@ -11,10 +11,10 @@
  */
 import { z } from 'zod';
 import type { LeaseKeeper } from '../../cluster/leases/lease-keeper.ts';
+import { createFileWriter } from '../../platform/background-files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
-import { replaceSynced } from '../../platform/synced-files.ts';
 import { changesSince, decodeNote, encodeNote, mergeChanges, replaceStatuses, type SentByWebhook } from './lease-note.ts';
 
 export interface NotificationLease extends Pick<LeaseKeeper, 'status' | 'failure'> {
@@ -53,15 +53,23 @@ const copyShape = z.object({ stored: z.string(), sent: z.string() });
 const copyBytesMax = 256 * 1024 * 1024;
 const emptyNote = encodeNote(new Map());
 
-/** Returns the function to call before each comparison. It never rejects. Undefined: this node may not notify now. */
-export function openSessions(host: Host, { lease, handovers, file, logger }: SessionOptions): () => Promise<Session | undefined> {
+interface Sessions {
+  /** Call it before each comparison. It never rejects. Undefined: this node may not notify now. */
+  current(): Promise<Session | undefined>;
+  /** Resolves when the copy is written. No message waits for that. */
+  flush(): Promise<void>;
+}
+
+export function openSessions(host: Host, { lease, handovers, file, logger }: SessionOptions): Sessions {
   let copy = readCopy(host, file, logger);
   let { stored } = copy;
   const sent: SentByWebhook = decodeNote(copy.sent) ?? new Map();
   /** The term in which the note was read, and the one in which the store rejected it since. */
   let readIn: number | undefined;
   let rejectedIn: number | undefined;
-  const failing = new Set<string>();
+  let isStoreFailing = false;
+  const warn = (reason: string) => logger.warn({ reason }, 'notifications cannot be stored, some may be repeated');
+  const writer = file === undefined ? undefined : createFileWriter(host.files, file, warn);
   let newest: Promise<unknown> = Promise.resolve();
 
   function inTurn<T>(work: () => Promise<T>): Promise<T> {
@@ -76,31 +84,31 @@ export function openSessions(host: Host, { lease, handovers, file, logger }: Ses
   }
 
   /** Warns once for each outage. A message that is repeated later is better than none. */
-  async function tolerate(place: 'file' | 'store', write: () => unknown): Promise<void> {
+  async function tolerate(write: () => unknown): Promise<void> {
     try {
       await write();
-      failing.delete(place);
+      isStoreFailing = false;
     } catch (error) {
-      if (!failing.has(place)) logger.warn({ reason: (error as Error).message }, 'notifications cannot be stored, some may be repeated');
-      failing.add(place);
+      if (!isStoreFailing) warn((error as Error).message);
+      isStoreFailing = true;
     }
   }
 
   function writeCopy(text: string): void {
-    if (file === undefined || (copy.stored === stored && copy.sent === text)) return;
-    replaceSynced(host.files, file, JSON.stringify({ stored, sent: text }), 0o600);
+    if (copy.stored === stored && copy.sent === text) void writer?.flush();
+    else writer?.write(JSON.stringify({ stored, sent: text }));
     copy = { stored, sent: text };
   }
 
   async function save(term: number): Promise<boolean> {
     const text = encodeNote(sent);
     if (text !== stored && readIn === term && lease.failure() === undefined) {
-      await tolerate('store', async () => {
+      await tolerate(async () => {
         if (await lease.writeNote(text)) stored = text;
         else [readIn, rejectedIn] = [undefined, term];
       });
     }
-    await tolerate('file', () => writeCopy(text));
+    writeCopy(text);
     return rejectedIn !== term;
   }
 
@@ -134,7 +142,7 @@ export function openSessions(host: Host, { lease, handovers, file, logger }: Ses
     // A message ended meanwhile.
     if (encodeNote(sent) !== before) return;
     adopt(note);
-    await tolerate('file', () => writeCopy(encodeNote(sent)));
+    writeCopy(encodeNote(sent));
   }
 
   async function synchronize(): Promise<void> {
@@ -144,13 +152,15 @@ export function openSessions(host: Host, { lease, handovers, file, logger }: Ses
     else if (status.state === 'standby') await synchronizeStandby();
   }
 
-  return async () => {
+  async function current(): Promise<Session | undefined> {
     // The keeper of the lease reports a failure of the store.
     await inTurn(synchronize).catch(() => {});
     const term = token();
     if (term === undefined) return undefined;
     return { token: term, sent, save: () => inTurn(() => save(term)), isValid: () => rejectedIn !== term && token() === term };
-  };
+  }
+
+  return { current, flush: async () => writer?.flush() };
 }
 
 function readCopy(host: Host, file: string | undefined, logger: SessionOptions['logger']): z.output<typeof copyShape> {

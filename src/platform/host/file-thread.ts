@@ -120,7 +120,8 @@ function resultOf({ value, kinds, filled, error, fields }: Reply, name: string, 
   if (error !== undefined) throw Object.assign(error, fields);
   if (filled !== undefined) (args[1] as Uint8Array).set(filled);
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length);
-  if (kinds) return (value as fs.Dirent[]).map((entry, index) => Reflect.construct(fs.Dirent, [entry.name, kinds[index], entry.parentPath]));
+  if (kinds)
+    return (value as fs.Dirent[]).map((entry, index) => Reflect.construct(fs.Dirent, [entry.name, kinds[index], entry.parentPath]));
   return name.endsWith('statSync') && value !== undefined ? Object.setPrototypeOf(value, fs.Stats.prototype) : value;
 }
 

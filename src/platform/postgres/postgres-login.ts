@@ -1,5 +1,6 @@
 /** The login at a server of PostgreSQL: which password is sent, and which requests of the server are not answered. */
-import { readFileSync, statSync } from 'node:fs';
+import { readOrRecall } from '../background-files.ts';
+import { machineFiles } from '../host/files.ts';
 import { PostgresError } from './postgres-error.ts';
 import type { PostgresParameters } from './postgres-parameters.ts';
 import { defaultSocketFolder, type PostgresServer, type PostgresTarget } from './postgres-url.ts';
@@ -9,11 +10,14 @@ export function passwordOf({ parameters, startup, passfile }: PostgresTarget, { 
   if (parameters.password !== undefined) return parameters.password;
   const missing = (remedy: string) =>
     new PostgresError('postgres-login-rejected', `PostgreSQL at ${host}:${port}: the server requires a password`, remedy);
-  const file = statSync(passfile, { throwIfNoEntry: false });
-  if (file?.isFile() && (file.mode & 0o077) !== 0) throw missing(`others may read ${passfile}, so it is not used: run chmod 600 for it`);
+  const text = readOrRecall(machineFiles, passfile, () => {
+    const file = machineFiles.statSync(passfile, { throwIfNoEntry: false });
+    if (file?.isFile() && (file.mode & 0o077) !== 0) throw missing(`others may read ${passfile}, so it is not used: run chmod 600 for it`);
+    return file?.isFile() ? machineFiles.readFileSync(passfile, 'utf8') : '';
+  });
   const wanted = [host === defaultSocketFolder ? 'localhost' : host, String(port), startup.database, startup.user];
   const plain = (field: string) => field.replace(/\\(.)/g, '$1');
-  for (const line of file?.isFile() ? readFileSync(passfile, 'utf8').split(/\r?\n/) : []) {
+  for (const line of text.split(/\r?\n/)) {
     const fields = Array.from(`${line}:`.matchAll(/((?:\\.|[^:\\])*):/g), ([, field = '']) => field);
     if (fields[4] && wanted.every((value, index) => fields[index] === '*' || plain(fields[index]!) === value)) return plain(fields[4]);
   }

@@ -14,6 +14,7 @@ import { createExposition } from '../../../src/outputs/metrics/exposition.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { machine } from '../../../src/platform/host/machine.ts';
 import { at, configurationOf, configured, stateOf } from '../../support/given.ts';
+import { until } from '../../support/until.ts';
 
 const day = 86_400_000;
 const now = Date.UTC(2027, 0, 1);
@@ -81,9 +82,12 @@ test('the metric of the API ends with the renewal, but not with a damaged file',
   const { exposition, write } = nodeWith(context, tls, endingIn(13));
   const count = async () => /code="certificate-expiring",severity="warning"\} (\d)/.exec((await exposition.render()).join(''))?.[1];
   write('damaged');
+  const reads = context.mock.method(machine.files.promises, 'readFile');
+  // A read begins only after the previous one has ended.
+  await until(async () => (await count()) && reads.mock.callCount() > 1);
   assert.equal(await count(), '1');
   write(endingIn(90));
-  assert.equal(await count(), '0');
+  await until(async () => (await count()) === '0');
 });
 
 test('the problem of a check lasts until a reload has loaded the renewed file', async (context) => {

@@ -12,6 +12,7 @@ import type { IncomingMessage } from 'node:http';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { readOrRecall } from '../../../platform/background-files.ts';
 import { connectionErrorCode } from '../../../platform/error-code.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { type HttpRequest, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
@@ -187,7 +188,7 @@ function httpRequestOf(
 function readAccountFile({ files }: Host, { serviceAccountDir }: KubernetesAccess, name: string): string {
   const path = join(serviceAccountDir, name);
   try {
-    return files.readFileSync(path, 'utf8').trim();
+    return readOrRecall(files, path, () => files.readFileSync(path, 'utf8')).trim();
   } catch (error) {
     throw new KubernetesError(
       'kubernetes-account-unreadable',

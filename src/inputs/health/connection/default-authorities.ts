@@ -2,9 +2,10 @@
  * The certificate authorities that a monitor trusts if it names none: those of Node, and those of the operating system, where curl and
  * programs in Go find them. Node 20 cannot add the latter by itself.
  */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { readOrRecall } from '../../../platform/background-files.ts';
+import { machineFiles } from '../../../platform/host/files.ts';
 import type { Warn } from '../../../platform/logger.ts';
 import { systemBundles } from '../../../platform/tls-files.ts';
 import { certificatesIn } from './certificate-path.ts';
@@ -16,7 +17,7 @@ export function readDefaultAuthorities(environment: NodeJS.ProcessEnv, warn: War
   function read(path: string | undefined, textOf: (path: string) => string): readonly string[] {
     if (!path) return [];
     try {
-      const certificates = certificatesIn(textOf(path));
+      const certificates = certificatesIn(readOrRecall(machineFiles, path, () => textOf(path)));
       if (certificates.length === 0) throw new Error('it contains no PEM certificate');
       return certificates;
     } catch (error) {
@@ -29,16 +30,19 @@ export function readDefaultAuthorities(environment: NodeJS.ProcessEnv, warn: War
   const all = [
     ...rootCertificates,
     ...read(extra, textOfFile),
-    ...read(chosen || systemBundles.find((path) => existsSync(path)), textOfFile),
+    ...read(
+      chosen || readOrRecall(machineFiles, 'default bundle', () => systemBundles.find((path) => machineFiles.existsSync(path)) ?? ''),
+      textOfFile,
+    ),
     ...folders.split(delimiter).flatMap((folder) => read(folder, textOfFolder)),
   ];
   return [...new Map(all.map((pem) => [pem.replace(/\s/g, ''), pem])).values()];
 }
 
-const textOfFile = (path: string): string => readFileSync(path, 'utf8');
+const textOfFile = (path: string): string => machineFiles.readFileSync(path, 'utf8');
 
 function textOfFolder(folder: string): string {
-  const paths = readdirSync(folder).map((name) => join(folder, name));
-  const files = paths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
+  const paths = machineFiles.readdirSync(folder).map((name) => join(folder, name));
+  const files = paths.filter((path) => machineFiles.statSync(path, { throwIfNoEntry: false })?.isFile());
   return files.map(textOfFile).join('\n');
 }

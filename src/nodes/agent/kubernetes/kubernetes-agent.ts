@@ -77,6 +77,7 @@ export async function startKubernetesAgent(host: Host, options: KubernetesAgentO
     const parts = { host, client, secret, lease, token, clock, problems, copyPath: join(path, 'secret'), linkEvent: metrics.linkEvent };
     replica = startReplica({ ...options, ...parts });
     closers.push(replica.stop);
+    if (host.guardFiles) closers.unshift(host.guardFiles());
     return { stop: () => closeAll(closers, logger) };
   } catch (error) {
     await closeAll(closers, logger);

@@ -8,9 +8,8 @@ import { urgentCauses } from '../../../outputs/notifications/notified-problems.t
 import { withSharedWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
 import { createFileWriter } from '../../../platform/background-files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
-import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
-import { diskFactsOf } from '../../disk-facts.ts';
 import { keepDamaged } from '../../../platform/synced-files.ts';
+import { diskFactsOf } from '../../disk-facts.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { webhookMetrics, webhookRoutes, webhooksOf } from '../../webhooks.ts';

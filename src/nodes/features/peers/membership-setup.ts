@@ -5,7 +5,7 @@ import { isSame } from '../../../base/plain-data.ts';
 import { type Joining, openJoining } from '../../../cluster/joining/joining.ts';
 import { serveInvitationList } from '../../../cluster/peers/invitation-lists.ts';
 import { type Invitations, openInvitations } from '../../../cluster/peers/invitations.ts';
-import { ownApi } from '../../../cluster/peers/own-api.ts';
+import { followOwnApi } from '../../../cluster/peers/own-api.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { isSelf, ownEntries, type Self } from '../../../commands/intent/member-entries.ts';
@@ -42,12 +42,13 @@ export function setupMembership(
   const { clock } = world;
   const state = engine.state as Configured;
   const { channel, exchange, origin } = peers;
+  const ownApi = followOwnApi(node.host.files, node.configuration.api);
   const self = (): Self => ({
     name: origin.node,
     fingerprints: channel.fingerprints(),
     hasMerged: exchange.views().some(({ syncedAt }) => syncedAt !== null),
     isRemoved: exchange.isRemoved(),
-    api: ownApi(node.host.files, node.configuration.api, state.configuration.configuration.overwatch.nameserver_address),
+    api: ownApi(state.configuration.configuration.overwatch.nameserver_address),
   });
 
   const joining = openJoining(node, channel, exchange, self, isComplete);

@@ -3,10 +3,9 @@
  * answers every request with 404 until it receives a document. One with containers has the key `containers`, and only says which
  * services to wait for: their addresses may belong to others by now.
  */
-import { dirname } from 'node:path';
 import type { Files } from '../../../platform/host/files.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import { keepDamaged } from '../../../platform/synced-files.ts';
+import { keepDamaged, replaceInBackground } from '../../../platform/synced-files.ts';
 import type { TraefikDocument } from './document.ts';
 import { type PublishedDocument, publishedDocument } from './published-document.ts';
 
@@ -28,17 +27,7 @@ export async function readStoredDocument(files: Files, path: string, logger: Pic
   }
 }
 
-/** Replaces the file. After a crash it has either the old or the new content. Unlike `platform/synced-files.ts`, does not wait for the disk. */
+/** Replaces the file. After a crash it has either the old or the new content. */
 export async function storeDocument(files: Files, path: string, { text, document, hasContainers }: StoredDocument): Promise<void> {
-  await files.promises.mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  const written = `${path}.new`;
-  await files.promises.rm(written, { force: true });
-  const file = await files.promises.open(written, 'wx', 0o600);
-  try {
-    await file.writeFile(hasContainers ? JSON.stringify({ ...document, containers: true }) : text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await files.promises.rename(written, path);
+  await replaceInBackground(files, path, Buffer.from(hasContainers ? JSON.stringify({ ...document, containers: true }) : text));
 }

@@ -27,7 +27,7 @@ function datacenter(context: TestContext) {
   /** The same name has the same file, as after a restart. */
   function start(name: string) {
     let status: LeaseStatus = { state: 'unknown' };
-    const current = openSessions(machine, {
+    const { current, flush } = openSessions(machine, {
       file: join(folder, name),
       logger: { warn: (_details: unknown, message?: string) => void warnings.push(String(message)) },
       handovers: {
@@ -46,9 +46,10 @@ function datacenter(context: TestContext) {
         },
       },
     });
-    return (next: LeaseStatus) => {
+    return async (next: LeaseStatus) => {
       status = next;
-      return current();
+      const session = await current().finally(flush);
+      return session && { ...session, save: () => session.save().finally(flush) };
     };
   }
   return { folder, store, warnings, start };
