@@ -31,6 +31,15 @@ groups:
           runbook: docs/runbooks/answers-fail.md
           manual: opengslb manual runbooks/answers-fail
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/answers-fail.html
+      - alert: OpengslbPeerStuck
+        expr: opengslb_problems{code="peer-stuck"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A peer of {{ $labels.instance }} answers DNS with an old state
+          runbook: docs/runbooks/peer-stuck.md
+          manual: opengslb manual runbooks/peer-stuck
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/peer-stuck.html
       - alert: OpengslbServiceOverloaded
         expr: opengslb_problems{code="service-overloaded",severity="critical"} > 0
         for: 1m
@@ -283,6 +292,15 @@ groups:
           runbook: docs/runbooks/credential-expiring.md
           manual: opengslb manual runbooks/credential-expiring
           runbook_url: http://{{ $labels.instance }}/manual/runbooks/credential-expiring.html
+      - alert: OpengslbServerCertificateExpiring
+        expr: opengslb_problems{code="server-certificate-expiring",severity="warning"} > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A certificate that the health checks of {{ $labels.instance }} see expires soon
+          runbook: docs/runbooks/server-certificate-expiring.md
+          manual: opengslb manual runbooks/server-certificate-expiring
+          runbook_url: http://{{ $labels.instance }}/manual/runbooks/server-certificate-expiring.html
       - alert: OpengslbContainerExposed
         expr: opengslb_problems{code="container-exposed"} > 0
         labels:

@@ -71,6 +71,14 @@ export const alerts: readonly Alert[] = [
     quiet: { [series('dns_queries_total', 'domain="app",type="A",status="NOERROR"')]: '0+5x20' },
   },
   {
+    name: 'PeerStuck',
+    severity: 'critical',
+    expression: 'opengslb_problems{code="peer-stuck"} > 0',
+    summary: 'A peer of $instance answers DNS with an old state',
+    fires: { [series('problems', 'code="peer-stuck",severity="critical"')]: '0 1x20' },
+    quiet: { [series('problems', 'code="peer-unreachable",severity="warning"')]: '1x20' },
+  },
+  {
     name: 'ServiceOverloaded',
     severity: 'critical',
     expression: 'opengslb_problems{code="service-overloaded",severity="critical"} > 0',
@@ -317,6 +325,14 @@ export const alerts: readonly Alert[] = [
     summary: 'A token or certificate of $instance expires soon: $code',
     fires: { [series('problems', 'code="certificate-expiring",severity="warning"')]: '0 1x20' },
     quiet: { [series('problems', 'code="token-expiring",severity="notice"')]: '1x20' },
+  },
+  {
+    name: 'ServerCertificateExpiring',
+    severity: 'warning',
+    expression: 'opengslb_problems{code="server-certificate-expiring",severity="warning"} > 0',
+    summary: 'A certificate that the health checks of $instance see expires soon',
+    fires: { [series('problems', 'code="server-certificate-expiring",severity="warning"')]: '0 1x20' },
+    quiet: { [series('problems', 'code="server-certificate-expiring",severity="notice"')]: '1x20' },
   },
   {
     name: 'ContainerExposed',

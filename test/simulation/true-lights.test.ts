@@ -60,6 +60,30 @@ test('firewall work during a freeze raises no alarm, but a server that its agent
   await run('ns1', 'freeze --end');
 });
 
+test('the first line counts a service that fails on a peer, and the exit code stays that of the context', async () => {
+  assert.match((await statusOf('ns1')).text, /^1 of 1 service works, 3 of 3 nodes are ready/);
+  const others = webAddresses.slice(1);
+  for (const address of others) await run('ns3', `overrides set ${service} ${address} down --only-this-node --force --reason test`);
+  const { code, text } = await statusOf('ns1');
+  assert.match(
+    text,
+    /^0 of 1 service works, 3 of 3 nodes are ready.*\ncritical +app\.\S+: [^\n]*\(only at ns3\)\n +opengslb status --all/s,
+  );
+  assert.equal(code, 0);
+  for (const address of others) await run('ns3', `overrides clear ${service} ${address} --only-this-node`);
+});
+
+test('a peer behind a cut of the channel is counted, and nobody is advised to stop it', async () => {
+  const mend = world.network.cut({ from: 'ns3', to: ['ns1', 'ns2'], only: 'peers' });
+  await world.pass(90_000);
+  const { code, text } = await statusOf('ns1');
+  assert.match(text, /^1 of 1 service works on 2 nodes, 2 of 3 nodes are ready/);
+  assert.doesNotMatch(text, /stuck|stop it/);
+  assert.equal(code, 0);
+  mend();
+  await world.pass(30_000);
+});
+
 test('a peer with a full disk is not called unreachable', async () => {
   const free = hosts.ns3.disk.fill();
   await attempt('ns1', `overrides clear ${service} ${addresses.web1}`);

@@ -259,6 +259,11 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'peer ams: outdated: it runs 0.1.0',
     row: 'Overwatch ams runs an earlier release',
   },
+  'peer-stuck': {
+    facts: { stuckPeers: [{ name: 'ams', since: 1_000 }] },
+    severity: 'critical',
+    line: 'peer ams: is stuck, and still answers DNS with an old state; stop it',
+  },
   'peer-lacks-records': {
     state: () => {
       const records = [{ type: 'DNSKEY', flags: 256, algorithm: 13, public_key: Buffer.alloc(64, 1).toString('base64') }] as const;
@@ -418,6 +423,15 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     state: () => stateWithTokens({ ci: [90, 6] }),
     line: 'token ci: expires at ',
     row: 'The API token ci expires soon',
+  },
+  'server-certificate-expiring': {
+    facts: {
+      serverCertificates: [
+        { name: 'shop', from: 0, until: 60_000, leftMs: 1_000, service: app, address: '192.0.2.1', port: 443, isVerified: true },
+      ],
+    },
+    severity: 'warning',
+    line: `certificate shop: expires at 1970-01-01T00:01:00.000Z, on 192.0.2.1:443, for ${app}`,
   },
   'certificate-expiring': {
     facts: {

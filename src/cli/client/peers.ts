@@ -33,7 +33,7 @@ export async function withPeers(io: Io, clients: readonly NodeClient[]): Promise
   return [...clients, ...(await readPeers(io, clients)).relayed];
 }
 
-async function readPeers(io: Io, clients: readonly NodeClient[]) {
+export async function readPeers(io: Io, clients: readonly NodeClient[]) {
   const asked = restores(io, 'context-only') ? [] : clients;
   const outcomes = await requestEach(asked, async (client) => ({ client, ...(await peersOfAnyRelease(io.time, client)) }));
   const lists = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
@@ -45,7 +45,11 @@ async function readPeers(io: Io, clients: readonly NodeClient[]) {
       relayed.set(fingerprint, client.through({ name, fingerprint }));
     }
   }
-  return { lists, relayed: [...relayed.values()], errors: outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error])) };
+  const reached = new Set(
+    lists.flatMap(({ peers }) => peers.flatMap((peer) => (peer.connection === 'unreachable' ? [] : peer.fingerprint))),
+  );
+  const reachable = [...relayed].flatMap(([fingerprint, client]) => (reached.has(fingerprint) ? client : []));
+  return { lists, relayed: [...relayed.values()], reachable, errors: outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error])) };
 }
 
 /** The same as `withPeers`, with the reasons why there may be further overwatches: a list is unreadable, or a peer has other peers. */

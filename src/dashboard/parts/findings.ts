@@ -39,6 +39,8 @@ export interface PeerView {
   readonly connection: 'connected' | 'unreachable' | 'outdated';
   /** Those that only it has. */
   readonly causes?: readonly ShownCause[] | undefined;
+  /** Its own critical problems. */
+  readonly critical?: readonly ListedProblem[] | undefined;
 }
 
 const overwatches = { to: { page: 'overwatches' }, text: 'Compare overwatches' } as const;
@@ -57,6 +59,7 @@ const links: Readonly<Record<string, (subject: string) => Finding['link']>> = {
   'apply-conflict': () => changes,
   'node-removed': () => overwatches,
   'node-cut-off': () => overwatches,
+  'peer-stuck': () => overwatches,
   'peer-unreachable': () => overwatches,
   'peer-log-not-writable': () => overwatches,
   'peer-outdated': () => overwatches,
@@ -84,7 +87,7 @@ export function findingsOf(list: ProblemList, now: number, peers: readonly PeerV
     const listed = list.problems.filter((problem) => problem.code === code && problem.severity === severity);
     return findingsOfCode(listed, count, list, now).map((finding, index) => ({ finding, place: placeOf(listed[index] as ListedProblem) }));
   });
-  const ofPeers = peers.flatMap((peer) => findingsOfPeer(peer, now)).map((finding) => ({ finding, place: places.other }));
+  const ofPeers = peers.flatMap((peer) => findingsOfPeer(peer, list, now)).map((finding) => ({ finding, place: places.other }));
   return [...own, ...ofPeers]
     .sort((a, b) => severities.indexOf(a.finding.severity) - severities.indexOf(b.finding.severity) || a.place - b.place)
     .map(({ finding }) => finding);
@@ -244,8 +247,19 @@ function actionsOf({ key, kind, subject, agent, names }: ShownCause): Pick<Findi
   }
 }
 
-function findingsOfPeer({ name, connection, causes: [cause] = [] }: PeerView, now: number): readonly Finding[] {
-  if (cause === undefined || connection !== 'connected') return [];
+/** One row for a peer: the worse of a cause and a critical problem that this overwatch lacks. */
+function findingsOfPeer(
+  { name, connection, causes: [cause] = [], critical = [] }: PeerView,
+  own: ProblemList,
+  now: number,
+): readonly Finding[] {
+  if (connection !== 'connected') return [];
+  const problem = critical.find(({ code, severity }) => !own.counts.some((each) => each.code === code && each.severity === severity));
+  if (problem !== undefined && cause?.severity !== 'critical') {
+    const { severity, title, text, runbook } = problem;
+    return [{ key: `peer:${name}`, severity, title: `On overwatch ${name}: ${title}`, effect: text, link: overwatches, runbook }];
+  }
+  if (cause === undefined) return [];
   const finding = {
     key: `peer:${name}`,
     severity: cause.severity,

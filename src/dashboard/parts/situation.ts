@@ -121,16 +121,22 @@ function usePeerViews(live: LiveNode | undefined, overview: Overview | undefined
     tick,
   ]);
   return peers?.map((peer) => {
-    const { causes } = compared.value?.find(({ name }) => name === peer.name) ?? {};
-    return { ...peer, causes: causes?.filter(({ key }) => !overview?.causes.some((own) => own.key === key)) };
+    const { causes, critical } = compared.value?.find(({ name }) => name === peer.name) ?? {};
+    return { ...peer, critical, causes: causes?.filter(({ key }) => !overview?.causes.some((own) => own.key === key)) };
   });
 }
 
-interface Compared {
+interface Compared extends Pick<PeerView, 'critical'> {
   readonly name: string;
   /** Keys of the causes that only the peer has. */
   readonly seen: readonly string[];
   readonly causes: readonly ShownCause[];
+}
+
+/** Without causes and their services, which need two comparisons. */
+async function criticalProblems(call: Call): Promise<PeerView['critical']> {
+  const { problems } = await call('GET /problems', { query: { limit: 1 } });
+  return problems.filter(({ severity, cause, code }) => severity === 'critical' && cause === undefined && code !== 'service-affected');
 }
 
 const failedServers = (causes: readonly ShownCause[]) => causes.reduce((sum, { counts }) => sum + counts.servers, 0);
@@ -148,12 +154,13 @@ async function compare(node: LiveNode, peers: readonly Peer[], before: readonly 
   return Promise.all(
     peers.map(async ({ name, fingerprint }) => {
       const { connection } = drift.peers.find((peer) => peer.name === name) ?? {};
-      const earlier = before.find((peer) => peer.name === name) ?? { name, seen: [], causes: [] };
+      const earlier: Compared = before.find((peer) => peer.name === name) ?? { name, seen: [], causes: [] };
       if (isSlow || connection !== 'connected') return earlier;
       const all = await read(readerOf(node, { fingerprint })).catch(() => earlier.causes);
       const only = failedServers(all) > failedServers(own) ? all.filter(({ key }) => !own.some((cause) => cause.key === key)) : [];
       const causes = only.filter(({ kind, key }) => kind === 'view' || earlier.seen.includes(key));
-      return { name, seen: only.map(({ key }) => key), causes };
+      const critical = await criticalProblems(readerOf(node, { fingerprint })).catch(() => earlier.critical);
+      return { name, seen: only.map(({ key }) => key), causes, critical };
     }),
   );
 }

@@ -6,6 +6,7 @@
  * | question                                  | reply                                                        |
  * |-------------------------------------------|--------------------------------------------------------------|
  * | not a usual query                         | from the slow path                                           |
+ * | the pulse of this node                    | its TXT record, which the reference responder lacks          |
  * | a class or type that is not supported     | an rcode                                                     |
  * | a name of the table                       | its answer set for the type, or the one for other types      |
  * | a CNAME to a load-balanced name           | the CNAME, then the response that its target selects         |
@@ -42,6 +43,7 @@ import {
 import { writeLinked } from './linked-response.ts';
 import type { PacketBuffer } from './parsed-query.ts';
 import { hashFrom, type ParsedQuery, packetBufferOf, parseQuery } from './parsed-query.ts';
+import { answerPulse, asksForPulse } from './pulse.ts';
 import { responseBytesMax, truncated, writeEmptyResponse, writeNameError, writeOpt, writeTemplate } from './response-writer.ts';
 import type { TableReader } from './table-reader.ts';
 import { countDropped, countResponse } from './table-reader.ts';
@@ -84,6 +86,7 @@ function answerPlain(buffer: PacketBuffer, overTcp: boolean, table: TableReader,
   if (query.cookieBytes !== 0) completeCookie(table);
   const rejection = rejectionOf(query);
   if (rejection !== 0) {
+    if (asksForPulse(table)) return answerPulse(buffer, overTcp, table);
     if (rejection === rcodes.REFUSED) return answerFailure(buffer, overTcp, table, failureNumbers.unsupported);
     return writeEmptyReply(buffer, overTcp, table, rejection);
   }

@@ -1,5 +1,5 @@
 /**
- * The control buffer: current table generation, last publication, secrets of cookies, rate limit, NSID, and epoch and counters of each
+ * The control buffer: current table generation, last publication, secrets of cookies, rate limit, NSID, pulse, and epoch and counters of each
  * reader. It outlives tables. Replaced blocks are freed by epoch: a reader stores the current epoch before it reads and 0 before it
  * blocks; the writer retires blocks under the current epoch, then increments it. They are free once every reader is offline or in
  * a later epoch. A returning reader stores its epoch before it reads, so it finds the new block, never the old one.
@@ -8,7 +8,17 @@ import { rcodes, types } from '../protocol/codes.ts';
 import { cookieSecretsBytes } from '../protocol/cookies.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 
-const words = { generation: 0, epoch: 1, publication: 2, cookieSecrets: 8, rateLimit: 16, nsidLength: 32, nsid: 33, slots: 224 } as const;
+const words = {
+  generation: 0,
+  epoch: 1,
+  publication: 2,
+  cookieSecrets: 8,
+  rateLimit: 16,
+  pulse: 20,
+  nsidLength: 32,
+  nsid: 33,
+  slots: 224,
+} as const;
 /** One cache line each, so that workers do not slow each other down. */
 const slotWords = 16;
 
@@ -121,6 +131,9 @@ export function setNsidIn({ buffer, words: shared }: Control, name: string | und
   const { written } = new TextEncoder().encodeInto(name ?? '', new Uint8Array(buffer, 4 * words.nsid, dnsLimits.nsidBytesMax));
   Atomics.store(shared, words.nsidLength, written);
 }
+
+/** The time of the last pulse (`pulse.ts`), followed by its name in wire form. */
+export const pulseWords = { seconds: words.pulse, name: words.pulse + 1 } as const;
 
 /** Words of the rate limit: its mode, and how many responses a client network gets in a second. */
 export const rateLimitWords = {

@@ -203,7 +203,8 @@ function factsOf(check: DelegationCheck, wasDelegated: boolean, before: Delegati
     differences.every(({ kind, remedy }) => remedy === followNextStep && findingSeverities[kind] !== 'critical');
   if (wasDelegated && differences.length > 0 && !isPlanned) {
     const isBroken = isHere === false || differences.some(({ kind }) => findingSeverities[kind] === 'critical');
-    return facts(isBroken ? 'broken' : 'differs', differences);
+    const hidesNameserver = differences.some(({ kind }) => kind === 'ns-missing' || kind === 'glue-missing' || kind === 'glue-wrong');
+    return { ...facts(isBroken ? 'broken' : 'differs', differences), ...(hidesNameserver && { hidesNameserver }) };
   }
   const silent = findings.filter(({ kind }) => kind === 'nameserver-unreachable');
   if (isHere && silent.length > 0) return facts('nameserver-silent', silent);

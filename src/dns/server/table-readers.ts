@@ -9,6 +9,7 @@ import type { AnswerTable } from '../compiled/answer-table.ts';
 import { controlOf, cookieSecretsIn, rateLimitModes, rateLimitWords, setNsidIn } from '../compiled/control.ts';
 import type { RegionsOf } from '../compiled/counters/region-tally.ts';
 import { ruleNumbers } from '../compiled/layout.ts';
+import { setPulseIn } from '../compiled/pulse.ts';
 import type { TableBuffers } from '../compiled/table-reader.ts';
 import { createTableVariantSelector } from '../compiled/table-variant-selector.ts';
 import { createTableWriter, type TableWriter, type TableWriterOptions } from '../compiled/table-writer.ts';
@@ -36,6 +37,8 @@ export interface TableReaders extends Pick<DnsStatistics, 'decidedBy'> {
   setRateLimit(limit: RateLimit): void;
   /** Sets the name for queries with the NSID option, for all threads and at any time. Default: none. */
   setNsid(name: string | undefined): void;
+  /** Shows the peers that the main thread ran at this time. */
+  setPulse(fingerprint: string, seconds: number): void;
   /** Answers on the main thread. */
   answerTcp(options: TcpAnswerOptions): Answer;
   /** Adds up the counters; call it periodically. */
@@ -135,6 +138,7 @@ export function createTableReaders(
       shared[rateLimitWords.mode] = rateLimitModes[mode];
     },
     setNsid: (name) => setNsidIn(controlOf(writer.control, readers), name),
+    setPulse: (fingerprint, seconds) => setPulseIn(controlOf(writer.control, readers), fingerprint, seconds),
     collectCounts() {
       totals.collect();
       writer.counters.gather(reportDecision);

@@ -19,7 +19,7 @@ import { printableReason, reasonOf } from './failure-reasons.ts';
 type Stage = keyof typeof stageWords;
 
 /** What a check finds out besides durations, about its last connection. The certificate is the first to expire of all connections. */
-type Findings = Pick<FullResult, 'status' | 'address' | 'certificateExpiresAt' | 'response'>;
+type Findings = Pick<FullResult, 'status' | 'address' | 'certificateExpiresAt' | 'certificate' | 'response'>;
 const noFindings: Findings = { status: null, address: null, certificateExpiresAt: null, response: null };
 
 export interface Attempt {

@@ -35,6 +35,8 @@ export interface CheckTarget extends ConnectionSettings, Conditions {
   readonly resumptionsMax?: number;
   /** Set for one run: the session to offer, or null. The result then contains the next one. */
   readonly offeredSession?: string | null;
+  /** With TLS: whether the result of a full handshake contains `certificate`. */
+  readonly reportsCertificate?: true;
   /** Present for type `warp` only. */
   readonly warp?: WarpTarget;
   /** Present for monitors only. Without it, no name is resolved, no redirect followed, and the body read only if a condition requires it. */
@@ -91,6 +93,15 @@ export interface Measured extends CheckResult {
   readonly hasThreadFailed?: true;
   /** Only if the target has `offeredSession`. It contains keys, and must not be recorded. */
   readonly session?: TlsSession;
+  /** Only if the target has `reportsCertificate`. */
+  readonly certificate?: SeenCertificate;
+}
+
+/** Of the path from a server to its authority, the certificate that expires first. */
+export interface SeenCertificate {
+  readonly name: string;
+  readonly from: number;
+  readonly until: number;
 }
 
 export interface TlsSession {

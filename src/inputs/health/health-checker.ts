@@ -64,6 +64,7 @@ export interface HealthChecker {
   checkNow(filter?: (target: ScheduledCheck) => boolean): Promise<readonly ServerCheckResult[]>;
   /** Undefined: the backend is not checked. */
   checkOf(backend: Pick<ScheduledCheck, 'service' | 'address' | 'port'>): SharedCheck | undefined;
+  backends(): Iterable<Backend>;
   /** Why checks are late; empty: they are not. */
   readonly delays: () => readonly Delay[];
   /** Cancels all checks and resolves when the last one has ended. No further result is recorded. */
@@ -175,6 +176,7 @@ export function createHealthChecker(options: HealthCheckerOptions): HealthChecke
       return (await Promise.all(answers)).filter((validation) => validation !== undefined);
     },
     checkOf: (backend) => shared.backends.get(backendKeyOf(backend))?.check,
+    backends: () => shared.backends.values(),
     delays: lateness.delays,
     stop() {
       stopping ??= new Promise((resolve) => {

@@ -36,6 +36,7 @@ import { setupPeers } from '../features/peers/setup.ts';
 import { setupPeerVotes, setupPrimaries } from '../features/primaries/setup.ts';
 import { type OverwatchFacts, setupProblems } from '../features/problems/setup.ts';
 import { openTraefik, setupPublishers, setupTraefik } from '../features/publishers/setup.ts';
+import { setupPulse } from '../features/pulse/setup.ts';
 import { setupReadiness } from '../features/readiness/setup.ts';
 import { setupRecovery } from '../features/recovery/setup.ts';
 import { setupTraffic } from '../features/traffic/setup.ts';
@@ -103,6 +104,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
       // The notifier reports causes that fail. The result is kept for each object, so this one must be new.
       withoutAddress: async () => problems.withoutAddress(await causes().catch(() => ({ ...noCauses }))),
       isReady: checks.isReady,
+      hasStuckPeer: () => stuckPeers().length > 0,
     });
     const updates = setupAcme(node, peers, answers.publisher);
     const traffic = setupTraffic(node, answers.readers, peers, connections);
@@ -114,6 +116,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     await takeClusterReports();
     await takeTakeovers();
     const dnsPort = await setupDns(node, answers, workers, updates);
+    const stuckPeers = setupPulse(node, peers, answers.readers, dnsPort);
     const publishers = setupPublishers(node, {
       answerOf: answers.readers.writer.answerOf,
       // It would delete the records of names that it does not know.
@@ -130,6 +133,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
       databaseErrors: () => countries.geography.problems,
       failedLookups: () => dnsNames.problems,
       joining: peers.joining.problem,
+      stuckPeers,
       ...setupLatencyGroups(node, countries, answers.readers),
       ...changes.facts,
       ...dnssec.facts,

@@ -13,7 +13,7 @@ import { type CauseRecords, type CauseRecordsOptions, openCauseRecords, type Sha
 import { digestOfParts } from './monitor-changes.ts';
 import type { Notifier } from './monitor-notifier.ts';
 import { alertTiming } from './monitor-templates.ts';
-import { missingCauses, notifiedProblems, problemLimits } from './notified-problems.ts';
+import { missingCauses, notifiedProblems, problemLimits, stuckPeerCauses } from './notified-problems.ts';
 import { mergeSent, type SentCause } from './sent-causes.ts';
 import { createWebhook, finishSending, followWebhooks, type WebhookSettings, type WebhookWorld } from './webhook.ts';
 
@@ -25,12 +25,14 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   readonly zones: () => Iterable<string>;
   /** Those from which the problems of the node are judged. A message also needs those that are hidden, but not over. */
   readonly causes: () => Promise<Pick<Causes, 'causes' | 'lasting' | 'wellForPeers'>>;
-  /** Read only for webhooks with `problems`. `limit`: for each code and severity. */
+  /** Read only while a webhook needs them. `limit`: for each code and severity. */
   readonly problems: (limit: number) => Promise<Problems>;
   /** Names without an address that no cause explains. Webhooks with `problems` get them as problems instead. */
   readonly withoutAddress: () => Promise<readonly NotifiableCause[]>;
   /** Overloaded names and a hung disk, which these webhooks get as problems too. */
   readonly urgent?: (causes: Pick<Causes, 'wellForPeers'>) => readonly NotifiableCause[];
+  /** Every webhook is notified of such a peer, so the problems are then read for all. */
+  readonly hasStuckPeer?: () => boolean;
   /** Whether the status of the servers is known, after a start. */
   readonly isInformed: () => boolean;
 }
@@ -140,7 +142,7 @@ async function compare(running: Running): Promise<void> {
   const { causes, lasting } = found ?? noCauses;
   // Every start has problems until the first checks have run.
   const isInformed = running.informedAt < Infinity;
-  const needsProblems = isInformed && [...recipients.values()].some(wantsProblems);
+  const needsProblems = isInformed && ([...recipients.values()].some(wantsProblems) || options.hasStuckPeer?.());
   const names = isInformed ? await attempt(running, 'names without an address cannot be found', options.withoutAddress) : [];
   const isIncomplete = found === undefined || names === undefined;
   // A cause that this node cannot see has not ended. A peer may still resolve it.
@@ -151,8 +153,9 @@ async function compare(running: Running): Promise<void> {
   const withoutAddress = [...(names ?? []), ...(urgent ?? []), ...(isIncomplete ? [missingCauses({ node, now: clock.now() })] : [])];
   const read = () => options.problems(problemLimits.listedMax);
   const list = needsProblems ? await attempt(running, 'problems cannot be judged, only causes are notified', read) : undefined;
+  const stuck = list === undefined ? [] : stuckPeerCauses(list, { node, now: clock.now() });
   function viewOf(recipient: CauseRecipient): View {
-    if (!needsProblems || !wantsProblems(recipient)) return withNames({ causes, lasting }, withoutAddress);
+    if (!needsProblems || !wantsProblems(recipient)) return withNames({ causes, lasting }, [...withoutAddress, ...stuck]);
     const problems = notifiedProblems(list, { node, now: clock.now(), sent: recipient.sent });
     return { causes: [...causes, ...problems.causes], lasting: new Map([...lasting, ...problems.lasting]) };
   }

@@ -33,6 +33,7 @@ const commonCodes: readonly ProblemCode[] = [
   'server-flapping',
   'apply-conflict',
   'region-overloaded',
+  'peer-stuck',
   'peer-unreachable',
   'peer-log-not-writable',
   'peer-outdated',
@@ -49,6 +50,7 @@ const commonCodes: readonly ProblemCode[] = [
   'cluster-names-waiting',
   'container-exposed',
   'packet-loss',
+  'server-certificate-expiring',
 ];
 const toldByCauses: readonly ProblemCode[] = ['servers-failed', 'shift-rolled-back', 'service-affected'];
 const notifiedCodes = problemCodes.filter((code) => !toldByCauses.includes(code));
@@ -91,6 +93,11 @@ export function urgentCauses(
   sender: Omit<Sender, 'sent'>,
 ): readonly NotifiableCause[] {
   return notifiedProblems(urgentProblemsOf(state, disk, causes, problemLimits.namedMax), { ...sender, sent: new Map() }).causes;
+}
+
+/** For a webhook without `problems`. The stuck overwatch itself sends nothing. */
+export function stuckPeerCauses(list: Problems, sender: Omit<Sender, 'sent'>): readonly NotifiableCause[] {
+  return causesOfCode('peer-stuck', list, { ...sender, sent: new Map() });
 }
 
 function keyOfCode(code: ProblemCode, node: string): string {

@@ -1,5 +1,5 @@
 /**
- * Problems of tokens and certificates that end at a date:
+ * Problems of tokens and certificates that end at a date. The table is for those of the node itself:
  *
  *     time left                 whole lifetime       severity
  *     more than two weeks       any                  none
@@ -8,8 +8,12 @@
  *     any other                 any other            warning
  */
 import { formatTime } from '../../base/format-time.ts';
+import { groupBy } from '../../base/maps.ts';
 import { sharedTokensIn } from '../intent/api-tokens.ts';
-import type { Evidence, Occurrence, Rule } from './rule.ts';
+import { endpointText } from '../servers/endpoint.ts';
+import type { ServerCertificate } from './facts.ts';
+import type { Description, Evidence, Occurrence, Rule } from './rule.ts';
+import { firstOf } from './words.ts';
 
 const dayMs = 86_400_000;
 const expiryNoticeMs = 14 * dayMs;
@@ -30,6 +34,13 @@ export const expiryRules = {
     remedy: 'Renew the certificate.',
     runbook: 'runbooks/credential-expiring.md',
     find: expiringCertificates,
+  },
+  'server-certificate-expiring': {
+    meaning: 'A certificate that health checks see has less than two weeks and less than a sixth of its lifetime left, or has expired',
+    severities: ['warning', 'notice'],
+    remedy: 'Renew the certificate, and reload the servers that send it.',
+    runbook: 'runbooks/server-certificate-expiring.md',
+    find: expiringServerCertificates,
   },
 } satisfies Record<string, Rule>;
 
@@ -72,4 +83,32 @@ function expiringCertificates({ certificates = [] }: Evidence): readonly Occurre
       remedy: remedies[readAt],
     };
   });
+}
+
+/** Programs renew when a third of the lifetime is left, so at a sixth the renewal has been failing for a while. */
+const warningMsOf = ({ from, until }: ServerCertificate): number => Math.min(expiryNoticeMs, (until - from) / 6);
+
+/** Clients evidently do not verify it either. */
+const isAbandoned = ({ isVerified, leftMs }: ServerCertificate): boolean => !isVerified && leftMs < -expiryNoticeMs;
+
+/** Thousands of servers may send one certificate, so the name of a certificate is one problem. */
+function expiringServerCertificates({ serverCertificates = [] }: Evidence): readonly Occurrence[] {
+  const expiring = serverCertificates.filter((each) => each.leftMs < warningMsOf(each)).sort((a, b) => a.until - b.until);
+  return Array.from(groupBy(expiring, ({ name }) => [name]).values(), (all) => {
+    const urgent = all.filter((each) => !isAbandoned(each));
+    return { severity: urgent.length > 0 ? 'warning' : 'notice', describe: () => describeCertificate(urgent.length > 0 ? urgent : all) };
+  });
+}
+
+function describeCertificate(seen: readonly ServerCertificate[]): Description {
+  const first = seen[0] as ServerCertificate;
+  const { name, until, leftMs } = first;
+  const listed = (texts: readonly string[]) => firstOf([...new Set(texts)].sort());
+  const servers = listed(seen.map(({ address, port }) => endpointText(address, port)));
+  return {
+    subject: `certificate ${name}`,
+    title: `The certificate ${name} ${leftMs > 0 ? 'expires soon' : 'has expired'}`,
+    text: `${leftMs > 0 ? 'expires' : 'expired'} at ${formatTime(until)}, on ${servers}, for ${listed(seen.map(({ service }) => service))}`,
+    since: Math.floor(until - warningMsOf(first)),
+  };
 }

@@ -47,6 +47,7 @@ export interface Facts {
   /** Regions whose clients lose packets, with the counts of the last time that this was found. */
   readonly lossyRegions: readonly (Omit<RegionLoss, 'isAffected'> & { readonly since: number })[];
   readonly peers: readonly PeerFacts[];
+  readonly stuckPeers: readonly StuckPeer[];
   /** With `tailscale`: the overwatches in the gossip that are no peers. */
   readonly unjoinedOverwatches: readonly { readonly name: string; readonly address: string }[];
   readonly primaryDifferences: readonly PrimaryDifference[];
@@ -92,6 +93,7 @@ export interface Facts {
   readonly leases: readonly LeaseFacts[];
   /** One for each file of certificates that the configuration names. */
   readonly certificates: readonly CertificateFacts[];
+  readonly serverCertificates: readonly ServerCertificate[];
   readonly faults: readonly Fault[];
 }
 
@@ -109,6 +111,15 @@ export interface CertificateFacts {
   readonly leftMs: number;
 }
 
+/** What the check of a server has seen in its last full handshake: the certificate of the path that expires first. */
+export interface ServerCertificate extends Pick<CertificateFacts, 'name' | 'from' | 'until' | 'leftMs'> {
+  readonly service: string;
+  readonly address: string;
+  readonly port: number;
+  /** Whether the check fails once the certificate has expired. */
+  readonly isVerified: boolean;
+}
+
 /** A source of facts or a rule that has thrown. */
 export interface Fault {
   readonly part: string;
@@ -120,6 +131,8 @@ export interface DelegationFacts {
   readonly status: 'broken' | 'differs' | 'nameserver-silent' | 'unchecked' | 'not-delegated' | 'moving';
   /** The worst first. */
   readonly messages: readonly string[];
+  /** Set if the parent does not lead resolvers to every nameserver. */
+  readonly hidesNameserver?: true;
   readonly since: number;
 }
 
@@ -146,6 +159,12 @@ export interface Overload {
 }
 
 export type DiskFacts = Pick<Facts, 'isLogWritable' | 'hungFolder' | 'isLogBufferFull'>;
+
+/** A peer whose DNS workers answer, while its main thread does not run. */
+export interface StuckPeer {
+  readonly name: string;
+  readonly since: number;
+}
 
 export interface PeerFacts {
   readonly name: string;

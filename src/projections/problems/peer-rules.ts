@@ -8,7 +8,7 @@ import { authorText, conflictsIn } from '../intent/assertions.ts';
 import { subjectKey } from '../intent/intent.ts';
 import { nameserverClaims, nameserverLabels } from '../intent/nameserver-names.ts';
 import type { State } from '../state.ts';
-import type { PeerFacts } from './facts.ts';
+import type { PeerFacts, StuckPeer } from './facts.ts';
 import { describeDifference } from './primary-differences.ts';
 import type { Evidence, Occurrence, Rule } from './rule.ts';
 import { severities } from './severities.ts';
@@ -74,6 +74,13 @@ export const peerRules = {
       const text = `${evidence.node} reaches none of ${peers.map(({ name }) => name).join(', ')}, so servers that fail its checks may still work for clients`;
       return [{ severity, subject: 'peers', title: `Overwatch ${evidence.node} is cut off from its peers`, text }];
     },
+  },
+  'peer-stuck': {
+    meaning: 'A peer still answers DNS, but its main thread is stuck, so its answers follow neither health checks nor changes',
+    severities: ['critical'],
+    remedy: 'Stop that overwatch, so that resolvers ask the others. Then start it again.',
+    runbook: 'runbooks/peer-stuck.md',
+    find: (evidence) => (evidence.stuckPeers ?? []).map((peer) => describeStuck(peer, doubtAboutStop(evidence))),
   },
   'peer-unreachable': {
     meaning: 'A peer does not respond, so its clients may receive other answers',
@@ -239,6 +246,37 @@ export const peerRules = {
 /** None after its removal, which explains all else about them. */
 function peersOf({ peers = [] }: Evidence): readonly PeerFacts[] {
   return peers.some(({ hasRemovedThisNode }) => hasRemovedThisNode) ? [] : peers;
+}
+
+/** Old answers are better than none. Undefined: this overwatch can take the clients of a peer. */
+function doubtAboutStop({
+  node,
+  unready = [],
+  dataStatus,
+  joining,
+  zonesWithoutKey = [],
+  delegations = [],
+  impaired,
+}: Evidence): string | undefined {
+  if (unready.length > 0 || dataStatus === 'restored' || joining || zonesWithoutKey.length > 0) return `${node} may not answer all names`;
+  if (impaired.some(({ rank }) => severities[rank] === 'critical')) return `a service has a critical problem on ${node}`;
+  if (delegations.some(({ status, hidesNameserver }) => status === 'broken' || hidesNameserver)) return `resolvers may not know ${node}`;
+  return undefined;
+}
+
+/** The text has the advice, because `status` and messages show no remedy. */
+function describeStuck({ name, since }: StuckPeer, doubt: string | undefined): Occurrence {
+  const advice =
+    doubt === undefined
+      ? 'stop it, so that resolvers ask the others'
+      : `leave it running until another overwatch can take its clients: ${doubt}`;
+  return {
+    subject: `peer ${name}`,
+    title: `Overwatch ${name} answers DNS with an old state`,
+    text: `is stuck, and still answers DNS with an old state; ${advice}`,
+    since,
+    remedy: doubt && 'Make sure that another overwatch of the delegation answers correctly. Only then stop the stuck one.',
+  };
 }
 
 function unconnected(evidence: Evidence, wanted: PeerFacts['connection'], predicate: string): readonly Occurrence[] {

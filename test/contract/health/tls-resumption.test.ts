@@ -7,6 +7,7 @@ import { createServer, type SecureVersion } from 'node:tls';
 import type { Check, CheckTarget } from '../../../src/inputs/health/check.ts';
 import { createChecks } from '../../../src/inputs/health/checks/check-kinds.ts';
 import { createTlsContexts } from '../../../src/inputs/health/connection/tls-contexts.ts';
+import { rememberCertificates } from '../../../src/inputs/health/servers/server-certificates.ts';
 import { resumingSessions, withResumptions } from '../../../src/inputs/health/tls-resumption.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { answerWith, certificates, ok, target, tcpServer } from '../../integration/check-servers.ts';
@@ -33,7 +34,8 @@ async function prepare(context: TestContext, maxVersion: SecureVersion, startAt 
   const checks = createChecks(tlsContexts);
   const clock = virtualClock(startAt);
   const client: Check = (each, signal) => checks[each.type](each, signal);
-  const check = resumingSessions(client, tlsContexts, clock);
+  const { check, of } = rememberCertificates(resumingSessions(client, tlsContexts, clock), clock);
+  const expiryOf = (each: CheckTarget) => of([{ target: { service: 'app' }, check: { target: each } } as never])[0]?.until;
   const plain = target({ type: 'https', port, timeoutMs: 60_000 });
   const usual = withResumptions(plain, intervalMs);
   /** Returns the handshakes of so many checks, and an ! for each failure. */
@@ -47,7 +49,7 @@ async function prepare(context: TestContext, maxVersion: SecureVersion, startAt 
     }
     return handshakes;
   }
-  return { run, client, check, plain, usual, behaviour, clock, tlsContexts, server };
+  return { run, expiryOf, client, check, plain, usual, behaviour, clock, tlsContexts, server };
 }
 
 for (const version of ['TLSv1.2', 'TLSv1.3'] as const) {
@@ -103,6 +105,27 @@ for (const version of ['TLSv1.2', 'TLSv1.3'] as const) {
       const { run, behaviour } = await prepare(context, version);
       behaviour.answer = (isResumed) => (isResumed ? unavailable : ok);
       assert.equal(await run(6), 'Fr!FFFF');
+    });
+
+    it('remembers the certificate during resumed sessions, and for ten minutes of an outage', async (context) => {
+      const { run, expiryOf, usual, server } = await prepare(context, version);
+      assert.equal(await run(3), 'Frr');
+      server.removeAllListeners('connection').on('connection', (socket) => socket.destroy());
+      await run(30);
+      assert.equal(expiryOf(usual), Date.parse(certificate.validTo));
+      await run(10);
+      assert.equal(expiryOf(usual), undefined);
+    });
+
+    it('reads the certificate once a minute without sessions, and so sees a renewal', async (context) => {
+      const { run, expiryOf, plain, server } = await prepare(context, version);
+      server.setSecureContext({ ...identity('expired'), maxVersion: version });
+      await run(1, plain);
+      server.setSecureContext({ ...identity('valid'), maxVersion: version });
+      await run(3, plain);
+      assert.equal(expiryOf(plain), Date.parse('2020-01-02'));
+      await run(1, plain);
+      assert.equal(expiryOf(plain), Date.parse(certificate.validTo));
     });
 
     it('keeps no certificate in a session', async (context) => {

@@ -47,7 +47,7 @@ export interface NodeProblems {
   /** The number of all services, and of those with a problem, listed or not. */
   readonly services: number;
   readonly serviceCounts: Counts;
-  /** The number of services with the problem `service-overloaded`. Omitted by older nodes. */
+  /** The number of services with the critical problem `service-overloaded`. Omitted by older nodes. */
   readonly overloaded?: number;
   /** Problems that are not listed, and neither services nor causes. */
   readonly unlistedCounts: Counts;
@@ -134,7 +134,7 @@ export function readProblemList(endpoint: string, list: ProblemList): NodeProble
     causes: causes.flatMap(({ cause, code, remedy, runbook }) => (cause === undefined ? [] : { ...cause, code, remedy, runbook })),
     services: list.services,
     serviceCounts: sums(list.counts.filter(({ code }) => serviceCodes.includes(code))),
-    overloaded: list.counts.reduce((sum, { code, count }) => (code === 'service-overloaded' ? sum + count : sum), 0),
+    overloaded: sums(list.counts.filter(({ code }) => code === 'service-overloaded')).critical,
     unlistedCounts: sums(unlisted.filter(({ code }) => !serviceCodes.includes(code) && !causeCodes.includes(code))),
     unlistedLines: lines.reduce((sum, { count }) => sum + count, 0),
     unlistedWarnings: sums(lines).warning,

@@ -12,14 +12,16 @@ import { fetchMoves, type Moves } from '../../client/moves.ts';
 import { fetchReadyState, fetchVersion } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { fetchSomeServices, fetchStatus, type NodeStatus, type SomeServices } from '../../client/node-status.ts';
-import { causesOfNodes, criticalCount, linesOf, warningCount, withoutDrained } from '../../client/problems/causes.ts';
+import { causesOfNodes, criticalCount, linesOf, withoutDrained } from '../../client/problems/causes.ts';
 import { fetchMonitorProblems, problemsOfMonitors } from '../../client/problems/monitor-problems.ts';
 import { problemsOfOlderOverwatch } from '../../client/problems/older-node-problems.ts';
+import { fetchOtherOverwatches } from '../../client/problems/peer-problems.ts';
 import {
   countProblems,
   fetchListedProblems,
   type NodeProblems,
   problemsOfNodes,
+  rankOf,
   type SeenProblem,
 } from '../../client/problems/problems.ts';
 import { selectedAdvice, selectedCommand, selectedSentence } from '../../contexts/selected-advice.ts';
@@ -36,6 +38,7 @@ import { remedyOf } from '../../terminal/remedies.ts';
 import { filledColumns, momentOf, plain } from '../../terminal/table.ts';
 import { monitorRows } from './monitors.ts';
 import { failIfUnavailable, statusOfAll, unavailableRemedy } from './status-all.ts';
+import { linesOfOthers, type Overwatches, summaryLine } from './status-summary.ts';
 
 interface StatusFlags extends NodeFlags {
   readonly all?: true;
@@ -116,7 +119,9 @@ async function statusOfNodes(io: Io, clients: readonly NodeClient[], flags: Stat
     });
   } else {
     const services = await servicesFor(first, withoutDrained(problems, nodes));
-    io.stdout.write(statusText(io, nodes, services, problems, clients.length - unavailable.length, clients.length, flags));
+    const responding = nodes.map(({ client }) => client);
+    const counts = { ready: clients.length - unavailable.length, count: clients.length };
+    io.stdout.write(statusText(io, { nodes, ...counts, others: await fetchOtherOverwatches(io, responding) }, services, problems, flags));
     // Scripts of 0.2.0 do not expect these lines on standard output, and cron would mail them from standard error.
     if (io.stderr.isTTY || restores(io, 'log-reach'))
       for (const line of nodes.flatMap(({ status }) => reachLines(status))) io.stderr.write(`${line}\n`);
@@ -184,22 +189,22 @@ async function servicesFor({ client, status, total }: NodeView, problems: readon
 /** What is wrong comes first, then the services, and last the details of the nodes. */
 function statusText(
   io: Io,
-  nodes: readonly [NodeView, ...NodeView[]],
+  overwatches: Overwatches & { readonly nodes: readonly [NodeView, ...NodeView[]] },
   services: SomeServices,
   problems: readonly SeenProblem[],
-  available: number,
-  all: number,
   flags: StatusFlags,
 ): string {
-  const [{ status, moves, services: serviceCount }] = nodes;
+  const nodes: readonly [NodeView, ...NodeView[]] = overwatches.nodes;
+  const [{ status, moves }] = nodes;
   const { drains, shifts, freezes = [], address_drains: ofAddresses = [] } = moves;
   const { agents, leases } = status;
   const overrides = nodes.flatMap((node, index) => node.status.overrides.filter(({ only_this_node: isLocal }) => index === 0 || isLocal));
-  const { lines, unlisted } = linesOf(problems, nodes);
-  const counts = { failed: failedServices(problems, nodes), critical: criticalCount(lines, nodes), warnings: warningCount(lines, nodes) };
-  const parts = [summary(counts, serviceCount, available, all)];
+  const { lines: own, unlisted } = linesOf(problems, nodes);
+  const lines = [...own, ...linesOfOthers(own, overwatches.others)].sort((a, b) => rankOf(a) - rankOf(b));
+  const readNodes = (line: SeenProblem) => nodes.length + (own.includes(line) ? 0 : overwatches.others.critical.length);
+  const parts = [summaryLine(lines, overwatches)];
   parts.push(...drainLines(drains), ...addressDrainLines(ofAddresses), ...shiftLines(shifts), ...freezeLines(freezes), '');
-  for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(io, selectedAdvice(problem, flags), nodes.length));
+  for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(io, selectedAdvice(problem, flags), readNodes(problem)));
   const more = Math.max(0, lines.length - problemsShown) + unlisted;
   const [asJson, ofServices] = ['opengslb status --json', 'opengslb state'].map((command) => selectedCommand(command, flags));
   if (more > 0) parts.push(`${counted(more, 'more problem')}: ${asJson}, or ${ofServices} for all services`);
@@ -212,39 +217,14 @@ function statusText(
   return `${parts.join('\n')}\n`;
 }
 
-function failedServices(problems: readonly SeenProblem[], nodes: readonly NodeProblems[]): number {
-  const isOfName = ({ isService, code }: SeenProblem) => isService || code === 'route-failing' || code === 'certificate-missing';
-  const hasFailed = (problem: SeenProblem) =>
-    (problem.severity === 'critical' && isOfName(problem)) || problem.code === 'service-overloaded';
-  const listed = new Set(problems.filter(hasFailed).map(({ subject }) => subject));
-  return Math.max(listed.size, ...nodes.flatMap(({ serviceCounts, overloaded = 0 }) => [serviceCounts.critical, overloaded]));
-}
-
-function summary(
-  { failed, critical, warnings }: Record<'failed' | 'critical' | 'warnings', number>,
-  services: number,
-  available: number,
-  all: number,
-): string {
-  const ready = `${available} of ${all} ${all === 1 ? 'node is' : 'nodes are'} ready`;
-  // The counts of services and nodes would look like good news.
-  const isHidden = critical > 0 && failed === 0 && available === all;
-  const text = [
-    `${services - failed} of ${counted(services, 'service')} ${services === 1 ? 'works' : 'work'}`,
-    ready,
-    ...(isHidden ? [counted(critical, 'critical problem')] : []),
-    ...(warnings === 0 ? [] : [counted(warnings, 'warning')]),
-  ].join(', ');
-  if (failed > 0 || available < all || isHidden) return style.bad(text);
-  return warnings === 0 ? style.good(text) : style.odd(text);
-}
-
 /** Of many services, only those with problems. */
-function serviceRows({ services, total }: SomeServices, problems: readonly SeenProblem[]): string {
+export function serviceRows({ services, total }: SomeServices, problems: readonly SeenProblem[]): string {
   const ranks = new Map(problems.map(({ subject }, rank) => [subject, rank]));
-  const rankOf = ({ name }: { readonly name: string }) => ranks.get(name) ?? problems.length;
-  const inOrder = [...services].sort((a, b) => rankOf(a) - rankOf(b));
+  const placeOf = ({ name }: { readonly name: string }) => ranks.get(name) ?? problems.length;
+  const inOrder = [...services].sort((a, b) => placeOf(a) - placeOf(b));
   const shown = total <= servicesShown ? inOrder : inOrder.filter(({ name }) => ranks.has(name)).slice(0, servicesShown);
+  // An address is also kept while it is spared, beside servers that work.
+  const overloaded = new Set(problems.flatMap(({ code, subject }) => (code === 'service-overloaded' ? subject : [])));
   const rows = shown.map(
     ({
       name,
@@ -261,7 +241,9 @@ function serviceRows({ services, total }: SomeServices, problems: readonly SeenP
       ejected = 0,
     }) => [
       name,
-      behind === undefined ? tierText(kept > 0 ? { A: 'overloaded' } : tiers, nodata, cname) : proxiedText(tiers, behind),
+      behind === undefined
+        ? tierText(kept > 0 && overloaded.has(name) ? { A: 'overloaded' } : tiers, nodata, cname)
+        : proxiedText(tiers, behind),
       algorithm,
       `${ttl} s`,
       String(servers),

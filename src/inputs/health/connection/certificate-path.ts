@@ -5,6 +5,8 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { getOrCreate } from '../../../base/maps.ts';
+import type { SeenCertificate } from '../check.ts';
+import { printableReason } from '../failure-reasons.ts';
 
 /** Trusted certificates by subject. */
 export type Authorities = ReadonlyMap<string, readonly X509Certificate[]>;
@@ -28,8 +30,8 @@ export function parseAuthorities(texts: readonly string[]): Authorities {
   return bySubject;
 }
 
-/** `own`: the server's certificate, linked to the others that it sent. Null: there is none, or none with a readable date. */
-export function pathExpiry(own: X509Certificate | undefined, authorities: Authorities): number | null {
+/** `own`: the server's certificate, linked to the others that it sent. Undefined: there is none, or none with a readable date. */
+export function firstToExpire(own: X509Certificate | undefined, authorities: Authorities): X509Certificate | undefined {
   const sent: X509Certificate[] = [];
   for (let certificate = own; certificate !== undefined; certificate = certificate.issuerCertificate) sent.push(certificate);
   const path = new Set<X509Certificate>();
@@ -39,11 +41,17 @@ export function pathExpiry(own: X509Certificate | undefined, authorities: Author
     path.add(current);
     current = issuerOf(current, authorities.get(current.issuer) ?? []) ?? issuerOf(current, sent);
   }
-  const expiries = [...path].map(expiryOf).filter((expiresAt) => expiresAt >= 0);
-  return expiries.length === 0 ? null : Math.min(...expiries);
+  const dated = [...path].map((certificate) => ({ certificate, until: expiryOf(certificate) })).filter(({ until }) => until >= 0);
+  return dated.sort((a, b) => a.until - b.until)[0]?.certificate;
 }
 
-const expiryOf = ({ validTo }: X509Certificate): number => Date.parse(validTo);
+/** Short-lived certificates often have no subject. */
+export function seenCertificate(certificate: X509Certificate): SeenCertificate {
+  const name = /^CN=(.+)$/m.exec(certificate.subject ?? '')?.[1] ?? /^[^:]+:([^,]+)/.exec(certificate.subjectAltName ?? '')?.[1];
+  return { name: printableReason(name ?? certificate.serialNumber), from: Date.parse(certificate.validFrom), until: expiryOf(certificate) };
+}
+
+export const expiryOf = ({ validTo }: X509Certificate): number => Date.parse(validTo);
 
 /** Of several, the one that expires last. */
 function issuerOf(certificate: X509Certificate, candidates: readonly X509Certificate[]): X509Certificate | undefined {

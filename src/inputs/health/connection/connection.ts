@@ -13,7 +13,7 @@ import type { Timer } from '../../../platform/host/time.ts';
 import type { Attempt } from '../attempt.ts';
 import { type CheckTarget, checkLimits } from '../check.ts';
 import { isWithoutResources, reasonOf } from '../failure-reasons.ts';
-import { pathExpiry } from './certificate-path.ts';
+import { expiryOf, firstToExpire, seenCertificate } from './certificate-path.ts';
 import { hasCheckSubscribers, publishCheckConnection } from './check-connections.ts';
 import { proxyOf } from './proxy-choice.ts';
 import { proxyHeaders, requestTunnel } from './proxy-tunnel.ts';
@@ -189,7 +189,7 @@ export function openConnection(
   const { secureContext, options, authorities } = tlsContexts.get(target);
   const { offeredSession } = target;
   // Monitors report the expiry, and a session must not outlive it.
-  const trusted = target.monitor !== undefined || offeredSession !== undefined ? authorities() : undefined;
+  const trusted = target.monitor !== undefined || target.reportsCertificate || offeredSession !== undefined ? authorities() : undefined;
   const name = target.serverName ?? tlsServerName(target.host ?? target.address);
   const handshake = (tcp: Socket) => {
     const { socket, certificate } = connectTlsClient(attempt.host.network, name, {
@@ -209,7 +209,9 @@ export function openConnection(
       // Only the session of a verified connection is offered, and only its server can resume it.
       isResumed = typeof offeredSession === 'string' && socket.isSessionReused();
       if (isResumed) attempt.keepSession({ bytes: offeredSession as string, isResumed });
-      else if (trusted !== undefined) attempt.found({ certificateExpiresAt: pathExpiry(certificate(), trusted) });
+      const first = isResumed || trusted === undefined ? undefined : firstToExpire(certificate(), trusted);
+      if (first !== undefined)
+        attempt.found({ certificateExpiresAt: expiryOf(first), ...(target.reportsCertificate && { certificate: seenCertificate(first) }) });
       if (target.verifyTls && !socket.authorized && !isResumed)
         attempt.fail(Object.assign(new Error('not verified'), { code: socket.authorizationError }));
       else failOnError(attempt, () => opened(socket));

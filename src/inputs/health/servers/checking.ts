@@ -9,6 +9,7 @@ import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { changesConfiguration, editsIn } from '../../../projections/configuration/runtime-changes.ts';
 import { healthOf } from '../../../projections/health/health.ts';
+import type { ServerCertificate } from '../../../projections/problems/facts.ts';
 import { serversIn } from '../../../projections/servers/registry.ts';
 import { replacedPrimariesOf } from '../../../projections/servers/replaced-servers.ts';
 import type { State } from '../../../projections/state.ts';
@@ -24,6 +25,7 @@ import { resumingSessions } from '../tls-resumption.ts';
 import { type CloserLooks, createCloserLooks } from './closer-looks.ts';
 import { triedEvents } from './old-checks.ts';
 import { validationTargets } from './scheduled-checks.ts';
+import { rememberCertificates } from './server-certificates.ts';
 import { createVantagePoints, type VantagePoints } from './vantage-points.ts';
 
 export interface Checking {
@@ -36,6 +38,7 @@ export interface Checking {
   readonly looks: Pick<CloserLooks, 'listener'>;
   /** The checks of the last assignment, so that a probe of readiness lists no servers. Before the first, those for the current state. */
   readonly targets: () => readonly ScheduledCheck[];
+  readonly certificates: () => readonly ServerCertificate[];
   /** Replaces the scheduled checks by the current ones; the first call starts checking. */
   readonly assign: () => void;
   readonly stop: () => Promise<void>;
@@ -73,7 +76,8 @@ export function prepareChecks(
     record: ([first, ...others]) => first && engine.observe(first, ...others),
   });
   const threads = probes.threadedChecks({ tlsContexts, logger });
-  const checks = forAllTypes(resumingSessions(threads.check, tlsContexts, world.clock));
+  const certificates = rememberCertificates(resumingSessions(threads.check, tlsContexts, world.clock), world.clock);
+  const checks = forAllTypes(certificates.check);
   const checker = createHealthChecker({
     clock: world.clock,
     checks,
@@ -104,6 +108,7 @@ export function prepareChecks(
     checks,
     vantagePoints,
     looks,
+    certificates: () => certificates.of(checker.backends()),
     targets: current,
     assign() {
       if (isStopped) return;

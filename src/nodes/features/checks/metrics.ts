@@ -6,6 +6,7 @@ import { labelling, merged } from '../../../outputs/metrics/detail.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import { outcomeOf } from '../../../projections/outliers/server-records.ts';
+import type { ServerCertificate } from '../../../projections/problems/facts.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { allServers, serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -122,6 +123,16 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
       }
     },
   };
+}
+
+export function certificateMetrics(exposition: Exposition, certificates: () => readonly ServerCertificate[]): void {
+  const labelOf = labelling(exposition.detail);
+  const help = 'When the first certificate expires that the health checks of the service see.';
+  exposition.gauge({ name: 'server_certificate_expiry_timestamp_seconds', help, labels: ['service'] }, () => {
+    const first = new Map<string, number>();
+    for (const { service, until } of certificates()) first.set(labelOf(service), Math.min(until, first.get(labelOf(service)) ?? until));
+    return Array.from(first, ([service, until]): Sample => [until / 1_000, service]);
+  });
 }
 
 function voteLabel(ok: boolean | null): 'none' | 'healthy' | 'unhealthy' {

@@ -10,7 +10,7 @@ import type { FactSources } from '../../fact-sources.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import { backendRoutes } from './backend-routes.ts';
-import { checkMetrics } from './metrics.ts';
+import { certificateMetrics, checkMetrics } from './metrics.ts';
 import { overrideMetrics } from './override-metrics.ts';
 import { healthRoutes } from './routes.ts';
 import { serverHealthMetrics } from './status-metrics.ts';
@@ -20,7 +20,7 @@ export interface ServerChecks extends Pick<Checking, 'checks' | 'targets'> {
   readonly isReady: () => boolean;
   /** Runs a single check in the threads of the scheduled ones. */
   readonly check: Check;
-  readonly facts: FactSources<'delays' | 'vantagePoints'>;
+  readonly facts: FactSources<'delays' | 'vantagePoints' | 'serverCertificates'>;
 }
 
 export function setupChecks(node: Node, views: KeptViews): ServerChecks {
@@ -28,17 +28,14 @@ export function setupChecks(node: Node, views: KeptViews): ServerChecks {
   const configured = node.configuration.overwatch.validation.max_concurrent;
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
   const warnOfCapacity = createCapacityWarning(node.configuration, node.host.system.openFilesLimit(), logger);
-  const { checker, looks, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks } = prepareChecks(
-    node.host,
-    node,
-    {
+  const { checker, looks, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks, certificates } =
+    prepareChecks(node.host, node, {
       probes: node.host.probes,
       maxConcurrent,
       secrets,
       logger,
       assigned: (scheduled) => warnOfCapacity(loadOfScheduled(scheduled)),
-    },
-  );
+    });
   if (node.configuration.guards.prove_checks === undefined && node.configuration.overwatch.validation.enabled)
     logger.warn({ remedy: 'set guards.prove_checks to true, or to false to end this warning' }, 'new health checks apply untried');
   const isReady = createHealthReadiness({ engine, clock: world.clock, targets });
@@ -56,11 +53,12 @@ export function setupChecks(node: Node, views: KeptViews): ServerChecks {
   node.metrics((exposition) => checkMetrics(exposition, engine.state, discardedResults));
   node.metrics((exposition) => serverHealthMetrics(node.host.time, exposition, views));
   node.metrics((exposition) => overrideMetrics(exposition, engine.state));
+  node.metrics((exposition) => certificateMetrics(exposition, certificates));
   const late = reportLateChecks(node, {
     delays: checker.delays,
     setting: 'overwatch.validation.max_concurrent',
     configured,
     maxConcurrent,
   });
-  return { isReady, check, checks, targets, facts: { ...late, vantagePoints: vantagePoints.status } };
+  return { isReady, check, checks, targets, facts: { ...late, vantagePoints: vantagePoints.status, serverCertificates: certificates } };
 }

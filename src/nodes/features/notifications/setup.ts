@@ -18,7 +18,7 @@ import type { NodePeers } from '../peers/setup.ts';
 /** A server that stays unknown delays recoveries after a start for at most this time. */
 const uninformedMsMax = 300_000;
 
-interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'problems' | 'withoutAddress'> {
+interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'problems' | 'withoutAddress' | 'hasStuckPeer'> {
   readonly isReady: () => boolean;
 }
 

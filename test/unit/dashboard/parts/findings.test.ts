@@ -8,7 +8,7 @@ import { overloadsOf } from '../../../../src/history/traffic/region-load.ts';
 import type { Facts, Overload, PeerFacts } from '../../../../src/projections/problems/facts.ts';
 import { problemsOf } from '../../../../src/projections/problems/problems.ts';
 import { a, at, b, c, checked, configurationOf, configured, failing, overridden, stateOf } from '../../../support/given.ts';
-import { peer } from '../../../support/problem-cases.ts';
+import { healthyState, peer } from '../../../support/problem-cases.ts';
 
 /** `b` and `c` are the hosts of sin. The first two services exist only there. */
 function sitesWith(count: number) {
@@ -181,4 +181,17 @@ test('adds what only a peer sees', () => {
   const causes = [{ kind: 'host', severity: 'warning', text: 'host a is down' }];
   const [finding] = findingsOf({ problems: [], counts: [], services: 1 }, 0, [{ name: 'ns-sin', connection: 'connected', causes }]);
   assert.deepEqual([finding.title, finding.detail], ['Overwatch ns-sin disagrees', 'Only there, host a is down']);
+});
+
+test('a critical problem that only a peer has is a finding', () => {
+  const listOf = (facts: Partial<Facts>) => encodeProblems(runSteps(problemsOf(healthyState(), facts, 6)));
+  const ill = listOf({ identityProblem: 'a copy runs' });
+  const peers = [{ name: 'ams', connection: 'connected', critical: ill.problems }] as const;
+  assert.match(
+    findingsOf(listOf({}), 0, peers)
+      .map(({ severity, title }) => `${severity} ${title}`)
+      .join(),
+    /^critical On overwatch ams: /,
+  );
+  assert.deepEqual(findingsOf(ill, 0, peers), findingsOf(ill, 0));
 });

@@ -1,7 +1,7 @@
 /** Extended errors (RFC 8914) and NSID (RFC 5001), as the query processor sends them. `test/integration/dns-nsid.test.ts` has dig as the client. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { decode } from 'dns-packet';
+import { decode, encode } from 'dns-packet';
 import type { AnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
 import { packetBufferOf } from '../../../../src/dns/compiled/parsed-query.ts';
 import { createTableVariantSelector, type TableVariantSelector } from '../../../../src/dns/compiled/table-variant-selector.ts';
@@ -190,4 +190,16 @@ it('the extended error and NSID are omitted before a signed response is truncate
     'REFUSED',
     'NOERROR, TC',
   ]);
+});
+
+it('serves the pulse only under the name of this node', () => {
+  const { readers, ask } = serving();
+  const pulseOf = (name: string) => {
+    const { rcode, answers } = decode(ask(encode({ type: 'query', questions: [{ name, type: 'TXT', class: 'CH' }] }))) as Decoded;
+    return `${rcode} ${answers.map((record) => Object(record).data)}`.trim();
+  };
+  const own = `${'a'.repeat(16)}.pulse`;
+  assert.deepEqual([own, '.'].map(pulseOf), ['REFUSED', 'REFUSED']);
+  readers.setPulse('a'.repeat(64), now);
+  assert.deepEqual([own, own.replace('a.', 'b.'), `${own}s`].map(pulseOf), [`NOERROR ${now}`, 'REFUSED', 'REFUSED']);
 });
