@@ -205,3 +205,12 @@ export const drainEnded = defineEvent({
   meaning: 'An agent ended the drain of this backend.',
   data: z.strictObject(drained),
 });
+
+/** How the reasons begin with which an agent drains a container until it works. Overwatches match on them, so they must not change. */
+export const containerFailures = {
+  starting: 'the container is starting',
+  unhealthy: 'the container is unhealthy',
+  check: 'health check of the container failed',
+  request: 'request to the container failed',
+  closed: 'the container does not listen',
+} as const;

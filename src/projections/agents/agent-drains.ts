@@ -5,7 +5,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
-import { andCommandCheckFails, commandCheckFails } from '../../events/agents/heartbeats.ts';
+import { andCommandCheckFails, commandCheckFails, containerFailures } from '../../events/agents/heartbeats.ts';
 import type { EventOf } from '../../events/event.ts';
 import { endpointText } from '../servers/endpoint.ts';
 
@@ -46,6 +46,11 @@ function timesAfter(known: AgentDrain | undefined, reason: string, now: number):
 /** Undefined: no check with a command fails. */
 export function commandFailsSince({ reason, at, failingSince }: AgentDrain): number | undefined {
   return reason === commandCheckFails ? at : failingSince;
+}
+
+/** Whether nobody has requested the drain: it ends as soon as the container works. */
+export function endsWithRecovery({ reason }: AgentDrain): boolean {
+  return Object.values(containerFailures).some((beginning) => reason.startsWith(beginning));
 }
 
 export function agentDrainOn(drains: AgentDrains, service: string, address: string, port: number): AgentDrain | undefined {

@@ -5,6 +5,7 @@
  *     is in a gradual drain of its region                   none yet: progress
  *     was replaced, and its successor is not checked yet    replaced
  *     has no drained port, and none that is set down        not-drained
+ *     is drained only because its container does not work   not-drained: it returns by itself
  *     belongs to the target of a CNAME that is answered     cname
  *     is in an answer, or in the tier that is answered      answered
  *     is drained, and all answered ones fail or are unready others-failing: the drain would cause an outage
@@ -20,6 +21,7 @@
 
 import { durationMs } from '../../base/values/duration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
+import { agentDrainOn, endsWithRecovery } from '../agents/agent-drains.ts';
 import { isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate, EvaluatedServer } from '../answers/candidate-tiers.ts';
 import { variantsOf } from '../answers/client-answers.ts';
@@ -66,10 +68,15 @@ function answeredCname({ state, contents, domain }: AnsweredName, { address, cna
   return [cname, isBehindFallback ? fallback : undefined].find((target) => target !== undefined && contents.has(target));
 }
 
+function isOnlyFailing(state: State, { server: { service, address, port }, effectiveStatus }: EvaluatedServer): boolean {
+  const drain = agentDrainOn(state.agentDrains, service, address, port);
+  return effectiveStatus.decidedBy === 'agent-drain' && drain !== undefined && endsWithRecovery(drain);
+}
+
 /** Implements the first table above. */
 export function leavingStatus(name: AnsweredName, candidate: Candidate): AddressStatus {
   const { address, servers, answers } = candidate;
-  const out = servers.find(({ effectiveStatus }) => isDrainedOrDown(effectiveStatus));
+  const out = servers.find((each) => isDrainedOrDown(each.effectiveStatus) && !isOnlyFailing(name.state, each));
   const server = described(out ?? servers[0]);
   if (out === undefined) {
     const leaving = servers.find(({ effectiveStatus }) => effectiveStatus.leaving);

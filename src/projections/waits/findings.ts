@@ -26,7 +26,8 @@ function about(server: ServerStatus, cause: string, effect: Effect, text: string
 }
 
 export function notDrained(server: ServerStatus): Finding {
-  const finding = server.unready ? 'is only unready, and returns with its pods:' : `is not draining: it is ${server.status},`;
+  const other = server.status === 'draining' ? 'returns as soon as its container works:' : `is not draining: it is ${server.status},`;
+  const finding = server.unready ? 'is only unready, and returns with its pods:' : other;
   const text = `${subject(server)} ${finding} ${server.reason}`;
   const remedy = `it must be drained on every overwatch: ${shellCommand`opengslb drain ${server.address} --reason TEXT`}`;
   return about(server, 'not-drained', 'fails', text, remedy);

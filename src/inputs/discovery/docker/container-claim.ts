@@ -13,6 +13,7 @@
  *
  * A container that `opengslb deploy` has replaced drains too, but stays healthy: it gets requests until an overwatch uses its successor.
  */
+import { containerFailures } from '../../../events/agents/heartbeats.ts';
 import { closedAtOnce } from '../../../events/health/health.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { Container } from './container.ts';
@@ -40,10 +41,10 @@ export function claimOf(
   container: Pick<Container, 'health' | 'lastCheck' | 'name' | 'labels'>,
   { healthy, isHttp, error, isEngineReachable }: OwnCheck,
 ): ContainerClaim {
-  if (container.health === 'starting') return { healthy: false, draining: 'the container is starting' };
+  if (container.health === 'starting') return { healthy: false, draining: containerFailures.starting };
   if (container.health === 'unhealthy') return { healthy: false, draining: unhealthyReason(container) };
-  if (isHttp && healthy === false) return { healthy, draining: `request to the container failed: ${error ?? 'no valid response'}` };
-  if (healthy === false && error === closedAtOnce) return { healthy, draining: `the container does not listen: ${error}` };
+  if (isHttp && healthy === false) return { healthy, draining: `${containerFailures.request}: ${error ?? 'no valid response'}` };
+  if (healthy === false && error === closedAtOnce) return { healthy, draining: `${containerFailures.closed}: ${error}` };
   const isReplaced = container.name.endsWith(replacedSuffix) && deployedServiceLabel in container.labels;
   const draining = isReplaced ? 'a deployment replaced the container' : null;
   return { healthy: container.health === 'healthy' && !isHttp && isEngineReachable ? true : healthy, draining };
@@ -63,7 +64,7 @@ export function drainsByTimeout(
 
 /** One line of at most 500 characters. */
 export function unhealthyReason({ lastCheck }: Pick<Container, 'lastCheck'>): string {
-  if (lastCheck === null) return 'the container is unhealthy';
+  if (lastCheck === null) return containerFailures.unhealthy;
   const output = lastCheck.output.replaceAll(/[\s\p{Cc}\p{Cf}]+/gu, ' ').trim();
-  return truncateText(`health check of the container failed: ${output === '' ? `exit code ${lastCheck.exitCode}` : output}`, 500);
+  return truncateText(`${containerFailures.check}: ${output === '' ? `exit code ${lastCheck.exitCode}` : output}`, 500);
 }

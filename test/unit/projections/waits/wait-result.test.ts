@@ -317,3 +317,12 @@ describe('a return', () => {
     assert.match(said(returning({ region: 'eu' }), dead), /^waiting: /);
   });
 });
+
+test('a container that drains only because it is unhealthy is not safe to stop', () => {
+  const saidAfter = (...facts) => said(leaving({ address: a }), stateOf(at(1, ...twoRegions([app]), ...joined(agent1, a), ...facts)));
+  const unhealthy = draining(a, { reason: 'health check of the container failed: exit code 1' });
+  assert.match(saidAfter(unhealthy), /^failed: .* returns as soon as its container works/);
+  assert.match(saidAfter(unhealthy, addressDrained(a)), /^safe to stop/);
+  assert.match(saidAfter(unhealthy, regionDrained('eu', { overMs: 60_000 })), /^moving/);
+  assert.match(saidAfter(draining(a)), /^safe to stop/);
+});
