@@ -1,10 +1,11 @@
 /** The comparison of the servers of a name (`outliers/compare-servers.ts`) in words, for `explain`, the timeline and problems. */
 
 import { formatTime } from '../../base/format-time.ts';
+import { groupBy } from '../../base/maps.ts';
 import type { Comparison, Outlier, StayReason, Tally } from '../../events/health/outliers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { evidenceIn } from '../decision/evidence.ts';
-import { isKept, outlierOf, stayOf } from '../outliers/comparisons.ts';
+import { outlierOf, shownVerdictOf, stayOf } from '../outliers/comparisons.ts';
 import { recordOf } from '../outliers/server-records.ts';
 import { counted, firstOf } from '../problems/words.ts';
 import { serversOf } from '../servers/registry.ts';
@@ -33,28 +34,27 @@ const stayTexts: Readonly<Record<StayReason, string>> = {
 /** Undefined: the address is neither held nor kept. */
 export function comparedOf(state: State, service: string, { address, servers }: Candidate): Compared | undefined {
   const comparison = state.comparisons.get(service);
-  if (comparison === undefined) return undefined;
+  const verdict = shownVerdictOf(state, service, address);
+  if (comparison === undefined || verdict === undefined) return undefined;
   const outlier = outlierOf(state, service, address);
   if (outlier !== undefined) {
     const reason = stayOf(comparison, address)?.reason;
     const text = outlierText(state, comparison, outlier);
-    return { verdict: reason === undefined ? 'ejected' : 'staying', reason, outlier, evidence: outlier, text };
+    return { verdict, reason, outlier, evidence: outlier, text };
   }
-  if (!isKept(state, service, address)) return undefined;
   const ofPorts = servers.map(({ server }) => evidenceIn(recordOf(state, server) ?? { results: [], failedRun: 0, removals: [] }, state.at));
   const { checks, failed, slow, spanMs, causes } = ofPorts.reduce((one, other) => (other.harm > one.harm ? other : one));
   const own = { checks, failed, slow };
-  const isSpared = comparison.former.some((each) => each.address === address && each.sparedUntil > state.at);
   const all = comparison.common?.results;
   const together = all === undefined || all.servers === 1 ? '' : `, the ${all.servers} servers together ${shareText(all)}`;
   const results = checks === 0 ? '' : `: ${resultsText(own)} in ${spanText(spanMs)}${together}`;
   const ofAgent = servers.some(({ condition }) => condition.isLateForAgent) ? '; the check of its agent has only timed out' : '';
-  const text = `kept, because ${keptBecause(comparison, isSpared, state.at)}${results}${ofAgent}`;
-  return { verdict: 'kept', reason: undefined, outlier, evidence: { own, spanMs, causes: [...causes] }, text };
+  const text = `kept, because ${keptBecause(comparison, address, state.at)}${results}${ofAgent}`;
+  return { verdict, reason: undefined, outlier, evidence: { own, spanMs, causes: [...causes] }, text };
 }
 
-function keptBecause({ common, recoveringUntil }: Comparison, isSpared: boolean, now: number): string {
-  if (isSpared) return stayTexts.spared;
+function keptBecause({ common, former, recoveringUntil }: Comparison, address: string, now: number): string {
+  if (former.some((each) => each.address === address && each.sparedUntil > now)) return stayTexts.spared;
   return common === null && (recoveringUntil ?? 0) > now ? 'the name is recovering from an overload' : stayTexts['nothing-better'];
 }
 
@@ -90,7 +90,7 @@ export function comparisonText(state: State, service: string): string {
   const { outliers, former, views } = comparison;
   const newest = outliers.at(-1);
   const ended = former.filter(({ endedAt }) => endedAt === state.at);
-  const kept = [...new Set(views.flatMap((view) => view.kept))];
+  const kept = groupBy(new Set(views.flatMap((view) => view.kept)), (address) => [keptBecause(comparison, address, state.at)]);
   const listed = (what: string, list: readonly { readonly address: string }[]) =>
     list.length === 0 ? [] : [`${what}: ${firstOf(list.map(({ address }) => address))}`];
   const [spared, passed] = [true, false].map((wanted) => ended.filter(({ sparedUntil }) => sparedUntil > state.at === wanted));
@@ -100,7 +100,7 @@ export function comparisonText(state: State, service: string): string {
     ...listed(`the hold ended, because ${stayTexts.spared}`, spared ?? []),
     ...(newest === undefined ? [] : [`${newest.address} is ${outlierText(state, comparison, newest)}${positions}`]),
     ...listed('further outliers', outliers.slice(0, -1)),
-    ...(kept.length === 0 ? [] : [`kept, because ${stayTexts['nothing-better']}: ${firstOf(kept)}`]),
+    ...Array.from(kept, ([reason, addresses]) => `kept, because ${reason}: ${firstOf(addresses)}`),
   ];
   return parts.join('; ') || 'no server is an outlier or kept any more';
 }

@@ -62,3 +62,13 @@ test('the list of servers has the verdict', () => {
   const verdicts = (ill) => [a, b].map((address) => shownVerdictOf(stateOf(...healthyPair(), ...illness(ill)), app, address));
   assert.deepEqual([...verdicts([a]), ...verdicts([a, b])], ['ejected', undefined, 'kept', 'kept']);
 });
+
+test('the timeline has the reason of each kept address', () => {
+  const state = stateOf(...healthyPair(), ...illness([a, b]));
+  const former = [{ address: a, endedAt: 0, sparedUntil: state.at + 1 }];
+  state.comparisons.set(app, { ...state.comparisons.get(app), former, common: null, recoveringUntil: state.at + 1 });
+  assert.equal(
+    causeOf(state, app, { deadline: { kind: 'comparison-due', key: app, at: 0 } }).sentence,
+    `kept, because the other servers became ill without it: ${a}; kept, because the name is recovering from an overload: ${b}`,
+  );
+});
