@@ -4,9 +4,10 @@ import { it } from 'node:test';
 import fc from 'fast-check';
 import { answersDigest } from '../../src/projections/answers/answer-text.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
+import { healthOf } from '../../src/projections/health/health.ts';
 import { isRepetition } from '../../src/projections/health/repetition.ts';
 import { initialState } from '../../src/projections/state.ts';
-import { a, at, checked, configured, oneDomain, stateOf, times } from '../support/given.ts';
+import { a, app, at, b, checked, configurationOf, configured, events, oneDomain, stateOf, times } from '../support/given.ts';
 import { triesAtLeast } from '../support/tries.ts';
 import { scenario } from './projections-scenario.ts';
 
@@ -50,4 +51,28 @@ it('a check result is a repetition only if it changes neither status nor counter
   for (const [before, result, isOne] of rows) {
     assert.equal(isRepetition(given(...before), checked(a, result)), isOne, `${before} and then ${result}`);
   }
+});
+
+it('omitting repeated timeouts and replies loses no confirmation of a failure', () => {
+  const servers = [
+    { service: app, address: a },
+    { service: 'other.example.com', address: b },
+  ];
+  const domains = servers.map(({ service }) => ({ name: service, regions: ['eu'] }));
+  const given = configured(configurationOf({ regions: [{ name: 'eu', servers }], domains }));
+  const timeout = checked(a, 'failed', { status: null, error: 'no answer within 1s (connecting)', firstByteUs: null });
+  const reply = checked(b, 'ok', servers[1]);
+  const result = fc.constantFrom(timeout, timeout, timeout, reply, reply, checked(a, 'ok'), checked(a, 'failed'));
+  fc.assert(
+    fc.property(fc.array(result, { minLength: 20 }), (results) => {
+      const [all, thinned] = [initialState(), initialState()];
+      for (const event of events(at(1, ...given, ...results))) {
+        evolve(all, event);
+        if (!isRepetition(thinned, event)) evolve(thinned, event);
+        assert.equal(healthOf(thinned.health, app, a, 80)?.confirmed, healthOf(all.health, app, a, 80)?.confirmed);
+      }
+    }),
+    triesAtLeast(200),
+  );
+  assert.ok(isRepetition(stateOf(at(1, ...given, ...times(3, timeout))), timeout), 'a blind node still omits its timeouts');
 });

@@ -16,12 +16,13 @@
  * withholds no family. It stays confirmed until the server is healthy again.
  */
 
+import { createMemo } from '../../base/memoize.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { connectionRejected, firstReason, isWithoutRoute, noAnswer } from '../../events/health/health.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { type Registry, serversOf } from '../servers/registry.ts';
-import type { MutableState } from '../state.ts';
-import { healthOf, type Reach } from './health.ts';
+import type { MutableState, State } from '../state.ts';
+import { type BackendHealth, healthOf, type Reach } from './health.ts';
 
 /** Applies a check that the server's health already includes. Returns whether it confirms a failure. */
 export function evolveFamilyChecks(state: MutableState, { data, position }: EventOf<'validation.recorded'>): boolean {
@@ -38,6 +39,32 @@ export function evolveFamilyChecks(state: MutableState, { data, position }: Even
   health.confirmed = true;
   health.decidedBy = [...new Set([...health.decidedBy, ...(othersReply ? [lastSuccess] : []), position])].sort((a, b) => a - b);
   return true;
+}
+
+/** Whether a result that equals the last one of its server confirms a failure, or is the reply that lets a later check confirm one. */
+export function mayConfirmFailure(state: State, health: BackendHealth, data: DataOf<'validation.recorded'>): boolean {
+  const family = familyOf(data.address);
+  const { lastSuccess, services } = state.reach[family];
+  const isUnconfirmed = !data.ok && health.status === 'unhealthy' && !health.confirmed && !isWithoutRoute(data.error);
+  if (hasReply(data)) return isUnconfirmed || lastUnconfirmedOf(state)[family] >= lastSuccess;
+  return isUnconfirmed && (services <= 1 || lastSuccess > (health.decidedBy.at(-1) ?? Number.POSITIVE_INFINITY));
+}
+
+const lastUnconfirmed = createMemo<State, Readonly<Record<Family | 'position', number>>>();
+
+/** The position of the newest failure that is not confirmed; 0: none. */
+function lastUnconfirmedOf(state: State): Readonly<Record<Family, number>> {
+  const known = lastUnconfirmed.get(state);
+  if (known?.position === state.position) return known;
+  const found = { position: state.position, A: 0, AAAA: 0 };
+  for (const backends of state.health.values()) {
+    for (const { last, confirmed, lastPosition, decidedBy } of backends.values()) {
+      if (last.ok || confirmed) continue;
+      const family = familyOf(last.address);
+      found[family] = Math.max(found[family], lastPosition, decidedBy.at(-1) ?? 0);
+    }
+  }
+  return lastUnconfirmed.keep(state, found);
 }
 
 /** Whether the check proves that this node can reach the address family. */

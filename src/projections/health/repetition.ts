@@ -7,17 +7,19 @@
  *     the first success since a drain, or in a freeze that does not hold the server yet                       no
  *     a result of a cluster with another HTTP status, or after a 404 that is not confirmed (`not-found.ts`)   no
  *     a result of a server under observation (`outliers/server-records.ts`)                                   no
+ *     a result that the confirmation of a failure needs (`family-failures.ts`)                                no
  *     any other case, or its service compares when servers were last seen (`failback`), or their `latency`    no
  */
 
-import type { NewEvent } from '../../events/event.ts';
+import type { DataOf, NewEvent } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { awaitsCheck, delaysFailback } from '../answers/primaries.ts';
 import { holdOn } from '../freezes/freezes.ts';
 import { mayChangeRecord } from '../outliers/server-records.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
 import type { State, StoppedAddress } from '../state.ts';
-import { healthOf } from './health.ts';
+import { mayConfirmFailure } from './family-failures.ts';
+import { type BackendHealth, healthOf } from './health.ts';
 import { concernsWatch } from './not-found.ts';
 import { latencySettingsOf } from './server-latencies.ts';
 import { needsVotes } from './votes.ts';
@@ -27,7 +29,11 @@ const noneStopped: readonly StoppedAddress[] = [];
 export function isRepetition(state: State, { type, data }: NewEvent): boolean {
   if (type !== 'validation.recorded') return false;
   const known = healthOf(state.health, data.service, data.address, data.port);
-  if (known === undefined || known.last.ok !== data.ok || known.against.length > 0 || mayChangeRecord(state, data)) return false;
+  return known !== undefined && repeatsLast(state, known, data) && !mayConfirmFailure(state, known, data);
+}
+
+function repeatsLast(state: State, known: BackendHealth, data: DataOf<'validation.recorded'>): boolean {
+  if (known.last.ok !== data.ok || known.against.length > 0 || mayChangeRecord(state, data)) return false;
   // The first failure after vantage points were configured or removed changes what later ones count as.
   if (!data.ok && needsVotes(state, data.service) !== (known.repeated !== undefined)) return false;
   const domain = state.configuration?.domains.get(data.service);
@@ -50,13 +56,15 @@ function awaitsSuccess(state: State, server: Server): boolean {
 }
 
 /**
- * Whether applying a check result now changes no status and no answer, so that it may be written later. These repetitions can:
+ * Whether applying a check result now changes no status and no answer, so that it may be written later. These repeated results can:
  *
  *     a failure that is not confirmed yet       may withhold its address family (`family-failures.ts`)
  *     a success while a takeover is undecided   may make it final (`failover-state.ts`)
  */
 export function changesNothing(state: State, event: NewEvent): boolean {
-  if (event.type !== 'validation.recorded' || !isRepetition(state, event)) return false;
+  if (event.type !== 'validation.recorded') return false;
   const { service, address, port, ok } = event.data;
-  return ok ? !awaitsCheck(state, service) : healthOf(state.health, service, address, port)?.confirmed === true;
+  const known = healthOf(state.health, service, address, port);
+  if (known === undefined || !repeatsLast(state, known, event.data)) return false;
+  return ok ? !awaitsCheck(state, service) : known.confirmed;
 }
