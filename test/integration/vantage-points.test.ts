@@ -101,6 +101,21 @@ describe('vantage points', () => {
     assert.deepEqual(seen.slice(0, 3), ['POST', '/up', 'app.internal']);
   });
 
+  it('are awaited only until a majority confirms the failure', async (test) => {
+    const held: ServerResponse[] = [];
+    const port = await serve(test, (_request, response) => held.push(response));
+    const { repeat, recorded, clock } = open(test, [pointAt('va', await serve(test, () => {})), pointAt('ny', port)]);
+    const votesAfterSecond = () => clock.moveTo(clock.now() + 1_000).then(() => recorded[0]?.votes);
+    repeat(checkOf(port));
+    await until(() => held.length === 1);
+    assert.equal(await votesAfterSecond(), undefined);
+    held[0]?.end(JSON.stringify({ results: [{ ok: false, error: 'status 503' }] }));
+    assert.deepEqual(await until('the votes', votesAfterSecond), [
+      { site: 'va', ok: null, error: 'no response before the majority' },
+      { site: 'ny', ok: false, error: 'status 503' },
+    ]);
+  });
+
   it('return the source ports of their checks, which the overwatch publishes for agents', async (test) => {
     const [published, seen]: [number[], unknown[]] = [[], []];
     test.after(subscribeToCheckConnections(({ sourcePort }) => published.push(sourcePort)));

@@ -77,8 +77,11 @@ export function createEtcdClient(host: Host, { endpoints, username, password, tl
   async function sendToAny(path: string, body: object) {
     const failures: string[] = [];
     let rejection: EtcdError | undefined;
-    for (const _ of endpoints) {
-      const endpoint = endpoints[current]!;
+    // Concurrent requests move `current`, and this one must still try each member.
+    const first = current;
+    for (const step of endpoints.keys()) {
+      const index = (first + step) % endpoints.length;
+      const endpoint = endpoints[index]!;
       try {
         const answer = await send(endpoint, path, body);
         const { data } = problem.safeParse(answer.content);
@@ -91,7 +94,7 @@ export function createEtcdClient(host: Host, { endpoints, username, password, tl
         if (error instanceof EtcdError) rejection = error;
         failures.push(`${endpoint}: ${(isExplained ? undefined : errorCode(error)) ?? (error as Error).message}`);
       }
-      current = (current + 1) % endpoints.length;
+      if (current === index) current = (index + 1) % endpoints.length;
     }
     const reasons = failures.join('; ');
     if (rejection !== undefined) throw new EtcdError(rejection.code, `cannot use etcd: ${reasons}`, rejection.remedy);

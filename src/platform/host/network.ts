@@ -11,6 +11,8 @@ import { createRequire } from 'node:module';
 import type { NetConnectOpts, Server, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { createSharedLookup, socketLookup } from './shared-lookup.ts';
+import { machineTime } from './time.ts';
 
 export type Resolver = Pick<NodeResolver, 'cancel' | 'getServers' | 'resolve4' | 'resolve6' | 'resolveCname' | 'resolveNs' | 'setServers'>;
 
@@ -28,7 +30,7 @@ export interface Network {
   /** HTTP or HTTPS, as the URL says. An agent with its own `createConnection` must connect through this host. */
   readonly request: (url: URL, options: RequestOptions, onResponse: (response: IncomingMessage) => void) => ClientRequest;
   readonly createSocket: (options: SocketOptions) => DatagramSocket;
-  /** All addresses of a host name, as the C library finds them. */
+  /** All addresses of a host name, as the C library finds them. While it hangs, they are the last ones (`shared-lookup.ts`). */
   readonly lookup: (name: string) => Promise<readonly LookupAddress[]>;
   readonly createResolver: (options?: ResolverOptions) => Resolver;
 }
@@ -55,6 +57,9 @@ const https = lazily('https');
 const net = lazily('net');
 const tls = lazily('tls');
 
+const sharedLookup = createSharedLookup(machineTime, (name, options) => dns().lookup(name, options));
+const lookup = socketLookup(sharedLookup);
+
 export const machineNetwork: Network = {
   interfaces: () => networkInterfaces(),
   adopt: (server) => server,
@@ -67,11 +72,11 @@ export const machineNetwork: Network = {
       process.umask(before);
     }
   },
-  connect: (options) => net().connect(options),
-  connectTls: (options) => tls().connect(options),
+  connect: (options) => net().connect({ lookup, ...options }),
+  connectTls: (options) => tls().connect({ lookup, ...options }),
   socketForDriver: () => new (net().Socket)(),
-  request: (url, options, onResponse) => (url.protocol === 'https:' ? https() : http()).request(url, options, onResponse),
+  request: (url, options, onResponse) => (url.protocol === 'https:' ? https() : http()).request(url, { lookup, ...options }, onResponse),
   createSocket: (options) => dgram().createSocket(options),
-  lookup: (name) => dns().lookup(name, { all: true }),
+  lookup: sharedLookup,
   createResolver: (options) => new (dns().Resolver)(options),
 };

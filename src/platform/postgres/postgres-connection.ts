@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Client, ClientConfig } from 'pg';
 import type { Network } from '../host/network.ts';
+import { socketLookup } from '../host/shared-lookup.ts';
 import { PostgresError, postgresError } from './postgres-error.ts';
 import { createLoginGuard, passwordOf } from './postgres-login.ts';
 import type { PostgresServer, PostgresTarget } from './postgres-url.ts';
@@ -137,7 +138,9 @@ async function openClient({ network, target, server, tls, settings, timeoutMs }:
   const connectMs = 1_000 * Number(parameters.connect_timeout ?? 0);
   const { address, port } = server;
   const connect = socket.connect.bind(socket);
-  const destination = address.startsWith('/') ? { path: `${address}/.s.PGSQL.${port}` } : { host: address, port };
+  const destination = address.startsWith('/')
+    ? { path: `${address}/.s.PGSQL.${port}` }
+    : { host: address, port, lookup: socketLookup(network.lookup) };
   const client = new pg.Client({
     // The socket has the destination, and `tls` the name. With an address here, the driver adds no name of its own.
     host: '127.0.0.1',

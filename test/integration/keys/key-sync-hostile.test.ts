@@ -314,3 +314,18 @@ describe('peer response', () => {
     assert.match(node.logged.join(''), /peer certificate changed/);
   });
 });
+
+it('a start without keys does not wait for the timeout of a peer that hangs', async (test) => {
+  const server = createTcpServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
+  test.after(() => server.close());
+  await once(server, 'listening');
+  const peers = [
+    {
+      url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      fingerprint: (await runSyncNode(test, { name: 'two' })).peer.fingerprint,
+    },
+  ];
+  const opening = ({ clock }) => once(server, 'connection').then(() => clock.moveTo(start + 2_000));
+  const { logged } = await runSyncNode(test, { name: 'one', peers, opening });
+  assert.doesNotMatch(logged.join(), /no response within/);
+});

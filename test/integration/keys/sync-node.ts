@@ -30,6 +30,8 @@ export interface SyncOptions {
   /** More settings of `overwatch.dnssec`. */
   readonly dnssec?: object;
   readonly isConfirmed?: boolean;
+  /** Runs while the key sync opens. */
+  readonly opening?: (node: KeyNode) => Promise<unknown>;
 }
 
 /** A parent that never responds. The tests confirm the DS instead. */
@@ -37,7 +39,7 @@ const silentParent = [{ zone: 'com', servers: ['127.0.0.1:9'] }];
 
 export async function runSyncNode(
   test: TestContext,
-  { name, folder = newFolder(test), peers = [], at = start, timeout = '5s', dnssec = {}, isConfirmed = true }: SyncOptions,
+  { name, folder = newFolder(test), peers = [], at = start, timeout = '5s', dnssec = {}, isConfirmed = true, opening }: SyncOptions,
 ): Promise<SyncNode> {
   const configured = (named: readonly Member[]) =>
     withDnssec({
@@ -51,7 +53,9 @@ export async function runSyncNode(
   const logger = pino({ level: 'debug' }, { write: (line) => logged.push(line) });
   const channel = openChannel(machine, { state: engine.state, clock, secrets: `${folder}/secrets`, node: name, logger });
   const conflicts = createKeyConflicts(machine, engine.state, () => isConfirmed);
-  const sync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: name, logger, yieldsTo: conflicts.yieldsTo });
+  const opened = openKeySync({ engine, clock, random: () => 0, keys, channel, node: name, logger, yieldsTo: conflicts.yieldsTo });
+  await opening?.(node);
+  const sync = await opened;
   await channel.listen();
   node.closing(() => sync.stop());
   return {

@@ -18,9 +18,12 @@ import { type Gossip, GossipError, type GossipOptions } from './gossip.ts';
 import { openGossipClient, openLocalChannel, openThreadChannel, resolveAddress } from './gossip-client.ts';
 import type { MemberSettings } from './gossip-commands.ts';
 
+/** The start waits so long for the names of all peers together. */
+const lookupsMsMax = 2_000;
+
 /** Throws a `GossipError` or a `ListenError`, each with its remedy. */
 export async function startGossip(host: Host, options: GossipOptions): Promise<Gossip> {
-  const settings = await memberSettings(host.network, options);
+  const settings = await memberSettings(host, options);
   const isLocal = options.thread === false || !host.hasThreads;
   return openGossipClient(
     host.network,
@@ -29,7 +32,7 @@ export async function startGossip(host: Host, options: GossipOptions): Promise<G
   );
 }
 
-async function memberSettings(network: Network, options: GossipOptions): Promise<MemberSettings> {
+async function memberSettings(host: Host, options: GossipOptions): Promise<MemberSettings> {
   for (const key of [options.key, ...(options.otherKeys ?? [])]) validateKey(key);
   validateSelf(options);
   const bind = parseListenAddress(options.bind);
@@ -37,7 +40,7 @@ async function memberSettings(network: Network, options: GossipOptions): Promise
   return {
     name: options.name,
     bind,
-    advertise: await advertisedAddress(network, options, bind),
+    advertise: await advertisedAddress(host, options, bind),
     keys: [options.key, ...(options.otherKeys ?? [])],
     meta: new Uint8Array(options.meta ?? []),
     vsn: Uint8Array.from([...ownVsn.subarray(0, 3), ...(options.applicationVersions ?? [0, 0, 0])]),
@@ -83,7 +86,7 @@ function validateSelf({ name, meta = new Uint8Array() }: GossipOptions): void {
  * Members that authenticate each other do not depend on this address. Port 0 means the port of the sockets.
  */
 export async function advertisedAddress(
-  network: Network,
+  { network, time }: Pick<Host, 'network' | 'time'>,
   { advertise, peers = [] }: Pick<GossipOptions, 'advertise' | 'peers'>,
   bind: ListenAddress,
   interfaces?: () => readonly string[],
@@ -91,8 +94,11 @@ export async function advertisedAddress(
   if (advertise !== undefined) return (await resolveAddress(network, advertise, 0))[0] ?? noAddress(bind);
   const detected = detectedAddress(network, bind, interfaces);
   if (!isWildcard(bind)) return detected;
+  let tooLate: Promise<readonly Address[]> | undefined;
   for (const peer of peers) {
-    for (const to of await resolveAddress(network, peer).catch(() => [])) {
+    tooLate ??= time.sleep(lookupsMsMax, { ref: false }).then(() => []);
+    // An IP address is resolved at once, so it wins also after the limit.
+    for (const to of await Promise.race([resolveAddress(network, peer), tooLate]).catch(() => [])) {
       const source = bind.host === '0.0.0.0' && isIP(to.address) === 6 ? undefined : await routeSource(network, to);
       if (source !== undefined) return { address: source, port: 0 };
     }

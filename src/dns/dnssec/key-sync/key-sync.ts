@@ -12,6 +12,7 @@ import type { Event } from '../../../events/event.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import { settlesWithin } from '../../../platform/settles-within.ts';
 import { changesSection } from '../../../projections/intent/intent.ts';
 import { hasJoinPending, membersOf } from '../../../projections/intent/peers.ts';
 import { changesKeys, isSigned, keysOf } from '../../../projections/keys/key-rotation.ts';
@@ -192,7 +193,8 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
       ? 'this node has no certificate for key sync'
       : rotationBlockedBy(all, key, step);
   });
-  if (keys.waiting().length > 0 && peers().length > 0) await syncNow();
+  // A peer that hangs must not keep the other zones from being served.
+  if (keys.waiting().length > 0 && peers().length > 0) await settlesWithin(clock, keySyncLimits.missingKeysMsMax, syncNow());
 
   return {
     port: channel.port,

@@ -1,6 +1,11 @@
-/** The containers of an engine as they were last seen. It inspects those that may have changed, with one request at a time. */
+/**
+ * The containers of an engine as they were last seen. It inspects those that may have changed, one after another. The engine may hang for a
+ * single container, so a slow inspection continues beside the others. Only the first list waits for all: a gap would deregister a server.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
+import type { Clock } from '../../../platform/clock.ts';
+import { settlesWithin } from '../../../platform/settles-within.ts';
 import { type Container, inspectedContainer, portRelayLabel } from './container.ts';
 import type { EngineClient } from './engine-client.ts';
 import type { EngineError } from './engine-error.ts';
@@ -30,6 +35,7 @@ interface InspectorOptions {
 }
 
 export interface ContainerInventoryOptions extends InspectorOptions {
+  readonly clock: Clock;
   /** Called when a container or the problem changed. */
   readonly changed: () => void;
   /** Called after each complete comparison. */
@@ -40,14 +46,17 @@ export interface ContainerInventoryOptions extends InspectorOptions {
 
 /** More waiting containers are covered by one comparison. */
 const waitingMax = 100;
+const slowMs = 1_000;
 
 const listed = z.array(z.object({ Id: z.string().min(1), Labels: z.record(z.string(), z.string()).nullish() }));
 
 export function createContainerInventory(options: ContainerInventoryOptions): ContainerInventory {
-  const { engine, isRelevant, signal, changed, compared, failed } = options;
+  const { engine, clock, isRelevant, signal, changed, compared, failed } = options;
   let containers: ReadonlyMap<string, Container> = new Map();
   let problem: EngineError | null | undefined;
   const waiting = new Set<string>();
+  /** The containers with a slow inspection, and whether each may have changed since that began. */
+  const slow = new Map<string, boolean>();
   let isComparisonDue = false;
   let working: Promise<void> | undefined;
   let isStopped = false;
@@ -83,13 +92,38 @@ export function createContainerInventory(options: ContainerInventoryOptions): Co
       if (isComparisonDue) await compareAll();
       for (const id of waiting) {
         waiting.delete(id);
-        const found = await inspect(id, containers.get(id));
-        const next = new Map(containers);
-        next.delete(id);
-        if (found !== undefined) next.set(found.id, found);
-        replace(next);
+        const found = await inspectUnlessSlow(id);
+        if (found !== 'slow') replaceOne(id, found);
       }
     }
+  }
+
+  async function inspectUnlessSlow(id: string): Promise<Container | undefined | 'slow'> {
+    if (slow.has(id)) slow.set(id, true);
+    else {
+      const inspecting = inspect(id, containers.get(id));
+      if (!isListed || (await settlesWithin(clock, slowMs, inspecting))) return inspecting;
+      void finishSlow(id, inspecting, signal());
+    }
+    return 'slow';
+  }
+
+  async function finishSlow(id: string, inspecting: Promise<Container | undefined>, own: AbortSignal): Promise<void> {
+    slow.set(id, false);
+    await inspecting.then(
+      (found) => replaceOne(id, found),
+      (error: EngineError) => (error.code === 'engine-timeout' ? replace(containers, error) : failed(own, error)),
+    );
+    const isOutdated = slow.get(id);
+    slow.delete(id);
+    if (isOutdated) refresh(id);
+  }
+
+  function replaceOne(id: string, found: Container | undefined): void {
+    const next = new Map(containers);
+    next.delete(id);
+    if (found !== undefined) next.set(found.id, found);
+    replace(next);
   }
 
   async function compareAll(): Promise<void> {
@@ -98,15 +132,18 @@ export function createContainerInventory(options: ContainerInventoryOptions): Co
     waiting.clear();
     const own = signal();
     const all = await engine.request({ path: '/containers/json', signal: own }, listed);
+    for (const id of slow.keys()) slow.set(id, true);
+    const results = new Map<string, Container | undefined | 'slow'>();
+    for (const { Id: id, Labels: labels } of all) if (isRelevant({ labels: labels ?? {} })) results.set(id, await inspectUnlessSlow(id));
     const next = new Map<string, Container>();
-    for (const { Id: id, Labels: labels } of all) {
-      const found = isRelevant({ labels: labels ?? {} }) ? await inspect(id, containers.get(id)) : undefined;
+    for (const [id, result] of results) {
+      const found = result === 'slow' ? containers.get(id) : result;
       if (found !== undefined) next.set(id, found);
     }
     // The last response may arrive after its connection was lost. It must not end the problem, nor the wait for the next connection.
     own.throwIfAborted();
     isListed = true;
-    replace(next, invalid);
+    replace(next, slow.size > 0 && problem?.code === 'engine-timeout' ? problem : invalid);
     compared();
   }
 

@@ -61,7 +61,15 @@ export function watchContainers({ engine, clock, isRelevant, changed }: Containe
     becameReady = resolve;
   });
   const cancelReadyTimer = clock.schedule(clock.now() + readyMaxMs, becameReady);
-  const inventory = createContainerInventory({ engine, isRelevant, signal: () => connection.signal, changed, compared, failed: fail });
+  const inventory = createContainerInventory({
+    engine,
+    clock,
+    isRelevant,
+    signal: () => connection.signal,
+    changed,
+    compared,
+    failed: fail,
+  });
 
   function connect(): void {
     connection = new AbortController();

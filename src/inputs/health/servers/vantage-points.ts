@@ -5,7 +5,7 @@
  *     failed checks ──> waiting ──> round: one request to each reachable vantage point ──> votes
  *
  * Checks that fail during the rounds wait and share the next one, so the number of requests does not grow with that of the failures. An
- * unreachable vantage point delays one round only: then it has no vote until an empty request succeeds.
+ * unreachable vantage point has no vote until an empty request succeeds. A slow one is not awaited once a majority confirms a failure.
  */
 
 import type { NewEventOf, Vote } from '../../../events/event.ts';
@@ -13,7 +13,9 @@ import type { VantagePointSettings } from '../../../events/settings/vantage-poin
 import type { Clock } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import { settlesWithin } from '../../../platform/settles-within.ts';
 import { publicHeader } from '../../../projections/health/check-settings.ts';
+import { majorityOf } from '../../../projections/health/votes.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
 import { hasPathSecret } from '../../configuration/secrets.ts';
 import type { CheckTarget } from '../check.ts';
@@ -57,10 +59,14 @@ const limits = {
   serversMax: 1_000,
   /** Size of the probes of one round, so that a request stays below the limit of the receiver. */
   probeBytesMax: probeLimits.bytesMax / 2,
+  /** The wait for votes that cannot change the result, and only explain it. */
+  lateVotesMs: 1_000,
   /** Interval between tests of unreachable vantage points, and of the others. */
   retryMs: 15_000,
   testMs: 300_000,
 } as const;
+
+const lateVote = { ok: null, error: 'no response before the majority' } as const;
 
 interface Connection {
   readonly settings: VantagePointSettings;
@@ -125,10 +131,23 @@ export function createVantagePoints(host: Host, { clock, logger, settings, recor
   }
 
   async function round(checks: readonly FailedCheck[]): Promise<void> {
-    const ofSites = await Promise.all(current().map((connection) => votesOf(connection, checks)));
+    const sites = current().map((connection) => connection.settings.name);
+    const ofSites: ReadonlyMap<CheckTarget, Vote>[] = [];
+    const votesOn = (target: CheckTarget) => sites.map((site, index) => ofSites[index]?.get(target) ?? { site, ...lateVote });
+    function isFailureConfirmed(): boolean {
+      const results = checks.map(({ target }) => majorityOf(sites, votesOn(target)));
+      return results.includes(false) && !results.includes(undefined);
+    }
+    const all = Promise.all(
+      current().map(async (connection, index) => {
+        ofSites[index] = await votesOf(connection, checks);
+      }),
+    );
+    track(all);
+    while (!(await settlesWithin(clock, limits.lateVotesMs, all))) if (isFailureConfirmed()) break;
     if (abort.signal.aborted) return;
     const events = checks.flatMap(({ target, servers }) => {
-      const votes = ofSites.map((ofSite) => ofSite.get(target) as Vote);
+      const votes = votesOn(target);
       return servers.map(({ service, address, port }) => ({ type: 'vote.recorded', data: { service, address, port, votes } }) as const);
     });
     record(events);

@@ -25,7 +25,7 @@ describe('advertisedAddress', () => {
     ],
   ] as const)
     it(`returns ${what}`, async () =>
-      assert.deepEqual(await advertisedAddress(machine.network, advertise === undefined ? {} : { advertise }, bind, () => own), expected));
+      assert.deepEqual(await advertisedAddress(machine, advertise === undefined ? {} : { advertise }, bind, () => own), expected));
 
   for (const [what, bind, own] of [
     ['no address', allAddresses, []],
@@ -33,7 +33,7 @@ describe('advertisedAddress', () => {
   ] as const)
     it(`fails with ${what}`, async () => {
       await assert.rejects(
-        advertisedAddress(machine.network, {}, bind, () => own),
+        advertisedAddress(machine, {}, bind, () => own),
         { code: 'gossip-no-address', message: /besides loopback/, remedy: /gossip\.advertise_address/ },
       );
     });
@@ -41,11 +41,8 @@ describe('advertisedAddress', () => {
 
 it('advertises the address from which this machine reaches its peers', async () => {
   const peers = ['no-such-host.invalid:7946', '127.0.0.9:7946'];
-  assert.equal((await advertisedAddress(machine.network, { peers }, allIpv4, () => ['172.17.0.1'])).address, '127.0.0.1');
-  assert.equal(
-    (await advertisedAddress(machine.network, { peers: ['[2001:db8::1]:7946'] }, allIpv4, () => ['172.17.0.1'])).address,
-    '172.17.0.1',
-  );
+  assert.equal((await advertisedAddress(machine, { peers }, allIpv4, () => ['172.17.0.1'])).address, '127.0.0.1');
+  assert.equal((await advertisedAddress(machine, { peers: ['[2001:db8::1]:7946'] }, allIpv4, () => ['172.17.0.1'])).address, '172.17.0.1');
 });
 
 describe('resolveAddress', () => {
@@ -70,4 +67,10 @@ it('converts addresses between member and socket notation', () => {
   assert.equal(socketAddress('192.0.2.7', 6), '::ffff:192.0.2.7');
   assert.equal(socketAddress('192.0.2.7', 4), '192.0.2.7');
   assert.equal(socketAddress('2001:db8::7', 6), '2001:db8::7');
+});
+
+it('passes over peers whose names hang in the resolver', async () => {
+  const host = { network: { ...machine.network, lookup: () => new Promise(() => {}) }, time: { sleep: async () => {} } };
+  const peers = ['one.invalid:7946', 'two.invalid:7946', '127.0.0.9:7946'];
+  assert.equal((await advertisedAddress(host, { peers }, allIpv4, () => ['172.17.0.1'])).address, '127.0.0.1');
 });
