@@ -243,3 +243,15 @@ function firstUpTo(entries: readonly { readonly at: number }[], at: number): num
   }
   return low;
 }
+
+/** Whether the work has ended in time, also with an error. The caller handles that error. */
+export function settlesWithin(clock: Clock, ms: number, work: Promise<unknown>): Promise<boolean> {
+  return new Promise((resolve) => {
+    const cancel = clock.schedule(clock.now() + ms, () => resolve(false));
+    const settled = (): void => {
+      cancel();
+      resolve(true);
+    };
+    work.then(settled, settled);
+  });
+}

@@ -4,8 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import type { Clock } from '../../../platform/clock.ts';
-import { settlesWithin } from '../../../platform/settles-within.ts';
+import { type Clock, settlesWithin } from '../../../platform/clock.ts';
 import { type Container, inspectedContainer, portRelayLabel } from './container.ts';
 import type { EngineClient } from './engine-client.ts';
 import type { EngineError } from './engine-error.ts';

@@ -10,10 +10,9 @@
 
 import type { NewEventOf, Vote } from '../../../events/event.ts';
 import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
-import type { Clock } from '../../../platform/clock.ts';
+import { type Clock, settlesWithin } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import { settlesWithin } from '../../../platform/settles-within.ts';
 import { publicHeader } from '../../../projections/health/check-settings.ts';
 import { majorityOf } from '../../../projections/health/votes.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
