@@ -158,7 +158,8 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     for (const name of [step.team?.name, step.team?.also])
       if (name !== undefined && !domains.includes(name)) yield unknown(path, name, 'domain', domains);
     if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
-    for (const problem of containerProblems(step, scenario)) yield { ...locationAt(tree, path), path: pathText(path), ...problem };
+    for (const problem of [...containerProblems(step, scenario), ...stallProblems(step, scenario)])
+      yield { ...locationAt(tree, path), path: pathText(path), ...problem };
     for (const cluster of clustersOf(step)) if (!clusters.includes(cluster)) yield unknown(path, cluster, 'cluster', clusters);
     const ingress = step.pods_down ?? step.ingress_changed ?? step.ingress_deleted;
     const hosts = (step.ingress_changed ? scenario.clusters : withAllNames).find(({ name }) => name === ingress?.cluster)?.names;
@@ -194,6 +195,23 @@ function* containerProblems(step: Step, { agents }: Scenario): Generator<Pick<Pr
     };
   if (host !== undefined && !agents.some(({ name, containers }) => name === host && containers))
     yield { value: quoted(host), message: 'unknown host of containers', remedy: 'use the name of an agent with "containers: true"' };
+}
+
+function* stallProblems({ stall }: Step, scenario: Scenario): Generator<Pick<Problem, 'message' | 'remedy'>> {
+  if (stall === undefined) return;
+  const { agents, clusters, publish } = scenario;
+  const owners: readonly (string | undefined)[] = {
+    disk: ['overwatches', ...overwatchNames(scenario), ...(agents.length > 0 ? ['agents'] : []), ...agents.map(({ name }) => name)],
+    engine: agents.flatMap(({ name, containers }) => (containers ? name : [])),
+    'api-server': clusters.map(({ name }) => name),
+    'lease-store': publish === undefined ? [] : [undefined],
+    webhook: [undefined],
+  }[stall.part];
+  if (owners.length === 0) yield { message: `the scenario has no ${stall.part}` };
+  else if (!owners.includes(stall.of)) {
+    const remedy = owners[0] === undefined ? 'remove "of"' : `set "of" to one of ${owners.slice(0, 10).join(', ')}`;
+    yield { message: `unknown ${stall.part}`, remedy };
+  }
 }
 
 function partiesOf(step: Step): readonly string[] {

@@ -21,6 +21,7 @@ export type ObjectChange = Pick<IngressValues, 'name' | 'address' | 'weight'> & 
 export interface ScenarioCluster extends ScenarioNode, TrueCluster {
   change(change: ObjectChange): End;
   interrupt(): End;
+  stall(delayMs: number | undefined): End;
   rebuild(): End;
   useToken(token: string): End;
   copySecret(): End;
@@ -126,6 +127,7 @@ export function createScenarioCluster(world: World, parties: Parties, settings: 
       return () => void (changes.delete(change) && putObjects());
     },
     interrupt: () => lasting('interrupted', cluster.interrupt()),
+    stall: (delayMs) => lasting('interrupted', cluster.stall(delayMs)),
     rebuild() {
       secret ??= cluster.secret();
       cluster.rebuild();

@@ -27,6 +27,8 @@ export interface ScenarioOverwatch extends ScenarioNode {
   /** Since when its events may be only in memory. A node notices free space only at its next attempt to reopen the log. */
   unstoredSince(): number | undefined;
   fillDisk(): () => void;
+  /** Infinity: it hangs. Meanwhile, the disk counts as full. */
+  stallDisk(delayMs: number): () => void;
   /** Deletes the log of the node, which must have ended. */
   loseLog(): void;
   /** On this node only. Undefined: it does not run. */
@@ -69,6 +71,17 @@ export function createScenarioOverwatch({ world, machine, configuration, changed
     stop: (overwatch) => overwatch.stop('stopped by the scenario'),
   });
 
+  function noteDiskFault(clearDisk: () => void): () => void {
+    function clear(): void {
+      if (!diskClearers.delete(clear)) return;
+      clearDisk();
+      unstored.until = world.now() + reopensWithinMs;
+    }
+    unstored.since = unstoredSince() ?? world.now();
+    diskClearers.add(clear);
+    return clear;
+  }
+
   return {
     ...child,
     state: () => child.node()?.engine.state,
@@ -81,17 +94,8 @@ export function createScenarioOverwatch({ world, machine, configuration, changed
     },
     hasFullDisk: () => diskClearers.size > 0,
     unstoredSince,
-    fillDisk() {
-      const clearDisk = machine.disk.fill();
-      function clear(): void {
-        if (!diskClearers.delete(clear)) return;
-        clearDisk();
-        unstored.until = world.now() + reopensWithinMs;
-      }
-      unstored.since = unstoredSince() ?? world.now();
-      diskClearers.add(clear);
-      return clear;
-    },
+    fillDisk: () => noteDiskFault(machine.disk.fill()),
+    stallDisk: (delayMs) => noteDiskFault(machine.disk.slow(delayMs)),
     loseLog() {
       storedPosition = -1;
       machine.disk.files.rmSync(logFolder, { recursive: true, force: true });

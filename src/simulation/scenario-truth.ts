@@ -12,11 +12,14 @@ import { commandResult } from './people.ts';
 import type { Scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { clustersWithAllNames } from './scenario-servers.ts';
+import type { Stalls } from './stalls.ts';
+import type { SimulatedProcess } from './world/process.ts';
 import type { World } from './world/world.ts';
 
 export interface Scene extends Installation {
   readonly world: World;
   readonly scenario: Scenario;
+  readonly stalls: Stalls;
   readonly arePeers: boolean;
   readonly outsideNames: OutsideNames;
   readonly databases: LocationDatabases;
@@ -51,10 +54,13 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
       return isAgent(node) ? network.isOpen(node, overwatch, 'gossip') : arePeers && network.isOpen(node, overwatch, 'peers');
     },
     isReliable: (node, overwatch, tolerated) => network.isReliable(node, overwatch, isAgent(node) ? 'gossip' : 'peers', tolerated),
-    mayDelayWebhooks: (overwatch) => network.isOpen(overwatch, receiverParty) && !network.isReliable(overwatch, receiverParty),
+    mayDelayWebhooks: (overwatch) =>
+      scene.stalls.agoMs('webhook') === 0 || (network.isOpen(overwatch, receiverParty) && !network.isReliable(overwatch, receiverParty)),
     isSilent: (agent, overwatch) => !nodeOf(agent).hasProcess() || !network.passes(agent, overwatch, 'gossip'),
     containerOf: (agent, server) => agents.find(({ name }) => name === agent)?.engine?.statusOf(server),
     hasFullDisk: (name) => overwatches.some((overwatch) => overwatch.name === name && overwatch.hasFullDisk()),
+    hasHungDisk: (node) => nodeOf(node).machine.disk.isHung(),
+    diskStalledAgoMs: (node) => scene.stalls.agoMs('disk', node),
     mayLackDatabases: (overwatch) => scene.databases.mayBeMissing(nodeOf(overwatch)),
     hasRightClock: (node) => (nodes.get(node)?.machine.clockOffsetMs() ?? 0) === 0,
     isClockAhead: (overwatch) => nodeOf(overwatch).machine.clockOffsetMs() > 0,
@@ -66,9 +72,9 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
   };
 }
 
-export function startWebhookReceiver(world: World, parties: Parties, onBody: (body: string) => void): void {
+export function startWebhookReceiver(world: World, parties: Parties, onBody: (body: string) => void): SimulatedProcess {
   const host = parties.addressOf(receiverParty);
-  world.addMachine({ name: receiverParty, addresses: [host] }).start(async (io) => {
+  return world.addMachine({ name: receiverParty, addresses: [host] }).start(async (io) => {
     const server = createServer(async (request, response) => {
       // The sender may lose power in the middle of a request.
       const body = await text(request).catch(() => undefined);

@@ -73,6 +73,15 @@ export type StepLink = z.output<typeof link>;
 /** Packets are still under way when the step ends, and the times of the laws allow for no more than this. */
 const linkDelay = positiveTime.refine((ms) => ms <= 5_000, 'expected at most 5s');
 
+const stall = z.strictObject({
+  part: z.enum(['disk', 'engine', 'api-server', 'lease-store', 'webhook']),
+  /** Whose disk, container engine or API server it is. */
+  of: node.optional(),
+  /** Default: it does not respond until the end of the step. */
+  by: positiveTime.optional(),
+});
+export type Stall = z.output<typeof stall>;
+
 const faults = {
   /** The server refuses connections. */
   down: server.optional(),
@@ -104,6 +113,8 @@ const faults = {
   databases_lost: node.optional(),
   /** The disk of the overwatch is full. */
   disk_full: node.optional(),
+  /** Something that nodes wait for hangs or is slow. */
+  stall: stall.optional(),
   /** The system clock of the overwatch is set. */
   clock_step: z.strictObject({ node, by: signedTime }).optional(),
   /** Updates of the published zone by this overwatch arrive at the end of the step. */

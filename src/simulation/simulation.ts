@@ -32,6 +32,7 @@ import type { ScenarioOverwatch } from './scenario-overwatch.ts';
 import { simulatedEndpointsOf, simulatedServicesOf } from './scenario-servers.ts';
 import { startWebhookReceiver, truthOf } from './scenario-truth.ts';
 import { slowdownOf } from './slowdown.ts';
+import { createStalls } from './stalls.ts';
 import { createSteps } from './steps.ts';
 import { seededRandom } from './world/seeded-random.ts';
 import { createWorld, type World, type WorldOptions, workMsMax } from './world/world.ts';
@@ -88,7 +89,7 @@ export async function simulate({ scenario, configuration, onSecond = () => {}, .
     results.check('restart-keeps-answers', change.isRestart && 'the answer after the restart differs');
   };
   const earlyWebhooks: string[] = [];
-  startWebhookReceiver(world, parties, (body) => {
+  const receiver = startWebhookReceiver(world, parties, (body) => {
     if (phase === 'start') earlyWebhooks.push(body);
     if (phase === 'scenario') judge.receiveWebhook(body);
   });
@@ -99,7 +100,19 @@ export async function simulate({ scenario, configuration, onSecond = () => {}, .
   const { overwatches } = installation;
   const arePeers = hasPeers(scenario);
   const databases = createLocationDatabases(scenario, world.now);
-  const scene = { ...installation, world, parties, endpoints, scenario, outsideNames, databases, findings, note, now: world.now, arePeers };
+  const parts = { ...installation, world, parties, receiver };
+  const scene = {
+    ...parts,
+    stalls: createStalls(parts),
+    endpoints,
+    scenario,
+    outsideNames,
+    databases,
+    findings,
+    note,
+    now: world.now,
+    arePeers,
+  };
   const judge = createJudge(
     truthOf(scene, () => steps.isDisturbed()),
     findings,

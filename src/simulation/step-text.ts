@@ -66,6 +66,11 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       return `${step.databases_lost}: ${text('its location databases are deleted', 'its location databases return')}`;
     case 'disk_full':
       return `${step.disk_full}: ${text('disk full', 'disk has space again')}`;
+    case 'stall': {
+      const { part, of, by } = step.stall as NonNullable<Step['stall']>;
+      const fault = by === undefined ? 'hangs' : `slower by ${durationText(by)}`;
+      return `${part}${of === undefined ? '' : ` of ${of}`}: ${text(fault, 'as fast as before')}`;
+    }
     case 'clock_step': {
       const { node, by } = step.clock_step as NonNullable<Step['clock_step']>;
       return `${node}: system clock set ${durationText(Math.abs(by))} ${by > 0 === isBegin ? 'ahead' : 'back'}`;

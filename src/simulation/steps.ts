@@ -15,6 +15,7 @@ import type { People } from './people.ts';
 import { actionOf, allServers, anyServer, isFault, otherServers, type Scenario, type Step, type StepLink } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { containersOfStep, serversOfStep } from './scenario-servers.ts';
+import type { Stalls } from './stalls.ts';
 import { describeStep } from './step-text.ts';
 import type { Path } from './world/network/links.ts';
 import type { Disturbance, ServiceEndpoint } from './world/servers.ts';
@@ -26,6 +27,7 @@ export interface StepsOptions extends Installation {
   readonly parties: Parties;
   readonly endpoints: readonly ServiceEndpoint[];
   readonly faults: NodeFaults;
+  readonly stalls: Stalls;
   readonly people: People;
   readonly leavers: Leavers;
   /** Undefined: no zone moves. */
@@ -100,6 +102,8 @@ export function createSteps(options: StepsOptions): Steps {
         return options.databases.lose(faults.nodeOf(given.databases_lost));
       case 'disk_full':
         return overwatches.find((overwatch) => overwatch.name === given.disk_full)?.fillDisk();
+      case 'stall':
+        return options.stalls.begin(given.stall);
       case 'clock_step':
         return faults.stepClock(given.clock_step.node, given.clock_step.by);
       case 'late_updates':

@@ -11,7 +11,7 @@ import { balancerPortsOf, type ClusterWatch, type SeenBalancer } from './cluster
 import { mayBeWithheld, observeContainer, type SeenContainer } from './containers.ts';
 import type { Ledger, Reader } from './ledger.ts';
 import type { ListedServer } from './subjects.ts';
-import { agentReconnectsMs, type Lasting, type Links, reaches, sightOf, type Truth } from './truth.ts';
+import { agentReconnectsMs, diskDelayMs, type Lasting, type Links, reaches, sightOf, type Truth } from './truth.ts';
 
 export interface CheckLimits {
   readonly timeoutMs: number;
@@ -72,6 +72,8 @@ export interface Suspicion {
 
 export interface Address extends CheckLimits, Durations {
   readonly address: string;
+  /** Its limits while the disk of the overwatch responds at once. */
+  readonly usualLimits: CheckLimits;
   readonly family: 'A' | 'AAAA';
   readonly endpoints: readonly Endpoint[];
   readonly regions: readonly string[];
@@ -187,7 +189,11 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
   const endpoints = ports.map(({ server }) => server);
   const { address } = endpoints[0] as ListedServer;
   const servers = ports.flatMap(({ server, values }) => (values.some(Boolean) ? values.flatMap((value) => value ?? []) : [server]));
-  const limits = slowest([...servers.flatMap((server) => limitsOf(context, server)), ...(before === undefined ? [] : [before])]);
+  const usualLimits = slowest([
+    ...servers.flatMap((server) => limitsOf(context, server)),
+    ...(before === undefined ? [] : [before.usualLimits]),
+  ]);
+  const limits = delayed(usualLimits, diskDelayMs(truth, overwatch));
   const balancer = ports[0]?.balancer;
   const overAllChecks = (find: Truth['conditionOf']): Condition =>
     behind(worst(servers.flatMap((server) => limitsOf(context, server).map(({ timeoutMs }) => find(server, timeoutMs)))), balancer);
@@ -230,6 +236,7 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
     isReached,
     mayBeReached,
     mayHavePassed: before?.mayHavePassed === true || sight !== 'fails',
+    usualLimits,
     ...limits,
     ...listing,
     isListed,
@@ -312,6 +319,10 @@ function limitsOf({ truth, reader }: NameContext, server: ListedServer): readonl
       returnsMs: within((check.success_threshold ?? all.success_threshold ?? defaults.success) + 1),
     };
   });
+}
+
+function delayed(limits: CheckLimits, byMs: number): CheckLimits {
+  return { ...limits, leavesMs: limits.leavesMs + byMs, returnsMs: limits.returnsMs + byMs };
 }
 
 function slowest(all: readonly CheckLimits[]): CheckLimits {

@@ -11,7 +11,7 @@
 import type { ContainerStatus } from '../world/container-engine.ts';
 import type { Condition } from '../world/servers.ts';
 import type { Reader } from './ledger.ts';
-import { agentReconnectsMs, type Links, type Truth } from './truth.ts';
+import { agentReconnectsMs, diskDelayMs, type Links, type Truth } from './truth.ts';
 
 export interface SeenContainer {
   /** Whether the overwatch has the present state from the agent. */
@@ -71,7 +71,7 @@ export function observeContainer(context: NameContext, evidence: ContainerEviden
     return ms === undefined || ms < 0 ? 0 : ms + elapsedMs;
   };
   const areAll = (state: ContainerStatus['state']): boolean =>
-    statuses.every((each) => each.state === state && truth.now() - each.since > sentWithinMs);
+    statuses.every((each) => each.state === state && truth.now() - each.since > sentWithinMs + diskDelayMs(truth, overwatch));
   const { engine } = statuses[0] as ContainerStatus;
   const isReported = links(agent, overwatch) > agentReconnectsMs && engine.isRunning && truth.now() - engine.since > engineReconnectsMs;
   const isKept = sight === 'works' && before?.sight === 'works' && !mayBeRemoved(context, agent, engine) && (last?.listedMs ?? -1) >= 0;

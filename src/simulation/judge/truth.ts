@@ -35,7 +35,11 @@ export interface Truth {
   isSilent(agent: string, overwatch: string): boolean;
   /** Undefined: this backend of the agent is no container. */
   containerOf(agent: string, server: Endpoint): ContainerStatus | undefined;
+  /** A disk that hangs or is slow may count as full. */
   hasFullDisk(overwatch: string): boolean;
+  hasHungDisk(node: string): boolean;
+  /** The time since its disk last hung or was slow. 0: it still does. */
+  diskStalledAgoMs(node: string): number;
   mayLackDatabases(overwatch: string): boolean;
   hasRightClock(node: string): boolean;
   isClockAhead(overwatch: string): boolean;
@@ -125,6 +129,12 @@ export function sightOf(truth: Truth, node: string, server: Endpoint, timeoutMs:
   if (trip === undefined || truth.conditionOf(server, timeoutMs - trip.delayMs) === 'fails') return 'fails';
   return trip.lossShare === 0 && truth.conditionOf(server, timeoutMs - 2 * trip.delayMs) === 'works' ? 'works' : 'unsteady';
 }
+
+const diskDelayMsMax = 5_000;
+
+/** By how much the disk of the overwatch may delay a change of its answers at present. */
+export const diskDelayMs = (truth: Truth, overwatch: string): number =>
+  truth.diskStalledAgoMs(overwatch) <= diskDelayMsMax ? diskDelayMsMax : 0;
 
 /** For how long a condition has been true without a break; -1: it is false. It must be asked after each change. */
 export type Lasting = (key: string, isTrue: boolean) => number;

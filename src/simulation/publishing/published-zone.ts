@@ -9,6 +9,8 @@ import { numbers16 } from '../../dns/update/message.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { ports, zoneKey } from '../node-configurations.ts';
 import { leaseStoreParty, type Parties, zoneParty } from '../parties.ts';
+import type { SimulatedProcess } from '../world/process.ts';
+import { stallProcess } from '../world/stall-process.ts';
 import type { World } from '../world/world.ts';
 import { createEtcd } from './etcd.ts';
 import { createUpdatableZone } from './nameserver.ts';
@@ -24,6 +26,8 @@ export interface PublishedZone {
   addressesOf(name: string): readonly string[];
   /** The nameserver holds the updates of this overwatch back until the returned function is called. */
   delayUpdates(overwatch: string): () => void;
+  /** Meanwhile, each overwatch counts as blocked. */
+  stallLeaseStore(delayMs: number | undefined): () => void;
 }
 
 /** `isConditional`: whether the zone rejects updates that are based on outdated records. */
@@ -45,23 +49,33 @@ export function startPublishedZone(world: World, parties: Parties, isConditional
     else waiting.push(respond);
   }
 
-  function listen(name: string, port: number, create: (time: Time) => Server): void {
+  function listen(name: string, port: number, create: (time: Time) => Server): SimulatedProcess {
     const address = parties.addressOf(name);
-    world.addMachine({ name, addresses: [address] }).start(async (io) => {
+    return world.addMachine({ name, addresses: [address] }).start(async (io) => {
       io.network.adopt(create(io.time), name).listen({ host: address, port });
       await new Promise(() => {});
     });
   }
   listen(zoneParty, ports.dns, () => createServer((socket) => readMessage(socket, serveRequest)));
-  listen(leaseStoreParty, ports.etcd, etcdServer);
+  const leaseStore = listen(leaseStoreParty, ports.etcd, etcdServer);
+  let stalls = 0;
 
   return {
     roleOf(name) {
+      if (stalls > 0) return 'blocked';
       if (!world.network.isOpen(name, leaseStoreParty, 'api')) return 'standby';
       const isOnTime = !delayed.has(parties.addressOf(name)) && world.network.isReliable(name, leaseStoreParty, 'api');
       return isOnTime && world.network.isReliable(name, zoneParty, 'dns') ? 'writer' : 'blocked';
     },
     addressesOf: nameserver.addressesOf,
+    stallLeaseStore(delayMs) {
+      const resume = stallProcess(world.scheduler, leaseStore, delayMs);
+      stalls += 1;
+      return () => {
+        resume();
+        stalls -= 1;
+      };
+    },
     delayUpdates(overwatch) {
       const address = parties.addressOf(overwatch);
       const waiting = delayed.get(address) ?? [];

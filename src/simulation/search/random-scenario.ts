@@ -19,6 +19,7 @@ import { randomLeavers, selectsLeavers } from './random-leavers.ts';
 import { randomLinks } from './random-links.ts';
 import { randomMoves, selectsMove, withoutFalseCommands, withRandomDelegation } from './random-moves.ts';
 import { firstConnections, selectsProviders, withRandomProviders } from './random-providers.ts';
+import { selectsStalls, withRandomStalls } from './random-stalls.ts';
 import { quietMs, randomSteps } from './random-steps.ts';
 import { takeoverIncident, withRandomVotes } from './random-takeovers.ts';
 import { selectsTargets, targetKinds, withOutsideNames } from './random-targets.ts';
@@ -29,7 +30,11 @@ import { clusterThemes, moveThemes, providerThemes, type Theme, themes } from '.
 /** `given`: undefined only with `installation: random`. */
 export function randomScenario(written: Scenario, given: Configuration | undefined, seed: number): Trial {
   const isAllRandom = given === undefined && written.random_steps > 0 && written.steps.length === 0;
-  if (isAllRandom && isCalm(seed)) return calmScenario(written, seed);
+  const trial = isAllRandom && isCalm(seed) ? calmScenario(written, seed) : mixedScenario(written, given, seed);
+  return isAllRandom && selectsStalls(seed) ? withRandomStalls(trial) : trial;
+}
+
+function mixedScenario(written: Scenario, given: Configuration | undefined, seed: number): Trial {
   const choices = choicesFrom(seededRandom(seed, 'search'));
   const hasClusters = given === undefined ? selectsClusters(seed) : written.clusters.length > 0;
   const [hasMove, hasTargets] = [given === undefined && selectsMove(seed), given === undefined && selectsTargets(seed)];

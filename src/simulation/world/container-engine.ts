@@ -17,6 +17,7 @@ import { createEngineApi, type EngineApi, type EngineContainer } from './engine-
 import type { Machine } from './machine.ts';
 import type { SimulatedProcess } from './process.ts';
 import type { Endpoint, ServiceEndpoint } from './servers.ts';
+import { stallProcess } from './stall-process.ts';
 import type { World } from './world.ts';
 
 type State = 'stopped' | 'starting' | 'healthy' | 'unhealthy';
@@ -34,6 +35,8 @@ export interface ContainerEngine {
   start(): void;
   /** Ends the process. */
   interrupt(): () => void;
+  /** The present process hangs or is slow. It counts as not running. */
+  stall(delayMs?: number): () => void;
   stopContainer(server: Endpoint): () => void;
   /** As `docker compose up` with a new image. The successor has the same port, and refuses connections until the fault ends. */
   replaceContainer(server: Endpoint): () => void;
@@ -58,13 +61,19 @@ const keyOf = ({ address, port }: Endpoint): string => joinHostPort(address, por
 const idOf = ({ name, generation }: Container): string => `${name}-${generation}`;
 
 /** Backends with the same address and port are one container. All are healthy at first. */
-export function createContainerEngine({ servers, now }: World, machine: Machine, backends: readonly ServiceEndpoint[]): ContainerEngine {
+export function createContainerEngine(
+  { servers, now, scheduler }: World,
+  machine: Machine,
+  backends: readonly ServiceEndpoint[],
+): ContainerEngine {
   const containers = containersOf(backends, now());
   const containerAt = (server: Endpoint): Container => containers.get(keyOf(server)) as Container;
   let running: { readonly child: SimulatedProcess; readonly api: EngineApi } | undefined;
   let since = now();
   let interruptions = 0;
+  let stalls = 0;
   let hasLostPower = false;
+  const isRunning = (): boolean => running !== undefined && stalls === 0;
 
   function change(container: Container, state: State, action: string): void {
     Object.assign(container, { state, since: now(), failures: 0 });
@@ -91,9 +100,9 @@ export function createContainerEngine({ servers, now }: World, machine: Machine,
         for (const container of containers.values()) checkHealth(container);
       }
     });
-    [running, since] = [{ child, api }, now()];
+    [running, since] = [{ child, api }, stalls > 0 ? since : now()];
     child.lifetime.onEnd((ending) => {
-      [running, since, hasLostPower] = [undefined, now(), ending === 'power-loss'];
+      [running, since, hasLostPower] = [undefined, stalls > 0 ? since : now(), ending === 'power-loss'];
     });
   }
 
@@ -105,6 +114,16 @@ export function createContainerEngine({ servers, now }: World, machine: Machine,
       return () => {
         interruptions -= 1;
         start();
+      };
+    },
+    stall(delayMs) {
+      const resume = stallProcess(scheduler, running?.child, delayMs);
+      if (isRunning()) since = now();
+      stalls += 1;
+      return () => {
+        resume();
+        stalls -= 1;
+        if (isRunning()) since = now();
       };
     },
     stopContainer(server) {
@@ -127,7 +146,7 @@ export function createContainerEngine({ servers, now }: World, machine: Machine,
     },
     statusOf(server) {
       const container = containers.get(keyOf(server));
-      return container && { state: container.state, since: container.since, engine: { isRunning: running !== undefined, since } };
+      return container && { state: container.state, since: container.since, engine: { isRunning: isRunning(), since } };
     },
   };
 }

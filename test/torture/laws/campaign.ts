@@ -9,6 +9,7 @@ import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
 import { selectsClusters } from '../../../src/simulation/search/random-clusters.ts';
 import { selectsMove } from '../../../src/simulation/search/random-moves.ts';
 import { selectsProviders } from '../../../src/simulation/search/random-providers.ts';
+import { selectsStalls } from '../../../src/simulation/search/random-stalls.ts';
 
 /** Fewer seeds need not reach every state. */
 const longRunSeeds = 500;
@@ -50,9 +51,12 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   let nextSeed = firstSeed;
 
   const selectors = { clusters: selectsClusters, moves: selectsMove, providers: selectsProviders };
-  const filters = Object.entries(selectors).flatMap(([name, selects]) => (only[name] ? selects : []));
+  const filters = Object.entries(selectors).flatMap(([name, selects]) =>
+    only[name] ? (seed: number) => !isCalm(seed) && selects(seed) : [],
+  );
+  if (only.stalls) filters.push(selectsStalls);
   const isFiltered = filters.length > 0;
-  const isWanted = (seed: number): boolean => !isFiltered || (!isCalm(seed) && filters.some((selects) => selects(seed)));
+  const isWanted = (seed: number): boolean => !isFiltered || filters.some((selects) => selects(seed));
   const missed = (): string[] => [...Object.entries(counts), ...rows].flatMap(([name, reached]) => (reached ? [] : name));
 
   async function work(): Promise<void> {

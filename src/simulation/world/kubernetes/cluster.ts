@@ -9,6 +9,7 @@ import type { SecretFiles } from '../../../nodes/agent/kubernetes/identity-secre
 import type { Machine } from '../machine.ts';
 import type { SimulatedProcess } from '../process.ts';
 import { seededRandomness } from '../seeded-randomness.ts';
+import { stallProcess } from '../stall-process.ts';
 import type { World } from '../world.ts';
 import { agentObject, createAgentPod, type PodTemplate } from './agent-pod.ts';
 import { apiServerListener } from './api-server.ts';
@@ -45,6 +46,8 @@ export interface SimulatedCluster {
   secret(): SecretFiles;
   /** Ends the API server. Interruptions may overlap. Returns the function that ends this one. */
   interrupt(): () => void;
+  /** The present process of the API server hangs or is slow. */
+  stall(delayMs?: number): () => void;
   /** Destroys the cluster, and creates one with the same addresses: without applications, agent and Secret. */
   rebuild(): void;
 }
@@ -123,6 +126,7 @@ export function createSimulatedCluster(world: World, { name, nodes, balancers }:
         startApiServer();
       };
     },
+    stall: (delayMs) => stallProcess(world.scheduler, apiServer, delayMs),
     rebuild() {
       for (const each of [apiServer, ...agents()]) each?.kill();
       removeAgent();
