@@ -7,8 +7,9 @@
 import type { Host } from '../../platform/host/host.ts';
 import { type Causes, noCauses } from '../../projections/causes/causes.ts';
 import type { Problems } from '../../projections/problems/problems.ts';
+import type { Server } from '../../projections/servers/registry.ts';
 import { type CauseChange, type NotifiableCause, sentRecordOf, withLabels } from './cause-changes.ts';
-import { type CauseRecipient, dueChanges, isTakenByPeer, recordSightings, type Waits } from './cause-recipient.ts';
+import { type CauseRecipient, createRecipient, dueChanges, isTakenByPeer, recordSightings, type Waits } from './cause-recipient.ts';
 import { type CauseRecords, type CauseRecordsOptions, openCauseRecords, type Shared } from './cause-records.ts';
 import { digestOfParts } from './monitor-changes.ts';
 import type { Notifier } from './monitor-notifier.ts';
@@ -24,7 +25,7 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   /** The names of the served zones. */
   readonly zones: () => Iterable<string>;
   /** Those from which the problems of the node are judged. A message also needs those that are hidden, but not over. */
-  readonly causes: () => Promise<Pick<Causes, 'causes' | 'lasting' | 'wellForPeers'>>;
+  readonly causes: () => Promise<Pick<Causes, 'causes' | 'lasting' | 'checkedServers' | 'wellForPeers'>>;
   /** Read only while a webhook needs them. `limit`: for each code and severity. */
   readonly problems: (limit: number) => Promise<Problems>;
   /** Names without an address that no cause explains. Webhooks with `problems` get them as problems instead. */
@@ -33,6 +34,10 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   readonly urgent?: (causes: Pick<Causes, 'wellForPeers'>) => readonly NotifiableCause[];
   /** Every webhook is notified of such a peer, so the problems are then read for all. */
   readonly hasStuckPeer?: () => boolean;
+  /** Whether no peer has been heard for some seconds. */
+  readonly isAlone?: () => boolean;
+  /** Since when each of the servers has failed a check. */
+  readonly failedAfter?: (servers: readonly Server[]) => number;
   /** Whether the status of the servers is known, after a start. */
   readonly isInformed: () => boolean;
 }
@@ -59,10 +64,9 @@ export function createCauseNotifier(host: Host, options: CauseNotifierOptions): 
   const aborting = new AbortController();
   const recipients = new Map<string, CauseRecipient>();
   const updateRecipients = () =>
-    followWebhooks(recipients, options.webhooks(), (settings) => {
-      const webhook = createWebhook(host, settings, { ...options, signal: aborting.signal });
-      return { webhook, sent: new Map(), waiting: new Map(), grewAt: 0, repeatedAt: 0, delivering: [], peersDelivering: new Set<string>() };
-    });
+    followWebhooks(recipients, options.webhooks(), (settings) =>
+      createRecipient(node, createWebhook(host, settings, { ...options, signal: aborting.signal })),
+    );
   updateRecipients();
   const records = openCauseRecords(recipients, options);
   const running: Running = { options, recipients, records, informedAt: Infinity, isStopped: false, failures: new Set() };
@@ -139,7 +143,7 @@ async function compare(running: Running): Promise<void> {
   if (recipients.size === 0) return;
   if (running.informedAt === Infinity && options.isInformed()) running.informedAt = clock.now();
   const found = await attempt(running, 'causes cannot be computed', options.causes);
-  const { causes, lasting } = found ?? noCauses;
+  const { causes: ofServers, lasting, checkedServers } = found ?? noCauses;
   // Every start has problems until the first checks have run.
   const isInformed = running.informedAt < Infinity;
   const needsProblems = isInformed && ([...recipients.values()].some(wantsProblems) || options.hasStuckPeer?.());
@@ -155,6 +159,7 @@ async function compare(running: Running): Promise<void> {
   const list = needsProblems ? await attempt(running, 'problems cannot be judged, only causes are notified', read) : undefined;
   const stuck = list === undefined ? [] : stuckPeerCauses(list, { node, now: clock.now() });
   function viewOf(recipient: CauseRecipient): View {
+    const causes = [...recipient.isolation.causes(), ...ofServers];
     if (!needsProblems || !wantsProblems(recipient)) return withNames({ causes, lasting }, [...withoutAddress, ...stuck]);
     const problems = notifiedProblems(list, { node, now: clock.now(), sent: recipient.sent });
     return { causes: [...causes, ...problems.causes], lasting: new Map([...lasting, ...problems.lasting]) };
@@ -167,12 +172,19 @@ async function compare(running: Running): Promise<void> {
   if (running.isStopped) return;
   if (firing.length > 0) records.storeSightings();
   const turn = { ...options.waits(), now: clock.now(), informedAt: running.informedAt };
+  function checkedAt({ key }: CauseChange): number | undefined {
+    const servers = checkedServers.get(key);
+    return servers && options.failedAfter?.(servers);
+  }
   for (const [name, recipient] of recipients) {
+    recipient.isolation.observe(options.isAlone?.() === true, turn.now);
     const delivering = peers.flatMap((peer) => peer.delivering?.find((each) => each.webhook === name)?.keys ?? []);
     recipient.peersDelivering = new Set(delivering);
     if (recipient.sending !== undefined) continue;
     const rank = peers.filter((peer) => peer.node < node && peer.webhooks.some((each) => each.webhook === name)).length;
-    const due = dueChanges(recipient, viewOf(recipient).causes, { ...turn, rank }).filter((change) => !isTakenByPeer(recipient, change));
+    const due = dueChanges(recipient, viewOf(recipient).causes, { ...turn, rank }).filter(
+      (change) => !isTakenByPeer(recipient, change) && !recipient.isolation.mustWait(change, () => checkedAt(change), turn.now),
+    );
     const labels = due.length > 0 ? labelsOf(recipient.webhook.settings(), options.zones(), peers) : undefined;
     const labelled = due.map((change) => withLabels(change, labels));
     recipient.sending = deliver(running, recipient, labelled, turn.now)?.finally(() => {
@@ -200,7 +212,7 @@ function labelsOf(
 function deliver(running: Running, recipient: CauseRecipient, due: readonly CauseChange[], now: number): Promise<void> | undefined {
   const { webhook, repeatedAt } = recipient;
   if (webhook.status().retryAt > now) return undefined;
-  if (due.length > 0) return send(running, recipient, due.slice(0, webhook.changesMax()));
+  if (due.length > 0) return send(running, recipient, due.slice(0, webhook.changesMax()), now);
   const mustRepeat = webhook.settings().template === 'alertmanager' && now - repeatedAt >= alertTiming.repeatMs;
   return mustRepeat ? repeatAlerts(running.options, recipient) : undefined;
 }
@@ -209,15 +221,18 @@ async function send(
   { options: { node, clock }, records }: Running,
   recipient: CauseRecipient,
   causes: readonly CauseChange[],
+  begunAt: number,
 ): Promise<void> {
-  const { webhook, sent } = recipient;
+  const { webhook, sent, isolation } = recipient;
   /** A mail server may take minutes until it reads the message. Once begun, all requests of a message are sent. */
   function mayStillSend(): boolean {
-    if (recipient.delivering.length === 0 && causes.some((change) => isTakenByPeer(recipient, change))) return false;
+    if (recipient.delivering.length > 0) return true;
+    if (causes.some((change) => isTakenByPeer(recipient, change)) || !isolation.connected(causes, begunAt)) return false;
     recipient.delivering = causes.map(({ key }) => key);
     return true;
   }
   const { kind } = await webhook.send({ overwatch: node, sentAt: clock.now(), causes }, mayStillSend);
+  if (kind === 'rejected' && recipient.delivering.length === 0) isolation.noteUnreachable(begunAt);
   recipient.delivering = [];
   if (kind !== 'accepted' && kind !== 'unclear') return;
   const delivered = causes.map((change) => sentRecordOf(change, kind === 'unclear', clock.now()));

@@ -1,6 +1,7 @@
 /** One webhook of an overwatch: what it was sent, which changes wait, and when they are due. */
 import type { Causes } from '../../projections/causes/causes.ts';
 import { type CauseChange, causeChangesOf, causeRemindersOf, type NotifiableCause, notifiedCauses } from './cause-changes.ts';
+import { createIsolation, type Isolation } from './isolation.ts';
 import { pruneSent, type SentCauses, sighted } from './sent-causes.ts';
 import type { Webhook } from './webhook.ts';
 
@@ -16,6 +17,7 @@ export interface Waits {
 export interface CauseRecipient {
   readonly webhook: Webhook;
   readonly sent: SentCauses;
+  readonly isolation: Isolation;
   /** The changes that wait, by key and level: since when, and the most servers that each had. */
   waiting: ReadonlyMap<string, { readonly at: number; readonly servers: number }>;
   grewAt: number;
@@ -24,6 +26,12 @@ export interface CauseRecipient {
   /** Keys of the causes that this node has handed to the receiver, and that are not confirmed yet; and those of its peers. */
   delivering: readonly string[];
   peersDelivering: ReadonlySet<string>;
+}
+
+export function createRecipient(node: string, webhook: Webhook): CauseRecipient {
+  const sent: SentCauses = new Map();
+  const isolation = createIsolation(node, sent);
+  return { webhook, sent, isolation, waiting: new Map(), grewAt: 0, repeatedAt: 0, delivering: [], peersDelivering: new Set() };
 }
 
 /** Whether a peer is delivering the cause, or has delivered it since the change was found. */

@@ -16,7 +16,7 @@ import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import { createKeptViews, type KeptViews } from '../kept-views.ts';
 import { counted } from '../problems/words.ts';
-import { serversOf } from '../servers/registry.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { percentAt, type TrafficShift } from '../traffic-moves/traffic-moves.ts';
 import { commonFactors, type Factor, type OwnView } from './factors.ts';
@@ -47,6 +47,8 @@ export interface Causes extends Pick<Failures, 'doubted' | 'reachedNames' | 'wel
   readonly causes: readonly Cause[];
   /** name -> the keys of its causes. */
   readonly keysOfNames: ReadonlyMap<string, ReadonlySet<string>>;
+  /** key -> those of its servers whose checks have failed. A cause without any is missing. */
+  readonly checkedServers: ReadonlyMap<string, readonly Server[]>;
   /** region -> the keys of the causes of its servers. */
   readonly keysOfRegions: ReadonlyMap<string, ReadonlySet<string>>;
   /**
@@ -60,6 +62,7 @@ export const noCauses: Causes = {
   causes: [],
   keysOfNames: new Map(),
   keysOfRegions: new Map(),
+  checkedServers: new Map(),
   lasting: new Map(),
   doubted: [],
   reachedNames: new Set(),
@@ -97,6 +100,7 @@ export function* causesOf(state: State, view: OwnView, views: KeptViews = create
   const groups = new Map<string, Group>();
   const keysOfNames = new Map<string, Set<string>>();
   const keysOfRegions = new Map<string, Set<string>>();
+  const checkedServers = new Map<string, Server[]>();
   const lasting = new Map<string, Level>();
   const keep = (key: string, level: Level) => level > (lasting.get(key) ?? 0) && lasting.set(key, level);
   for (const failed of failures.failed) {
@@ -109,6 +113,7 @@ export function* causesOf(state: State, view: OwnView, views: KeptViews = create
     else group.members.push(failed);
     getOrCreate(keysOfNames, failed.server.service, () => new Set()).add(factor.key);
     getOrCreate(keysOfRegions, failed.server.region, () => new Set()).add(factor.key);
+    if (failed.status.decidedBy === 'validation') getOrCreate(checkedServers, factor.key, () => []).push(failed.server);
     yield;
   }
   for (const key of keysOfAbsentAgents(state, failures)) keep(key, 2);
@@ -121,7 +126,7 @@ export function* causesOf(state: State, view: OwnView, views: KeptViews = create
   const causes = [...Array.from(groups.values(), causeOf), ...rollbacks];
   causes.sort((a, b) => b.level - a.level || b.counts.names - a.counts.names || (a.key < b.key ? -1 : 1));
   const { doubted, reachedNames, wellForPeers } = failures;
-  return { causes, keysOfNames, keysOfRegions, lasting, doubted, reachedNames, wellForPeers };
+  return { causes, keysOfNames, keysOfRegions, checkedServers, lasting, doubted, reachedNames, wellForPeers };
 }
 
 /** The servers of a stale agent are removed after some minutes, which is no recovery. */

@@ -12,7 +12,7 @@
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { backendKey, claimOn } from '../agents/claims.ts';
 import { isKeptContainer } from '../agents/container-servers.ts';
-import { checkIntervalMsOf } from '../health/check-settings.ts';
+import { checkIntervalMsOf, checkSettingsOf } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { observedStatusOf } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
@@ -44,6 +44,15 @@ export function isReportedDead(state: State, server: Server): boolean {
 /** The latest time of the first failed check. A peer's success before it may precede an outage that the peer has yet to notice. */
 export function failsHereBy(state: State, server: Server): number {
   return lastOkAtOf(state, server) + checkIntervalMsOf(state, server);
+}
+
+/** Each of the servers has failed a check that began after this time. */
+export function failedAfter({ health, configuration }: State, servers: readonly Server[]): number {
+  return servers.reduce((earliest, server) => {
+    const failedAt = healthOf(health, server.service, server.address, server.port)?.lastFailedAt;
+    if (failedAt == null || configuration === undefined) return earliest;
+    return Math.min(earliest, failedAt - checkSettingsOf(configuration, server).timeoutMs);
+  }, Infinity);
 }
 
 function lastOkAtOf({ health }: State, { service, address, port }: Server): number {

@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { durationMs } from '../../../base/values/duration.ts';
 import { type CauseNotifierOptions, createCauseNotifier } from '../../../outputs/notifications/cause-notifier.ts';
 import { type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-records.ts';
+import { hearsNoPeer } from '../../../outputs/notifications/isolation.ts';
 import { urgentCauses } from '../../../outputs/notifications/notified-problems.ts';
 import { withSharedWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
 import { createFileWriter } from '../../../platform/background-files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged } from '../../../platform/synced-files.ts';
+import { failedAfter } from '../../../projections/causes/outside-evidence.ts';
 import { diskFactsOf } from '../../disk-facts.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
@@ -43,6 +45,8 @@ export function setupNotifications(
     urgent: (found) => urgentCauses(engine.state, diskFactsOf(node), found, { node: log.node, now: clock.now() }),
     webhooks: () => withSharedWebhooks(ofFile(), engine.state.intent, secrets),
     zones: () => engine.state.configuration?.zones ?? [],
+    isAlone: () => hearsNoPeer(channel),
+    failedAfter: (servers) => failedAfter(engine.state, servers),
     isInformed: () => isReady() || clock.now() - startedAt > uninformedMsMax,
     waits() {
       const { validation, notifications } = (engine.state.configuration ?? node).configuration.overwatch;

@@ -1,0 +1,77 @@
+/**
+ * An overwatch that hears no peer cannot tell whether their site is down or its own uplink. The connection to a webhook tells them apart.
+ *
+ *     the overwatch                                       a message about a new failure
+ *     hears no peer, and connects to the webhook          is sent with the second connection, so the peers are asked once more
+ *     hears no peer, and cannot connect: it is cut off    is replaced by one that says so
+ *     hears a peer again, or connects again               waits until each of its servers has failed another check
+ */
+import type { Peers } from '../../cluster/peers/operation.ts';
+import type { CauseChange, NotifiableCause } from './cause-changes.ts';
+import type { SentCauses } from './sent-causes.ts';
+
+/** Peers compare their intent every 3 s. */
+const silentMsMin = 4_500;
+/** The notifier looks at least this often, so a cut may have lasted that much longer. */
+const lookMs = 2_000;
+/** For failures that no check confirms. Agents try again within this time. */
+const reconnectMs = 35_000;
+/** A rare check delays no message for longer. */
+const waitMsMax = 300_000;
+
+/** A host that refuses a connection can be reached. */
+export function hearsNoPeer(channel: Peers): boolean {
+  const contacts = channel.peers().map((peer) => peer.contact());
+  return contacts.length > 0 && contacts.every(({ silentMs, isRefusing }) => !isRefusing && silentMs > silentMsMin);
+}
+
+/** Of one webhook. */
+export interface Isolation {
+  observe(isAlone: boolean, now: number): void;
+  /** That the overwatch was cut off, until the webhook has been told. */
+  causes(): readonly NotifiableCause[];
+  /** `checkedAt`: since when all servers of the cause have failed a check. Undefined: no check decides. */
+  mustWait(change: CauseChange, checkedAt: () => number | undefined, now: number): boolean;
+  /** Call it when the connection is open. Returns whether the message may be sent. */
+  connected(changes: readonly CauseChange[], begunAt: number): boolean;
+  noteUnreachable(begunAt: number): void;
+}
+
+/** The key of a problem of the node itself has an `@`. */
+const blamesOthers = ({ kind, key, level, before }: CauseChange): boolean =>
+  level > (before?.level ?? 0) && kind !== 'view' && !key.includes('@');
+
+export function createIsolation(node: string, sent: SentCauses): Isolation {
+  const key = `view:${node}:cut-off`;
+  let [isAlone, hasConnected] = [false, false];
+  let [aloneAt, cutOffAt] = [-Infinity, -Infinity];
+  let cutOffSince: number | undefined;
+  return {
+    observe(hearsNone, now) {
+      isAlone = hearsNone;
+      hasConnected &&= now - aloneAt < reconnectMs;
+      if (isAlone) aloneAt = now;
+      if (isAlone && cutOffSince !== undefined) cutOffAt = now;
+      if ((sent.get(key)?.level ?? 0) > 0) cutOffSince = undefined;
+    },
+    causes() {
+      if (cutOffSince === undefined) return [];
+      const subject = `overwatch ${node}`;
+      const text = `${subject} was cut off: it reached neither a peer nor this webhook, so it checks again before it reports failures`;
+      return [{ key, kind: 'view', event: 'overwatch_blind', subject, text, level: 1, since: cutOffSince }];
+    },
+    mustWait(change, checkedAt, now) {
+      const doubtedUntil = (isAlone ? cutOffAt : aloneAt) + lookMs;
+      if (!blamesOthers(change) || now - doubtedUntil > waitMsMax) return false;
+      const at = checkedAt();
+      return at === undefined ? now - cutOffAt <= reconnectMs : at <= doubtedUntil;
+    },
+    connected(changes, begunAt) {
+      hasConnected = aloneAt >= begunAt && !hasConnected && changes.some(blamesOthers);
+      return !hasConnected;
+    },
+    noteUnreachable(begunAt) {
+      if (aloneAt >= begunAt) cutOffSince ??= begunAt;
+    },
+  };
+}
