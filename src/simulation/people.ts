@@ -6,6 +6,7 @@ import { type Installation, invitationOf } from './installation.ts';
 import { commandWords, readCommandLine } from './judge/commands.ts';
 import type { CommandDetails, Judge } from './judge/judge.ts';
 import { problemsIn } from './judge/light-rules.ts';
+import { isUnknownResult } from './judge/requests.ts';
 import { type AppliedFile, type Edit, edit } from './judge/subjects.ts';
 import { enterLatencies } from './latency-requests.ts';
 import type { End } from './node-process.ts';
@@ -135,7 +136,8 @@ export function createPeople(options: PeopleOptions): People {
     for (const overwatch of overwatches) {
       const change = ledger.begin(overwatch.name, edits);
       const outcome = await overwatch.execute(command, { kind: 'human', name: by });
-      if (outcome === undefined || isRejection(outcome)) ledger.withdraw(change);
+      if (outcome !== undefined && isRejection(outcome) && isUnknownResult(outcome.error)) change.isPending = false;
+      else if (outcome === undefined || isRejection(outcome)) ledger.withdraw(change);
       else ledger.acknowledge(change);
       if (outcome !== undefined && isRejection(outcome)) rejections.push(`${overwatch.name} rejects the change: ${outcome.rejected}`);
     }

@@ -18,7 +18,7 @@ export interface Host {
   readonly time: Time;
   readonly randomness: Randomness;
   readonly files: Files;
-  /** A node calls it after its start. Until it calls the result, synchronous calls throw ETIMEDOUT if the disk hangs. Omitted: they always do. */
+  /** A node calls it after its start. Until it calls the result, synchronous calls throw ETIMEDOUT if the disk hangs. */
   readonly guardFiles?: () => () => void;
   /** The folder for temporary files. */
   readonly temporaryFolder: () => string;

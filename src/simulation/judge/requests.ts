@@ -3,6 +3,7 @@
  *
  *     the command                                 its change
  *     prints the id of a change, or exits with 0  is acknowledged
+ *     says that its result is unknown             may have applied
  *     exits with 1 or 2                           was rejected
  *     ends in another way, or has not ended       may have applied
  *
@@ -39,6 +40,8 @@ const undoneKinds: readonly Kind[] = [
   'latency',
 ];
 
+export const isUnknownResult = (text: string): boolean => text.includes('the result is unknown');
+
 export function followRequests(truth: Truth, ledger: Ledger): Requests {
   /** By the id of a change: the values that it has replaced on its overwatch. */
   const undoings = new Map<string, readonly Edit[]>();
@@ -71,6 +74,7 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
     let undoing = undoingOf(overwatch, edits);
     let change: Change = ledger.begin(overwatch, edits, line.name === 'apply');
     let mentionsPrimary = false;
+    let isUnknown = false;
 
     function narrowUndo(undone: readonly Edit[]): void {
       ledger.withdraw(change);
@@ -99,6 +103,7 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
       print(text) {
         if (/primar(y|ies)/i.test(text)) mentionsPrimary = true;
         if (mentionsPrimary) change.isQuiet = false;
+        isUnknown ||= isUnknownResult(text);
         if (!change.isPending) return;
         const undone = /^undo of (\w+)/.exec(text)?.[1];
         if (undone !== undefined) narrowUndo(undoings.get(undone) ?? anyUndoing(true));
@@ -110,7 +115,7 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
       end(exitCode) {
         if (!change.isPending) return;
         if (exitCode === 0) acknowledge();
-        else if (exitCode <= 2) ledger.withdraw(change);
+        else if (exitCode <= 2 && !isUnknown) ledger.withdraw(change);
         else change.isPending = false;
       },
     };

@@ -77,7 +77,9 @@ export function createContainerEngine(
 
   function change(container: Container, state: State, action: string): void {
     Object.assign(container, { state, since: now(), failures: 0 });
-    running?.api.notify(action, idOf(container));
+    const notify = running?.api.notify.bind(undefined, action, idOf(container)) ?? (() => {});
+    if (stalls === 0) notify();
+    else running?.child.lifetime.after(0, notify);
   }
 
   function checkHealth(container: Container): void {

@@ -9,10 +9,17 @@ const pauseShareOfUptime = 0.5;
 /** A command needs this time to reach the peers. */
 const afterStepMs = 1_500;
 
-export function checkingInvariants(lifetime: Lifetime, machine: string, stepListeners: Set<() => void>): NodeHost['addInvariant'] {
+export function checkingInvariants(
+  lifetime: Lifetime,
+  machine: string,
+  stepListeners: Set<() => void>,
+  isDiskHung: () => boolean,
+): NodeHost['addInvariant'] {
   return (statement, invariant, { readsLog = false } = {}) => {
     async function check(): Promise<void> {
+      if (readsLog && isDiskHung()) return;
       const differences = (await invariant()) ?? [];
+      if (readsLog && isDiskHung()) return;
       assert(lifetime.isEnded() || differences.length === 0, `on ${machine}, ${statement}, but: ${differences.slice(0, 10).join('; ')}`);
     }
     function checkAfter(uptimeMs: number): void {

@@ -109,8 +109,8 @@ export function createMachine(
 
   function partsFor(lifetime: Lifetime): MachineParts {
     const time = simulatedTime(scheduler, lifetime, () => clockOffsetMs, slowdown);
-    let isNode = false;
-    const files = disk.filesFor(lifetime, () => isNode);
+    let isGuarded = false;
+    const files = disk.filesFor(lifetime, () => isGuarded);
     starts += 1;
     return {
       name,
@@ -122,11 +122,14 @@ export function createMachine(
       systemctl: systemd.systemctlFor(lifetime),
       async nodeHost(host) {
         if (disk.isHung()) await new Promise<void>((resolve) => disk.serve(lifetime, resolve));
-        isNode = true;
         return {
           ...host,
+          guardFiles() {
+            isGuarded = true;
+            return () => void (isGuarded = false);
+          },
           probes: simulatedProbes(lifetime, (server) => request(server, true)),
-          addInvariant: checkingInvariants(lifetime, name, stepListeners),
+          addInvariant: checkingInvariants(lifetime, name, stepListeners, disk.isHung),
           startDnsWorkers: async () => simulatedDnsWorkers(host, (probe) => (dns = probe)),
         };
       },

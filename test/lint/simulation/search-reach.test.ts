@@ -147,6 +147,11 @@ test('lossy and slow links lead to a server, to a peer and to all others', () =>
   }
 });
 
+test('the search lets every part hang', () => {
+  const parts = steps.flatMap(({ stall }) => (stall === undefined || stall.by !== undefined ? [] : stall.part));
+  assert.deepEqual(new Set(parts), new Set(['disk', 'engine', 'api-server', 'lease-store', 'webhook']));
+});
+
 test('every random configuration is valid', () => {
   const errors = allTrials.flatMap((trial) => configurationProblems(trial.configuration).filter(({ severity }) => severity !== 'warning'));
   assert.deepEqual(errors, []);
