@@ -159,8 +159,14 @@ export function createPeople(options: PeopleOptions): People {
     const agent = agents.find((each) => each.name === name);
     if (agent?.runningSince() === undefined) return;
     const change = ledger.begin(name, [edit('agent-drain', '', name, isDrained || undefined)]);
-    await agent.setDrained(isDrained);
-    ledger.acknowledge(change);
+    try {
+      await agent.setDrained(isDrained);
+      ledger.acknowledge(change);
+    } catch (error) {
+      if (!agent.machine.disk.isHung()) throw error;
+      change.isPending = false;
+      note(`${name} rejects the command: ${(error as Error).message}`);
+    }
   }
 
   return {

@@ -31,7 +31,7 @@ async function reportsOfCut(forMs: number): Promise<string[]> {
   while (!(await run('ns1', 'servers list')).includes('unhealthy')) await world.pass(2_000);
   await world.pass(forMs);
   reconnect();
-  await world.pass(260_000);
+  await world.pass(240_000);
   return bodies.slice(known).flatMap((body) => {
     const { overwatch, causes } = JSON.parse(body);
     return causes.flatMap(({ key, status }) => (status === 'firing' ? `${overwatch} ${key}` : []));
@@ -39,7 +39,7 @@ async function reportsOfCut(forMs: number): Promise<string[]> {
 }
 
 test('after failed deliveries, the returning overwatch reports that it was cut off', async () => {
-  assert.deepEqual(await reportsOfCut(40_000), ['ns2 region:lost', 'ns1 view:ns1:cut-off']);
+  assert.deepEqual(await reportsOfCut(60_000), ['ns2 region:lost', 'ns1 view:ns1:cut-off']);
 });
 
 for (const [moment, forMs] of Object.entries({ 'before a message is due': 12_000, 'during the first delivery': 36_000 }))

@@ -227,7 +227,7 @@ async function send(
   /** A mail server may take minutes until it reads the message. Once begun, all requests of a message are sent. */
   function mayStillSend(): boolean {
     if (recipient.delivering.length > 0) return true;
-    if (causes.some((change) => isTakenByPeer(recipient, change)) || !isolation.connected(causes, begunAt)) return false;
+    if (causes.some((change) => isTakenByPeer(recipient, change)) || !isolation.connected(causes, begunAt, clock.now())) return false;
     recipient.delivering = causes.map(({ key }) => key);
     return true;
   }

@@ -14,6 +14,8 @@ import type { SentCauses } from './sent-causes.ts';
 const silentMsMin = 4_500;
 /** The notifier looks at least this often, so a cut may have lasted that much longer. */
 const lookMs = 2_000;
+/** A request to the peers that began before the uplink returned has ended after this time. */
+const askedMs = 3_000;
 /** For failures that no check confirms. Agents try again within this time. */
 const reconnectMs = 35_000;
 /** A rare check delays no message for longer. */
@@ -33,7 +35,7 @@ export interface Isolation {
   /** `checkedAt`: since when all servers of the cause have failed a check. Undefined: no check decides. */
   mustWait(change: CauseChange, checkedAt: () => number | undefined, now: number): boolean;
   /** Call it when the connection is open. Returns whether the message may be sent. */
-  connected(changes: readonly CauseChange[], begunAt: number): boolean;
+  connected(changes: readonly CauseChange[], begunAt: number, now: number): boolean;
   noteUnreachable(begunAt: number): void;
 }
 
@@ -44,7 +46,7 @@ const blamesOthers = ({ kind, key, level, before }: CauseChange): boolean =>
 export function createIsolation(node: string, sent: SentCauses): Isolation {
   const key = `view:${node}:cut-off`;
   let [isAlone, hasConnected] = [false, false];
-  let [aloneAt, cutOffAt] = [-Infinity, -Infinity];
+  let [aloneAt, cutOffAt, withheldAt] = [-Infinity, -Infinity, -Infinity];
   let cutOffSince: number | undefined;
   return {
     observe(hearsNone, now) {
@@ -61,13 +63,16 @@ export function createIsolation(node: string, sent: SentCauses): Isolation {
       return [{ key, kind: 'view', event: 'overwatch_blind', subject, text, level: 1, since: cutOffSince }];
     },
     mustWait(change, checkedAt, now) {
+      if (!blamesOthers(change)) return false;
+      if (now - withheldAt <= askedMs) return true;
       const doubtedUntil = (isAlone ? cutOffAt : aloneAt) + lookMs;
-      if (!blamesOthers(change) || now - doubtedUntil > waitMsMax) return false;
+      if (now - doubtedUntil > waitMsMax) return false;
       const at = checkedAt();
       return at === undefined ? now - cutOffAt <= reconnectMs : at <= doubtedUntil;
     },
-    connected(changes, begunAt) {
+    connected(changes, begunAt, now) {
       hasConnected = aloneAt >= begunAt && !hasConnected && changes.some(blamesOthers);
+      if (hasConnected) withheldAt = now;
       return !hasConnected;
     },
     noteUnreachable(begunAt) {
