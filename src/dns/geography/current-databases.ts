@@ -15,7 +15,7 @@ import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { clientRegionsOf, type DatabaseSetting, databaseSettings } from '../../projections/clients/geo-mappings.ts';
 import { isUndetermined } from './client-map.ts';
-import type { CountryDatabase } from './country-database.ts';
+import { type CountryDatabase, CountryDatabaseError } from './country-database.ts';
 import { type Databases, identityOfAll, missingFamilies, unservedSettings } from './databases.ts';
 import type { Geography } from './geography.ts';
 import { databaseFile, loadDatabase } from './load-database.ts';
@@ -93,7 +93,9 @@ export function watchCountryDatabase(
       return database;
     } catch (error) {
       const { message: failure } = error as Error;
-      tried.set(setting, { file, failure });
+      // A thread that took too long may only have waited for the disk, so the file gets a second attempt.
+      const isFinal = error instanceof CountryDatabaseError || failure === before?.failure;
+      tried.set(setting, { file: isFinal ? file : '', failure });
       if (failure === before?.failure || stopping.signal.aborted) return databases[setting];
       const kept =
         databases[setting] ?? (await loadDatabase(host, { path: copy, setting }, stopping.signal).catch(() => undefined))?.database;

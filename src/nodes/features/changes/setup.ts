@@ -2,6 +2,7 @@
  * The past of an overwatch. Its thread records the changes of the log on disk: every few minutes if there are any, and
  * before retention deletes their events. A failure only makes questions slower, and is tried again.
  */
+
 import { bytesOf } from '../../../base/values/byte-size.ts';
 import { durationMs, minuteMs } from '../../../base/values/duration.ts';
 import type { Databases } from '../../../dns/geography/databases.ts';
@@ -9,6 +10,7 @@ import { storedChangeDifferences } from '../../../history/changes/change-differe
 import { followRoutine, type RoutineSpans, skippedEventsMin } from '../../../history/changes/routine-spans.ts';
 import type { ChangeSettings } from '../../../history/history-request.ts';
 import { type History, openHistory } from '../../../history/open-history.ts';
+import { isDiskHung } from '../../../platform/synced-files.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 
@@ -102,7 +104,7 @@ function recordRepeatedly(
     const isUndisturbed = (): boolean => !isStopped && recordings.begun === ended && log.stored().start.position === start;
     if (!isUndisturbed()) return undefined;
     const found = await storedChangeDifferences(node.host.files, node.folder, log).catch((error: Error) => ({
-      differences: [error.message],
+      differences: isDiskHung(error) ? undefined : [error.message],
     }));
     return isUndisturbed() ? found.differences : undefined;
   }
