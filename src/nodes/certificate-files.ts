@@ -12,7 +12,7 @@ import { memoize } from '../base/memoize.ts';
 import { configuredConnections } from '../commands/settings/connections.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { pathText } from '../inputs/configuration/problem.ts';
-import { followText } from '../platform/background-files.ts';
+import { followText } from '../platform/host/background-files.ts';
 import { readPostgresParameters } from '../platform/postgres/postgres-parameters.ts';
 import type { CertificateFacts } from '../projections/problems/facts.ts';
 import type { Node } from './node.ts';

@@ -232,11 +232,7 @@ async function openNode(
         const { serveApi } = await host.time.waitFor(import('./serve-api.ts'));
         apiPort = await serveApi(node, { routes, reload, readiness, compatibility, ...parts });
       }
-      for (const [start, stop] of starters) {
-        if (stop !== undefined) node.onStop(stop);
-        await start();
-      }
-      if (host.guardFiles) closers.engine.push(host.guardFiles());
+      await startFeatures(node, starters);
       return {
         engine,
         apiPort,
@@ -253,6 +249,14 @@ async function openNode(
     },
     reportReady: (status) => supervisor.ready(status),
   };
+}
+
+async function startFeatures({ host, onStop, afterStop }: Node, starters: readonly Parameters<Node['onStart']>[]): Promise<void> {
+  for (const [start, stop] of starters) {
+    if (stop !== undefined) onStop(stop);
+    await start();
+  }
+  if (host.guardFiles) afterStop(host.guardFiles());
 }
 
 function metricsIfEnabled(host: NodeHost, { enabled, detail }: Configuration['metrics'], options: MetricsOptions): Metrics | undefined {

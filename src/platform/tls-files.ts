@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { CodedError, describeError } from '../base/program-error.ts';
-import { readOrRecall } from './background-files.ts';
+import { readOrRecall } from './host/background-files.ts';
 import type { Files } from './host/files.ts';
 import type { Host } from './host/host.ts';
 

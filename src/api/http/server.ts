@@ -9,7 +9,7 @@ import { createSecureContext, type Server as TlsServer } from 'node:tls';
 import type { FastifyBaseLogger, FastifyInstance, RawServerDefault } from 'fastify';
 import type { ZodTypeProvider } from 'fastify-type-provider-zod';
 import { CodedError } from '../../base/program-error.ts';
-import { briefly } from '../../platform/background-files.ts';
+import { briefly } from '../../platform/host/background-files.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { type ListenAddress, listenAddressInvalid, listenError, openOnAddress, parseListenAddress } from '../../platform/listen.ts';

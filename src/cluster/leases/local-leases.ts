@@ -3,8 +3,8 @@
  * file, so that they survive a restart.
  */
 import { z } from 'zod';
-import { createFileWriter } from '../../platform/background-files.ts';
 import type { Clock } from '../../platform/clock.ts';
+import { createFileWriter } from '../../platform/host/background-files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';

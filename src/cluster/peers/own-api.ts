@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { memoizePairs } from '../../base/memoize.ts';
 import { joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { followText } from '../../platform/background-files.ts';
+import { followText } from '../../platform/host/background-files.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { MemberApi } from '../../projections/intent/peers.ts';
 

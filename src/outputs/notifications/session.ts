@@ -11,7 +11,7 @@
  */
 import { z } from 'zod';
 import type { LeaseKeeper } from '../../cluster/leases/lease-keeper.ts';
-import { createFileWriter } from '../../platform/background-files.ts';
+import { createFileWriter } from '../../platform/host/background-files.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';

@@ -1,5 +1,5 @@
 /** The login at a server of PostgreSQL: which password is sent, and which requests of the server are not answered. */
-import { readOrRecall } from '../background-files.ts';
+import { readOrRecall } from '../host/background-files.ts';
 import { machineFiles } from '../host/files.ts';
 import { PostgresError } from './postgres-error.ts';
 import type { PostgresParameters } from './postgres-parameters.ts';

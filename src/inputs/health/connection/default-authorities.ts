@@ -4,7 +4,7 @@
  */
 import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { readOrRecall } from '../../../platform/background-files.ts';
+import { readOrRecall } from '../../../platform/host/background-files.ts';
 import { machineFiles } from '../../../platform/host/files.ts';
 import type { Warn } from '../../../platform/logger.ts';
 import { systemBundles } from '../../../platform/tls-files.ts';

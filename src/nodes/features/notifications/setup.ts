@@ -7,7 +7,7 @@ import { type StoredCauses, storedCauses } from '../../../outputs/notifications/
 import { hearsNoPeer } from '../../../outputs/notifications/isolation.ts';
 import { urgentCauses } from '../../../outputs/notifications/notified-problems.ts';
 import { withSharedWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
-import { createFileWriter } from '../../../platform/background-files.ts';
+import { createFileWriter } from '../../../platform/host/background-files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged } from '../../../platform/synced-files.ts';
 import { failedAfter } from '../../../projections/causes/outside-evidence.ts';

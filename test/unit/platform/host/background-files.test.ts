@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
-import { createFileWriter, readOrRecall } from '../../../src/platform/background-files.ts';
-import { machineFiles } from '../../../src/platform/host/files.ts';
+import { createFileWriter, readOrRecall } from '../../../../src/platform/host/background-files.ts';
+import { machineFiles } from '../../../../src/platform/host/files.ts';
 
 test('a writer skips outdated contents, reports an outage once, and repeats what has failed', async (context) => {
   const folder = mkdtempSync(`${tmpdir()}/opengslb-writer-`);

@@ -1,7 +1,8 @@
 /** Small files that a running node writes and reads by itself. A disk that hangs does not stop their users. */
-import type { Files } from './host/files.ts';
-import type { Time } from './host/time.ts';
-import { isDiskHung, replaceInBackground } from './synced-files.ts';
+
+import { isDiskHung, replaceInBackground } from '../synced-files.ts';
+import type { Files } from './files.ts';
+import type { Time } from './time.ts';
 
 export interface FileWriter {
   /** Replaces the file as soon as the disk allows. Only the newest content waits for it. */
