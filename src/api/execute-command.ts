@@ -6,6 +6,7 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { type Command, type CommandEnvelope, isRejection, type Rejection, type Sender } from '../commands/command.ts';
+import { configurationWith } from '../commands/configuration/configuration-with.ts';
 import { zoneWarnings } from '../commands/configuration/zone-warnings.ts';
 import { personalWarnings } from '../commands/intent/personal-entries.ts';
 import { movedPrimaries, type NotedPrimaries, notePrimaries } from '../commands/primaries/moved-primaries.ts';
@@ -16,6 +17,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
 import type { IntentChange } from '../events/intent/intent.ts';
 import { encodeFamilies } from '../history/encode-answers.ts';
+import { tryAliasTargets } from '../inputs/dns-names/alias-trial.ts';
 import { isAssertion } from '../projections/intent/assertions.ts';
 import { type AnswerChange, isSeen } from '../projections/preview.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
@@ -37,8 +39,8 @@ declare module 'fastify' {
   }
 }
 
-type ChangeContext = Pick<RouteContext, 'engine' | 'sharing' | 'compatibility' | 'recentQueries'>;
-type DryRunContext = Pick<RouteContext, 'engine' | 'sharing' | 'previewReadiness' | 'recentQueries'>;
+type ChangeContext = Pick<RouteContext, 'host' | 'engine' | 'sharing' | 'compatibility' | 'recentQueries'>;
+type DryRunContext = Pick<RouteContext, 'host' | 'engine' | 'sharing' | 'previewReadiness' | 'recentQueries'>;
 
 /** Throws if the token of the client does not permit the command. */
 export function commandEnvelope(identity: Identity, key: string | undefined, command: Command): CommandEnvelope {
@@ -99,7 +101,7 @@ export async function executeChange(context: ChangeContext, request: FastifyRequ
 const changesNothing = ({ events, repeated }: ChangeOutcome): boolean => events.length === 0 && !repeated;
 
 async function executeShared(
-  { engine, recentQueries }: ChangeContext,
+  { host, engine, recentQueries }: ChangeContext,
   sharing: NonNullable<ChangeContext['sharing']>,
   request: FastifyRequest,
   envelope: CommandEnvelope,
@@ -120,6 +122,7 @@ async function executeShared(
   const ofOutliers = outlierWarnings(engine.state, before.position);
   const gradual = outcome.events.filter((event) => completed(event) !== event);
   const moved = encodeMovedPrimaries(movedPrimaries(primaries, engine.state, gradual, recorded?.entries));
+  const ofTargets = tryAliasTargets(host, before, configurationWith(outcome.events, before));
   const change = recorded && {
     id: recorded.id,
     overwatches: [...(await sharing.confirm(recorded))],
@@ -130,6 +133,7 @@ async function executeShared(
       ...outlierPrimaryWarnings(outcome.events, engine.state),
       ...ofOutliers,
       ...warnings,
+      ...(await ofTargets),
     ]),
     ...moved,
     ...(trial && { trial: [...trial] }),
@@ -173,7 +177,7 @@ export async function executeDryRun(context: DryRunContext, envelope: CommandEnv
 
 /** Lists at most `changesMax` changed answers, and counts all. */
 export async function executeBoundedDryRun(
-  { engine, sharing, previewReadiness, recentQueries }: DryRunContext,
+  { host, engine, sharing, previewReadiness, recentQueries }: DryRunContext,
   envelope: CommandEnvelope,
   changesMax: number,
 ): Promise<{ readonly dryRun: z.output<typeof dryRunSchema>; readonly changed: number }> {
@@ -184,6 +188,7 @@ export async function executeBoundedDryRun(
   const warnings = zoneWarnings(envelope.command, outcome.newEvents, engine.state, recentQueries);
   const candidatesAfter = new Map(changes.map(({ service, after }) => [service, after?.candidates]));
   const ofOutliers = outlierWarnings(engine.state, position, (service) => candidatesAfter.get(service) ?? []);
+  const ofTargets = await tryAliasTargets(host, engine.state, configurationWith(outcome.newEvents, engine.state));
   const readiness = (await previewReadiness?.(outcome.newEvents)) ?? [];
   const dryRun = {
     events: outcome.newEvents.map(({ type, data, cause }) => ({ type, data, ...(cause !== undefined && { cause }) })),
@@ -194,6 +199,7 @@ export async function executeBoundedDryRun(
       ...outlierPrimaryWarnings(outcome.newEvents, engine.state),
       ...ofOutliers,
       ...warnings,
+      ...ofTargets,
     ]),
     ...encodeMovedPrimaries(movedPrimaries(primariesBefore(envelope.command, engine), engine.state, outcome.newEvents)),
     changes: changes.map(encodeChange),

@@ -187,7 +187,12 @@ export interface RecordDnsNames {
   readonly kind: 'recordDnsNames';
   /** Successful checks of the servers that the new addresses will be. Default: none. */
   readonly passed?: readonly DataOf<'validation.recorded'>[];
-  readonly names: readonly { readonly name: string; readonly addresses: readonly string[]; readonly rotates?: boolean }[];
+  readonly names: readonly {
+    readonly name: string;
+    readonly addresses: readonly string[];
+    readonly rotates?: boolean;
+    readonly peer?: string;
+  }[];
 }
 
 /** The lookups of the targets of ALIAS records, also those that failed. Each name occurs once. */
@@ -205,7 +210,8 @@ export interface AliasLookup {
   readonly name: string;
   /** After a failure, the last known ones. */
   readonly addresses: readonly string[];
-  readonly rotates: boolean;
+  /** The peer whose lookup has replaced the failed one. */
+  readonly peer?: string;
   /** Why they may be outdated; undefined: they are not. */
   readonly reason: string | undefined;
 }

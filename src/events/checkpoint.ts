@@ -36,7 +36,7 @@ import { intentChange } from './intent/intent.ts';
 import { keyParts } from './keys/keys.ts';
 import { leaseGained, monitorChecked, monitorDefined, monitorPaused } from './monitors/monitors.ts';
 import { overrideSet } from './overrides/overrides.ts';
-import { dnsNameFields } from './servers/dns-names.ts';
+import { dnsNameFields, lookupPeer } from './servers/dns-names.ts';
 import { serverRegistered } from './servers/servers.ts';
 import { configuration } from './settings/configuration.ts';
 import { addressDrained } from './traffic-moves/address-drains.ts';
@@ -478,6 +478,7 @@ const version11 = {
 
 const version12 = {
   ...version11,
+  aliasTargets: z.array(restatedAliasTarget.extend({ peer: lookupPeer })).optional(),
   takeovers: z.array(viewTakeovers).optional(),
   serverRecords: z.array(serverRecord).optional(),
   comparisons: z.array(comparison).optional(),

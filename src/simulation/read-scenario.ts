@@ -164,7 +164,8 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     const ingress = step.pods_down ?? step.ingress_changed ?? step.ingress_deleted;
     const hosts = (step.ingress_changed ? scenario.clusters : withAllNames).find(({ name }) => name === ingress?.cluster)?.names;
     if (ingress && hosts?.includes(ingress.name) === false) yield unknown(path, ingress.name, `name in ${ingress.cluster}`, hosts);
-    const { resolves, lagging } = step;
+    const { resolves, resolver_fails: resolver, lagging } = step;
+    if (resolver && !overwatches.includes(resolver.on)) yield unknown(path, resolver.on, 'overwatch', overwatches);
     if (resolves && !outsideNames.includes(resolves.name)) yield unknown(path, resolves.name, 'name in outside_names', outsideNames);
     if ((lagging ?? step.move ?? step.step_back ?? step.lower_ttls) !== undefined && scenario.delegation === undefined)
       yield { ...locationAt(tree, path), path: pathText(path), message: 'needs "delegation"' };

@@ -45,6 +45,7 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
     arePeers,
     isDisturbed,
     published: zone,
+    hasResolver: scene.outsideNames.hasResolver,
     historyOf: scene.outsideNames.historyOf,
     move: scene.moving,
     runningSince: (node) => nodeOf(node).runningSince(),

@@ -147,6 +147,8 @@ const faults = {
       to: z.union([z.enum(['nxdomain', 'failure']), z.array(address).min(1)], 'expected nxdomain, failure, or a list of addresses'),
     })
     .optional(),
+  /** The resolver of one overwatch responds with SERVFAIL for all of `outside_names`, or not at all. */
+  resolver_fails: z.strictObject({ on: node, silent: z.boolean().optional() }).optional(),
   /** This nameserver of the parent or of the provider keeps its copy of the zone. */
   lagging: node.optional(),
 } as const;

@@ -107,6 +107,8 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       const { name: target, to } = step.resolves as NonNullable<Step['resolves']>;
       return `${target}: ${text(`lookups return ${[to].flat().join(', ')}`, 'that change ends')}`;
     }
+    case 'resolver_fails':
+      return `${step.resolver_fails?.on}: its resolver ${text(step.resolver_fails?.silent ? 'is silent' : 'fails', 'works again')}`;
     case 'lagging':
       return `${step.lagging}: ${text('gets no more changes of its zone', 'has all changes again')}`;
     case 'mistyped_check':

@@ -132,6 +132,8 @@ export function createSteps(options: StepsOptions): Steps {
         return people.useWrongToken(given.wrong_token);
       case 'secret_copied':
         return clusterOf(given.secret_copied).copySecret();
+      case 'resolver_fails':
+        return options.outsideNames.breakResolver(given.resolver_fails);
       case 'resolves':
         return options.outsideNames.change(given.resolves);
       case 'lagging':

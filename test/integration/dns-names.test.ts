@@ -59,6 +59,21 @@ test('a lookup returns the addresses and the TTL, or the reason of its failure',
   }
 });
 
+test('the next resolver is asked after a failure or silence, but not after a denial', async (context) => {
+  const works = { A: ['192.0.2.1'] };
+  const resolvers = [
+    await resolverWith(context, { 'a.test': 'SERVFAIL', 'b.test': 'REFUSED', 'c.test': 'silent', 'e.test': 'SERVFAIL' }),
+    await resolverWith(context, { 'a.test': 'silent', 'b.test': works, 'c.test': 'SERVFAIL', 'd.test': works }),
+    await resolverWith(context, { 'a.test': works, 'c.test': works }),
+  ].map(({ endpoint }) => endpoint);
+  const results = [...'abcde'].map(async (label) => {
+    const resolver = machine.network.createResolver();
+    resolver.setServers(resolvers);
+    return resolver.resolve4(`${label}.test`).catch(({ code }) => code);
+  });
+  assert.deepEqual(await Promise.all(results), [works.A, works.A, works.A, 'ENOTFOUND', 'ENOTFOUND']);
+});
+
 test('an overwatch finds the servers of a thousand names', { timeout: 120_000 }, async (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-names-'));
   const names = Array.from({ length: 1_000 }, (_, index) => `name-${index}.test`);

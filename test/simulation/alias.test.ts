@@ -10,7 +10,7 @@ const { world, dig, untilDig, untilShown, attempt, run, json, write, edit, init,
 const zone = 'example.com';
 const target = 'lb.example.net';
 const [first, second] = ['203.0.113.1', '203.0.113.2'];
-const { setName } = world.network;
+const { setName, breakResolver } = world.network;
 
 const problemsOf = async (host) =>
   (await json(host, 'status')).problems.flatMap(({ code, severity }) => (code === 'alias-unresolved' ? [severity] : []));
@@ -49,6 +49,45 @@ test('gives SERVFAIL and a critical problem for a target that never resolved, an
   assert.deepEqual(await problemsOf('ns2'), ['critical']);
   await run('ns1', `records remove a.b.${zone} ALIAS --wait`);
   assert.deepEqual([await dig('ns2', `a.b.${zone}`), await problemsOf('ns2')], ['NXDOMAIN', []]);
+});
+
+test('warns of a mistyped target, and keeps the earlier addresses, also after a restart', async () => {
+  const warning = /alias of typo\.example\.net, which this overwatch cannot resolve: NXDOMAIN; .* keeps its present addresses/;
+  assert.match((await attempt('ns1', `records set new.${zone} ALIAS typo.example.net`)).stderr, /the alias gets SERVFAIL/);
+  for (const flag of ['--dry-run', '--wait']) {
+    const { code, stdout, stderr } = await attempt('ns1', `records set ${zone} ALIAS typo.example.net ${flag}`);
+    assert.match(stderr, warning);
+    assert.deepEqual([code, stdout.includes('unchanged')], [0, false], stdout);
+  }
+  await run('ns1', `records remove new.${zone} ALIAS --wait`);
+  await stop('ns2');
+  await start('ns2');
+  await untilShown('ns2', 'status', 'the addresses from before the change of the target are in use');
+  assert.equal(await dig('ns2', zone), second);
+  assert.doesNotMatch((await attempt('ns1', `records set ${zone} ALIAS ${target} --ttl 30 --wait`)).stderr, /cannot resolve/);
+});
+
+test('takes the addresses of a peer while its resolver fails, and status --all finds those that it cannot take', async () => {
+  const repair = breakResolver({ machine: 'ns2', name: target, isSilent: false });
+  setName(target, [first]);
+  await world.pass(90_000);
+  assert.equal(await dig('ns2', zone), first);
+  assert.match(await run('ns1', 'status --all'), /SERVFAIL \(asked 127\.0\.0\.1\); .* addresses from ns[13] are in use/);
+
+  edit('ns1', configFile, /^dns:$/m, '$&\n  alias_networks: [10.0.8.0/24]');
+  await run('ns1', 'config reload');
+  setName(target, ['10.0.8.1']);
+  await world.pass(90_000);
+  const { differences } = JSON.parse((await attempt('ns1', 'status --all --json')).stdout);
+  const values = differences.find(({ kind, subject }) => kind === 'answer' && subject === zone)?.versions.map(({ value }) => value);
+  assert.deepEqual([await dig('ns2', zone), values], [first, [first, '10.0.8.1']]);
+
+  repair();
+  setName(target, [second, '2001:db8::2']);
+  edit('ns1', configFile, '\n  alias_networks: [10.0.8.0/24]', '');
+  await run('ns1', 'config reload');
+  await world.pass(90_000);
+  assert.deepEqual(await problemsOf('ns2'), []);
 });
 
 test('publishes a private address only while dns.alias_networks contains it', async () => {

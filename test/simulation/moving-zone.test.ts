@@ -64,3 +64,30 @@ test('aliases and a server with a DNS name follow their targets, and keep their 
   const states = ['alias of a load-balanced name', 'restart while a target has no address', 'server follows its DNS name'];
   await play(scenario, [...states, 'outage-is-reported', 'failure-is-explained']);
 });
+
+test('an overwatch with a silent resolver follows its peer, and an alias outlasts a missing new target', async () => {
+  const [host, missing, named] = ['host.example.net', 'missing.example.net', 'named.example.com'];
+  const commands = [
+    `records set ${zone} ALIAS lb.example.net`,
+    `domains add ${named} regions=eu`,
+    `servers add ${named} ${host}:80 --region eu`,
+  ];
+  const scenario = {
+    overwatches: 2,
+    duration: '190s',
+    outside_names: [
+      { name: 'lb.example.net', addresses: ['203.0.113.1'] },
+      { name: missing, addresses: ['203.0.113.2'] },
+      { name: host, addresses: ['10.0.9.2'] },
+    ],
+    spare_servers: ['10.0.9.2', '10.0.9.3'].map((address) => ({ service: named, address, port: 80 })),
+    steps: [
+      ...commands.map((command, index) => ({ at: `${index + 1}s`, run: { on: 'ow-1', command } })),
+      { at: '15s', resolver_fails: { on: 'ow-2', silent: true } },
+      { at: '20s', resolves: { name: missing, to: 'nxdomain' } },
+      { at: '20s', resolves: { name: host, to: ['10.0.9.3'] } },
+      { at: '30s', run: { on: 'ow-2', command: `records set ${zone} ALIAS ${missing}` } },
+    ],
+  };
+  await play(scenario, ['target is followed through a peer', 'alias keeps the addresses of its earlier target']);
+});

@@ -484,10 +484,18 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
     .map(([required, optional]) => ({ ...required, ...optional }) as NewEventOf<'server.updated'>['data']),
   'server.deregistered': record(backend),
   'dns_name.resolved': fc
-    .tuple(record(resolvedName), some({ rotates: fc.constant(true as const) }))
+    .tuple(record(resolvedName), some({ rotates: fc.constant(true as const), peer: sentence(20) }))
     .map(([required, optional]) => ({ ...required, ...optional }) as NewEventOf<'dns_name.resolved'>['data']),
   'alias.resolved': fc
-    .tuple(record(resolvedName), some({ problem: sentence(100), isMissing: fc.constant(true as const) }))
+    .tuple(
+      record(resolvedName),
+      some({
+        problem: sentence(100),
+        isMissing: fc.constant(true as const),
+        peer: sentence(20),
+        inherited: few(record({ owner: domainName, addresses: few(address) })),
+      }),
+    )
     .map(([required, optional]) => ({ ...required, ...optional }) as NewEventOf<'alias.resolved'>['data']),
   'validation.recorded': measured,
   'vote.recorded': record({

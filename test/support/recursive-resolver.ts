@@ -4,11 +4,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { type Answer, decode, encode, type Packet, streamDecode, streamEncode } from 'dns-packet';
 
-/** The answers for one name. `silent`: no response. */
+/** The answers for one name. `silent`: no response. `cname`: the addresses are behind a CNAME with a TTL of 1 s. */
 export type NameAnswers =
   | 'SERVFAIL'
+  | 'REFUSED'
   | 'silent'
-  | { readonly A?: readonly string[]; readonly AAAA?: readonly string[]; readonly ttl?: number };
+  | { readonly A?: readonly string[]; readonly AAAA?: readonly string[]; readonly ttl?: number; readonly cname?: string };
 
 export interface RecursiveResolver {
   /** As in `overwatch.resolvers`. */
@@ -22,7 +23,7 @@ export interface RecursiveResolver {
 
 const noError = 0x8180;
 const truncated = 0x0200;
-const responseCodes = { SERVFAIL: 2, NXDOMAIN: 3 };
+const responseCodes = { SERVFAIL: 2, NXDOMAIN: 3, REFUSED: 5 };
 
 /** `port`: to open the same resolver again. */
 export async function startRecursiveResolver(port = 0, names = new Map<string, NameAnswers>()): Promise<RecursiveResolver> {
@@ -33,10 +34,11 @@ export async function startRecursiveResolver(port = 0, names = new Map<string, N
     queries.push(`${type} ${name}`);
     const found = names.get(name.toLowerCase());
     if (found === 'silent') return undefined;
-    const codeIfKnown = found === 'SERVFAIL' ? responseCodes.SERVFAIL : 0;
+    const codeIfKnown = typeof found === 'string' ? responseCodes[found] : 0;
     const code = found === undefined ? responseCodes.NXDOMAIN : codeIfKnown;
-    const { A = [], AAAA = [], ttl = 1 } = typeof found === 'object' ? found : {};
-    const answers = ({ A, AAAA }[type] ?? []).map((data) => ({ type, name, ttl, data }) as Answer);
+    const { A = [], AAAA = [], ttl = 1, cname } = typeof found === 'object' ? found : {};
+    const answers = ({ A, AAAA }[type] ?? []).map((data) => ({ type, name: cname ?? name, ttl, data }) as Answer);
+    if (cname !== undefined) answers.unshift({ type: 'CNAME', name, ttl: 1, data: cname });
     return { type: 'response', id, flags: noError | code, questions, answers };
   }
 

@@ -157,16 +157,17 @@ export async function fetchAnswerTexts(
   }
 }
 
-async function answerTextsOneByOne(
+export async function answerTextsOneByOne(
   time: Time,
   client: NodeClient,
-  services: readonly ServiceSummary[],
+  services: readonly Pick<ServiceSummary, 'name'>[],
+  onError?: (error: unknown) => string,
 ): Promise<ReadonlyMap<string, string>> {
   const texts = new Map<string, string>();
   const left = services.map(({ name }) => name);
   const fetchAnswers = async () => {
     for (let name = left.shift(); name !== undefined; name = left.shift()) {
-      texts.set(name, answerLine((await fetchExplanation(time, client, name)).families));
+      texts.set(name, await fetchExplanation(time, client, name).then(({ families }) => answerLine(families), onError));
     }
   };
   await Promise.all(Array.from({ length: clientLimits.concurrentRequestsMax }, fetchAnswers));

@@ -286,7 +286,9 @@ function previewRows(outcome: NodeOutcome<DryRun>): string[][] {
   if (!outcome.ok) return [[endpoint, style.bad(plain(outcome.error.message)), '', '']];
   const { events, changes } = outcome.value;
   const eventTypes = events.length === 0 ? 'none' : events.map(({ type }) => plain(type)).join(', ');
-  if (changes.length === 0) return [[endpoint, eventTypes, 'unchanged', '']];
+  // Only the answers of load-balanced names are previewed.
+  const hasRecords = events.some(({ type, data }) => type === 'configuration.changed' && Object(data).records !== undefined);
+  if (changes.length === 0) return [[endpoint, eventTypes, hasRecords ? 'records change' : 'unchanged', '']];
   return changes.map(({ service, before, after }) => [endpoint, eventTypes, `${plain(service)}: ${answerLine(before)}`, answerLine(after)]);
 }
 

@@ -21,7 +21,12 @@ export function* recordDnsNames({ names, passed = [] }: RecordDnsNames, state: S
     return addresses.join() === known?.addresses.join() && rotates === known.rotates;
   };
   const changed = names
-    .map(({ name, addresses, rotates }) => ({ name, addresses: [...new Set(addresses)].sort(), ...(rotates && { rotates }) }))
+    .map(({ name, addresses, rotates, peer }) => ({
+      name,
+      addresses: [...new Set(addresses)].sort(),
+      ...(rotates && { rotates }),
+      ...(peer && { peer }),
+    }))
     .filter((resolved) => resolved.addresses.length > 0 && !isKnown(resolved));
   if (changed.length === 0) return [];
   const resolved = changed.map((data): NewEvent => ({ type: 'dns_name.resolved', data }));

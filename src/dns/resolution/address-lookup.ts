@@ -3,7 +3,7 @@
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import type { Host } from '../../platform/host/host.ts';
-import type { Resolver } from '../../platform/host/network.ts';
+import type { Resolver } from '../../platform/host/resolver-fallback.ts';
 import { type Family, familyOf } from '../../projections/answers/address-family.ts';
 import { resolutionLimits } from './limits.ts';
 
@@ -21,6 +21,8 @@ const failures: Readonly<Record<string, string>> = {
   ECANCELLED: 'no response in time',
 };
 
+export const isNxdomain = (lookup: FamilyLookup): boolean => 'failure' in lookup && lookup.failure === 'NXDOMAIN';
+
 export interface AddressLookups {
   /**
    * `resolvers`: as `ADDRESS:PORT`; undefined: those of the host. They are read for each lookup, so a changed `/etc/resolv.conf`
@@ -31,14 +33,14 @@ export interface AddressLookups {
   cancel(): void;
 }
 
-export function createAddressLookups(host: Host): AddressLookups {
+export function createAddressLookups(host: Host, lookupMs: number = resolutionLimits.lookupMs): AddressLookups {
   const active = new Set<Resolver>();
   return {
     async lookUp(name, resolvers) {
-      const resolver = host.network.createResolver({ timeout: resolutionLimits.lookupMs / 4, tries: 2 });
+      const resolver = host.network.createResolver({ timeout: lookupMs / 4, tries: 2 });
       active.add(resolver);
       if (resolvers !== undefined) resolver.setServers(resolvers);
-      const timer = host.time.setTimeout(() => resolver.cancel(), resolutionLimits.lookupMs);
+      const timer = host.time.setTimeout(() => resolver.cancel(), lookupMs);
       const [A, AAAA] = await Promise.all([
         familyLookup('A', resolver.resolve4(name, { ttl: true })),
         familyLookup('AAAA', resolver.resolve6(name, { ttl: true })),

@@ -12,7 +12,7 @@ export const resolutionLimits = {
   /** A name is looked up again after the TTL of its addresses, but not earlier or later than this. */
   refreshMsMin: 5_000,
   refreshMsMax: 300_000,
-  /** After so many changes within this time, a name is looked up at most once per `changingRefreshMsMin`: each change is recorded in the log. */
+  /** After so many changes within this time, the name of a server is looked up at most once per `changingRefreshMsMin`: each change is recorded in the log. */
   frequentChanges: 5,
   frequentMs: 600_000,
   changingRefreshMsMin: 60_000,

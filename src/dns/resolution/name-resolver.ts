@@ -4,8 +4,9 @@
  */
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
-import type { AddressLookup } from './address-lookup.ts';
+import type { AddressLookup, FamilyLookup } from './address-lookup.ts';
 import { resolutionLimits } from './limits.ts';
+import { type PeerLookup, resolverFailure, takenLookup } from './taken-lookup.ts';
 import { type LookupResult, noRecentAddresses, type RecentAddresses, rotatingAddresses, usedAddresses } from './used-addresses.ts';
 
 /** Why the addresses of a name may be outdated or incomplete. */
@@ -13,6 +14,17 @@ export interface NameProblem {
   /** The newest reason, such as `SERVFAIL`. */
   readonly reason: string;
   readonly since: number;
+  /** The peer whose lookup is used instead. */
+  readonly peer?: string;
+}
+
+export interface NameResult extends Omit<LookupResult, 'ttlSeconds'>, Pick<NameProblem, 'peer'> {}
+
+/** What replaces failing resolvers. */
+export interface LookupFallback {
+  readonly askPeers: (name: string) => Promise<readonly PeerLookup[]>;
+  /** The addresses of the resolvers, for the problem. */
+  readonly resolvers: () => readonly string[];
 }
 
 export interface NameResolver {
@@ -25,6 +37,8 @@ export interface NameResolver {
   readonly problems: ReadonlyMap<string, NameProblem>;
   /** Lookups since the start. */
   readonly counts: { readonly succeeded: number; readonly failed: number };
+  /** What the resolvers of this node last returned, with the time until the next result as TTL. Undefined: none, or it is overdue. */
+  ownLookup(name: string): AddressLookup | undefined;
   stop(): void;
 }
 
@@ -33,12 +47,17 @@ export interface NameResolverOptions {
   readonly random: RandomSource;
   /** Never rejects. */
   readonly lookUp: (name: string) => Promise<AddressLookup>;
+  /** Leaves out the addresses that this node does not allow. */
+  readonly usable: (name: string, lookup: AddressLookup) => AddressLookup;
+  readonly fallback: LookupFallback;
+  /** Whether health checks find dead addresses. Only then may omitted addresses stay, and frequent changes slow the lookups down. */
+  readonly isChecked: boolean;
   /** The addresses that are used at present. */
   readonly knownAddresses: (name: string) => readonly string[];
   /** Whether the name rotated when its addresses were recorded: a restart does not change that. */
   readonly isRotating: (name: string) => boolean;
   /** Called after each lookup, also with the known addresses or with none. Never rejects. */
-  readonly onLookup: (name: string, result: Omit<LookupResult, 'ttlSeconds'>) => Promise<void>;
+  readonly onLookup: (name: string, result: NameResult) => Promise<void>;
   /** Called when a problem begins, and with undefined when it ends. */
   readonly onProblem: (name: string, problem: NameProblem | undefined) => void;
 }
@@ -51,13 +70,14 @@ interface Entry {
   isFirst: boolean;
   /** Times of the last changes, at most `frequentChanges`. */
   changedAt: readonly number[];
+  own?: { readonly lookup: AddressLookup; readonly nextAt: number };
   cancel: () => void;
   /** Called after the first lookup. */
   readonly onTried: () => void;
 }
 
 export function createNameResolver(options: NameResolverOptions): NameResolver {
-  const { clock, random, lookUp, knownAddresses, isRotating, onLookup, onProblem } = options;
+  const { clock, random, lookUp, usable, fallback, isChecked, knownAddresses, isRotating, onLookup, onProblem } = options;
   const entries = new Map<string, Entry>();
   const problems = new Map<string, NameProblem>();
   const counts = { succeeded: 0, failed: 0 };
@@ -77,27 +97,43 @@ export function createNameResolver(options: NameResolverOptions): NameResolver {
   }
 
   async function refresh(entry: Entry): Promise<void> {
-    const { name, recent } = entry;
+    const { name } = entry;
     const isWanted = () => entries.get(name) === entry;
     if (!isWanted()) return;
-    const lookup = await lookUp(name);
+    const startedAt = clock.now();
+    const own = await lookUp(name);
+    // After a pause of the process, the response is old.
+    const answeredAt = Math.min(clock.now(), startedAt + resolutionLimits.lookupMs);
+    const ofPeers = isWanted() && resolverFailure(own) !== undefined ? await fallback.askPeers(name) : [];
     if (!isWanted()) return;
     const known = knownAddresses(name);
-    const { addresses, rotates, reason, ttlSeconds } = usedAddresses(lookup, known, recent, clock.now());
-    const isChanged = addresses.join() !== known.join() || rotates !== isRotating(name);
-    if (isChanged) entry.changedAt = [...entry.changedAt, clock.now()].slice(-resolutionLimits.frequentChanges);
+    const { ttlSeconds, ...result } = resultOf(entry, own, ofPeers);
+    const isChanged = result.addresses.join() !== known.join() || result.rotates !== isRotating(name);
+    if (isChanged && isChecked) entry.changedAt = [...entry.changedAt, clock.now()].slice(-resolutionLimits.frequentChanges);
     entry.failures = ttlSeconds === undefined ? entry.failures + 1 : 0;
-    counts[ttlSeconds === undefined ? 'failed' : 'succeeded'] += 1;
-    setProblem(name, reason);
+    counts[ttlSeconds === undefined || result.peer !== undefined ? 'failed' : 'succeeded'] += 1;
+    setProblem(name, result);
     // The next lookup does not wait for the log.
-    void onLookup(name, { addresses, rotates, reason }).then(entry.onTried);
-    entry.cancel = clock.schedule(clock.now() + delayMs(entry, ttlSeconds), () => enqueue(entry));
+    void onLookup(name, result).then(entry.onTried);
+    const waitMs = delayMs(entry, ttlSeconds);
+    entry.own = { lookup: own, nextAt: answeredAt + waitMs };
+    entry.cancel = clock.schedule(clock.now() + waitMs, () => enqueue(entry));
     entry.isFirst = false;
   }
 
-  function setProblem(name: string, reason: string | undefined): void {
+  function resultOf({ name, recent }: Entry, own: AddressLookup, ofPeers: readonly PeerLookup[]): LookupResult & NameResult {
+    const known = knownAddresses(name);
+    const taken = takenLookup(own, ofPeers, known, (lookup) => usable(name, lookup));
+    const used = usedAddresses(taken?.lookup ?? usable(name, own), known, isChecked ? recent : noRecentAddresses(), clock.now());
+    if (taken === undefined) return used;
+    const reason = `${resolverFailure(own)} (asked ${fallback.resolvers().slice(0, 3).join(', ')})`;
+    const ttlSeconds = used.ttlSeconds && Math.min(used.ttlSeconds, resolutionLimits.retryMsMax / 1_000);
+    return { ...used, reason, peer: taken.peer, ttlSeconds };
+  }
+
+  function setProblem(name: string, { reason, peer }: NameResult): void {
     const before = problems.get(name);
-    if (reason !== undefined) problems.set(name, { reason, since: before?.since ?? clock.now() });
+    if (reason !== undefined) problems.set(name, { reason, since: before?.since ?? clock.now(), ...(peer !== undefined && { peer }) });
     else problems.delete(name);
     if ((before === undefined) !== (reason === undefined)) onProblem(name, problems.get(name));
   }
@@ -120,6 +156,7 @@ export function createNameResolver(options: NameResolverOptions): NameResolver {
   return {
     problems,
     counts,
+    ownLookup: (name) => currentLookup(entries.get(name)?.own, clock.now()),
     async setNames(names) {
       for (const [name, { cancel }] of entries) {
         if (names.has(name)) continue;
@@ -151,6 +188,13 @@ export function createNameResolver(options: NameResolverOptions): NameResolver {
       waiting = [];
     },
   };
+}
+
+function currentLookup(own: Entry['own'], now: number): AddressLookup | undefined {
+  if (own === undefined || now > own.nextAt + resolutionLimits.lookupMs) return undefined;
+  const ttlSeconds = Math.max(0, Math.ceil((own.nextAt - now) / 1_000));
+  const remaining = (lookup: FamilyLookup): FamilyLookup => ('failure' in lookup ? lookup : { ...lookup, ttlSeconds });
+  return { A: remaining(own.lookup.A), AAAA: remaining(own.lookup.AAAA) };
 }
 
 /** `Promise.withResolvers`, which Node 20 lacks. */

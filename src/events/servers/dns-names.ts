@@ -12,10 +12,14 @@ export const dnsNameFields = {
   rotates: z.literal(true).optional(),
 };
 
+/** The peer whose lookup has replaced a failed one of this node. Default: none. */
+export const lookupPeer = z.string().optional();
+
 export const dnsNameResolved = defineEvent({
   type: 'dns_name.resolved',
   code: 13,
   meaning:
     'The DNS name of a server has other addresses than before, or has begun or ceased to rotate. Lookups with the same result or without any are not recorded.',
-  data: z.strictObject(dnsNameFields),
+  data: z.strictObject({ ...dnsNameFields, peer: lookupPeer }),
+  older: [{ data: z.strictObject(dnsNameFields), upcast: (data: never) => data }],
 });

@@ -6,8 +6,8 @@
 import type { AliasLookup } from '../../commands/command.ts';
 import { missingReasons } from '../../commands/configuration/alias-targets.ts';
 import { mayAliasPublish } from '../../commands/servers/server-networks.ts';
-import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
-import { createNameResolver } from '../../dns/resolution/name-resolver.ts';
+import { type AddressLookup, createAddressLookups, type FamilyLookup, isNxdomain } from '../../dns/resolution/address-lookup.ts';
+import { createNameResolver, type NameResolver } from '../../dns/resolution/name-resolver.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
 import { aliasLookupsOf } from '../../projections/configuration/alias-records.ts';
@@ -15,17 +15,16 @@ import type { ActiveConfiguration } from '../../projections/configuration/config
 import type { DnsNamesOptions } from './dns-names.ts';
 import { createBatches, createProblemLog } from './lookup-batches.ts';
 
-export interface AliasLookups {
+export interface AliasLookups extends Pick<NameResolver, 'ownLookup' | 'stop'> {
   /** The configuration may have changed. Resolves when each new target was looked up once, or after the time of one lookup. */
   update(): Promise<void>;
-  stop(): void;
 }
 
 const actor = { kind: 'system', name: 'overwatch' } as const;
 
 /** The node must have a configuration. */
-export function resolveAliases(host: Host, options: Pick<DnsNamesOptions, 'engine' | 'clock' | 'random' | 'logger'>): AliasLookups {
-  const { engine, clock, random, logger } = options;
+export function resolveAliases(host: Host, options: Omit<DnsNamesOptions, 'probes' | 'secrets'>): AliasLookups {
+  const { engine, clock, random, logger, fallback } = options;
   const lookups = createAddressLookups(host);
   const problemLog = createProblemLog(clock, logger, {
     begun: 'cannot resolve targets of aliases',
@@ -39,16 +38,17 @@ export function resolveAliases(host: Host, options: Pick<DnsNamesOptions, 'engin
   const resolver = createNameResolver({
     clock,
     random,
-    async lookUp(name) {
-      const found = await lookups.lookUp(name, active().configuration.overwatch.resolvers);
-      return usableForAlias(found, knownAddresses(name), (address) => mayAliasPublish(active().configuration, address));
-    },
+    lookUp: (name) => lookups.lookUp(name, active().configuration.overwatch.resolvers),
+    usable: (name, found) => usableForAlias(found, knownAddresses(name), (address) => mayAliasPublish(active().configuration, address)),
+    fallback,
+    isChecked: false,
     knownAddresses,
-    isRotating: (name) => engine.state.aliasTargets.get(name)?.rotates ?? false,
-    onLookup: (name, result) => record(name, { name, ...result }),
+    isRotating: () => false,
+    onLookup: (name, { rotates: _never, ...result }) => record(name, { name, ...result }),
     onProblem: problemLog.add,
   });
   return {
+    ownLookup: resolver.ownLookup,
     async update() {
       const tried = resolver.setNames(aliasLookupsOf(active()));
       if (engine.state.aliasTargets.size > 0) await engine.execute({ actor, command: { kind: 'reviewAliasTargets' } }, { mayBuffer: true });
@@ -85,7 +85,6 @@ export function usableForAlias(found: AddressLookup, known: readonly string[], i
   return { A, AAAA };
 }
 
-const isNxdomain = (lookup: FamilyLookup): boolean => 'failure' in lookup && lookup.failure === missingReasons.name;
 /** Undefined: the query failed. */
 const countOf = (lookup: FamilyLookup): number | undefined => ('failure' in lookup ? undefined : lookup.addresses.length);
 const failed = (failure: string): AddressLookup => ({ A: { failure }, AAAA: { failure } });

@@ -7,8 +7,7 @@ import { setMaxListeners } from 'node:events';
 import { loadBalancerNames } from '../../commands/agents/cluster-placements.ts';
 import { resolvedAddressProblem, serverNetworkProblem } from '../../commands/servers/server-networks.ts';
 import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
-import { createNameResolver, type NameResolver } from '../../dns/resolution/name-resolver.ts';
-import type { LookupResult } from '../../dns/resolution/used-addresses.ts';
+import { createNameResolver, type LookupFallback, type NameResolver, type NameResult } from '../../dns/resolution/name-resolver.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { World } from '../../engine/world.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -22,7 +21,7 @@ import type { Probes } from '../probes.ts';
 import { firstChecksOf, runFirstChecks } from './first-checks.ts';
 import { createBatches, createProblemLog } from './lookup-batches.ts';
 
-export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'stop'> {
+export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'ownLookup' | 'stop'> {
   /** Looks up the new names of a configuration before it is applied, so that it never replaces servers by none. Never rejects. */
   prepare(configuration: Configuration): Promise<void>;
   /** The active configuration or the load balancers of clusters may have changed, or another one was not applied. */
@@ -32,16 +31,17 @@ export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'st
 
 export interface DnsNamesOptions extends Pick<World, 'clock' | 'random'> {
   readonly engine: Engine;
+  readonly fallback: LookupFallback;
   readonly probes: Probes;
   readonly secrets: ActiveSecrets;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
 
-type Resolved = Pick<LookupResult, 'addresses' | 'rotates'>;
+type Resolved = Omit<NameResult, 'reason'>;
 
 const actor = { kind: 'system', name: 'overwatch' } as const;
 
-export function resolveDnsNames(host: Host, { engine, clock, random, logger, secrets, probes }: DnsNamesOptions): DnsNames {
+export function resolveDnsNames(host: Host, { engine, clock, random, logger, secrets, probes, fallback }: DnsNamesOptions): DnsNames {
   const lookups = createAddressLookups(host);
   const problemLog = createProblemLog(clock, logger, {
     begun: 'cannot resolve DNS names of servers',
@@ -77,19 +77,23 @@ export function resolveDnsNames(host: Host, { engine, clock, random, logger, sec
   const resolver = createNameResolver({
     clock,
     random,
-    lookUp: async (name) => usable(await lookups.lookUp(name, settings?.overwatch.resolvers), (address) => addressProblem(name, address)),
+    lookUp: (name) => lookups.lookUp(name, settings?.overwatch.resolvers),
+    usable: (name, found) => usable(found, (address) => addressProblem(name, address)),
+    fallback,
+    isChecked: true,
     knownAddresses: (name) => (waiting.get(name) ?? engine.state.dnsNames.get(name))?.addresses ?? [],
     isRotating: (name) => engine.state.dnsNames.get(name)?.rotates ?? false,
-    async onLookup(name, { addresses, rotates }) {
-      if (addresses.length === 0) return;
-      if (waiting.has(name)) waiting.set(name, { addresses, rotates });
-      else await checkAndRecord(name, { addresses, rotates });
+    async onLookup(name, { reason: _reason, ...resolved }) {
+      if (resolved.addresses.length === 0) return;
+      if (waiting.has(name)) waiting.set(name, resolved);
+      else await checkAndRecord(name, resolved);
     },
     onProblem: problemLog.add,
   });
   return {
     problems: resolver.problems,
     counts: resolver.counts,
+    ownLookup: resolver.ownLookup,
     async prepare(configuration) {
       settings = lookupSettings(configuration);
       const names = configuration.regions.flatMap(({ servers }) => servers.flatMap(({ dns_name: name }) => name ?? []));

@@ -49,7 +49,7 @@ export function createProblemLog(
     if (changes.size === 0) return;
     const begun = [...changes].flatMap(([name, problem]) => (problem === undefined ? [] : [{ name, reason: problem.reason }]));
     const ended = [...changes].flatMap(([name, problem]) => (problem === undefined ? [name] : []));
-    const remedy = 'check the name and the resolvers; the last known addresses stay in use';
+    const remedy = 'check the name and the resolvers; the addresses that a peer finds, or the last known ones, are in use';
     if (begun.length > 0) logger.warn({ count: begun.length, names: begun.slice(0, namesShown), remedy }, messages.begun);
     if (ended.length > 0) logger.info({ count: ended.length, names: ended.slice(0, namesShown) }, messages.ended);
     changes.clear();

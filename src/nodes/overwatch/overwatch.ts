@@ -75,6 +75,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const delegation = await setupDelegation(node, recovery);
     const dnsNames = await setupDnsNames(node, configure);
     const peers = await setupPeers(node, isUpgrade, recovery);
+    dnsNames.shareWith(peers);
 
     const countries = await setupGeography(node);
     const history = changes.setup(node, () => countries.geography.databases);

@@ -4,17 +4,15 @@
  */
 import type { Socket as DatagramSocket, SocketOptions } from 'node:dgram';
 import type { LookupAddress, ResolverOptions } from 'node:dns';
-import type { Resolver as NodeResolver } from 'node:dns/promises';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { createRequire } from 'node:module';
 import type { NetConnectOpts, Server, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { type Resolver, resolverWithFallback } from './resolver-fallback.ts';
 import { createSharedLookup, socketLookup } from './shared-lookup.ts';
 import { machineTime } from './time.ts';
-
-export type Resolver = Pick<NodeResolver, 'cancel' | 'getServers' | 'resolve4' | 'resolve6' | 'resolveCname' | 'resolveNs' | 'setServers'>;
 
 export interface Network {
   readonly interfaces: typeof networkInterfaces;
@@ -78,5 +76,5 @@ export const machineNetwork: Network = {
   request: (url, options, onResponse) => (url.protocol === 'https:' ? https() : http()).request(url, { lookup, ...options }, onResponse),
   createSocket: (options) => dgram().createSocket(options),
   lookup: sharedLookup,
-  createResolver: (options) => new (dns().Resolver)(options),
+  createResolver: (options) => resolverWithFallback(() => new (dns().Resolver)(options)),
 };

@@ -52,6 +52,12 @@ export const aliasLookupsOf = memoize((active: ActiveConfiguration): ReadonlySet
   return new Set([...aliasRecordsOf(active).values()].flatMap(({ source }) => (source.kind === 'lookup' ? [source.name] : [])));
 });
 
+/** The name outside the zones, or below a delegation, that is looked up for an alias. */
+export function outsideTargetOf(active: ActiveConfiguration, owner: string): string | undefined {
+  const source = aliasRecordsOf(active).get(owner)?.source;
+  return source?.kind === 'lookup' && !source.isMissingHere ? source.name : undefined;
+}
+
 const targetIn = (zone: Zone, target: string): string => (target === '@' ? zone.name : target);
 const parentName = (name: string): string => name.slice(name.indexOf('.') + 1);
 

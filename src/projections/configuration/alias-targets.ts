@@ -14,7 +14,9 @@ export interface AliasTarget {
   readonly problem?: { readonly reason: string; readonly since: number } | undefined;
   /** Since when the resolver has denied that the name has a usable address. */
   readonly missingSince?: number | undefined;
-  /** Only before the first lookup: the addresses that each alias had before it got this target. */
+  /** The peer whose lookup has replaced the failed one. */
+  readonly peer?: string | undefined;
+  /** Only while it has no address: the addresses that each alias had before it got this target. */
   readonly inherited?: readonly { readonly owner: string; readonly addresses: readonly string[] }[] | undefined;
   /** The event that recorded it. */
   readonly position: number;
@@ -24,7 +26,7 @@ export interface AliasTarget {
 export type AliasTargets = ReadonlyMap<string, AliasTarget>;
 
 export function evolveAliasTargets(targets: Mutable<AliasTargets>, { data, position, at }: EventOf<'alias.resolved'>): void {
-  const { name, addresses, rotates, problem: reason, isMissing } = data;
+  const { name, addresses, rotates, problem: reason, isMissing, peer, inherited } = data;
   const known = targets.get(name);
   if (addresses.length === 0 && reason === undefined) targets.delete(name);
   else
@@ -33,11 +35,13 @@ export function evolveAliasTargets(targets: Mutable<AliasTargets>, { data, posit
       ...(rotates && { rotates }),
       ...(reason !== undefined && { problem: { reason, since: known?.problem?.since ?? at } }),
       ...(isMissing && { missingSince: known?.missingSince ?? at }),
+      ...(peer !== undefined && { peer }),
+      ...(inherited && { inherited }),
       position,
     });
 }
 
-/** An alias keeps its addresses until the first lookup of its new target. Otherwise all overwatches would answer SERVFAIL at the same moment. */
+/** An alias keeps its addresses until its new target has resolved. Otherwise all overwatches would answer SERVFAIL at the same moment. */
 export function inheritAddresses(
   targets: Mutable<AliasTargets>,
   before: ActiveConfiguration,
@@ -51,10 +55,11 @@ export function inheritAddresses(
     const addresses = addressesUnder(before, targets, owner);
     if (addresses.length > 0) getOrCreate(added, source.name, () => []).push({ owner, addresses });
   }
-  for (const [name, inherited] of added) targets.set(name, { addresses: [], inherited, position });
+  for (const [name, inherited] of added) targets.set(name, { ...targets.get(name), addresses: [], inherited, position });
 }
 
-function addressesUnder(active: ActiveConfiguration, targets: AliasTargets, owner: string): readonly string[] {
+/** Those of an alias, or of A and AAAA records. A load-balanced answer has no fixed ones. */
+export function addressesUnder(active: ActiveConfiguration, targets: AliasTargets, owner: string): readonly string[] {
   const source = aliasRecordsOf(active).get(owner)?.source;
   if (source === undefined) return staticAddressesOf(active, owner);
   return source.kind === 'service' ? [] : aliasAddressesOf(targets, owner, source).addresses;
@@ -64,6 +69,9 @@ export interface AliasAddresses {
   /** None: SERVFAIL. */
   readonly addresses: readonly string[];
   readonly problem?: { readonly reason: string; readonly since?: number } | undefined;
+  readonly peer?: string | undefined;
+  /** Whether they are those from before the alias got this target. */
+  readonly isInherited?: true;
   /** The event of the lookup, if there was one. */
   readonly position?: number;
 }
@@ -77,7 +85,9 @@ export function aliasAddressesOf(
   switch (source.kind) {
     case 'lookup': {
       const target = targets.get(source.name);
-      return target?.inherited?.find((each) => each.owner === owner) ?? target ?? { addresses: [] };
+      const inherited = target?.inherited?.find((each) => each.owner === owner);
+      if (inherited === undefined) return target ?? { addresses: [] };
+      return { addresses: inherited.addresses, problem: target?.problem, isInherited: true };
     }
     case 'addresses':
       return source;

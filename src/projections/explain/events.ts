@@ -96,10 +96,14 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
     `server ${endpointText(address, port)} registered (${dnsName === undefined ? source : `address of ${dnsName}`})`,
   'server.updated': ({ data }, by) => `server ${endpointText(data.address, data.port)} updated${by}`,
   'server.deregistered': ({ data }, by) => `server ${endpointText(data.address, data.port)} deregistered${by}`,
-  'dns_name.resolved': ({ data: { name, addresses } }) => `${name} resolves to ${someAddresses(addresses)}`,
-  'alias.resolved'({ data: { name, addresses, problem } }) {
+  'dns_name.resolved': ({ data: { name, addresses, peer } }) =>
+    `${name} resolves to ${someAddresses(addresses)}${peer === undefined ? '' : `, as ${peer} has found`}`,
+  'alias.resolved'({ data: { name, addresses, problem, peer, inherited } }) {
     if (problem === undefined)
       return addresses.length === 0 ? `no alias has the target ${name}` : `${name} resolves to ${someAddresses(addresses)}`;
+    if (inherited?.length) return `cannot resolve ${name}: ${problem}; its aliases keep their earlier addresses`;
+    if (peer !== undefined && addresses.length > 0)
+      return `cannot resolve ${name}: ${problem}; ${peer} has found ${someAddresses(addresses)}`;
     return `cannot resolve ${name}: ${problem}; its aliases answer with ${addresses.length === 0 ? 'SERVFAIL' : someAddresses(addresses)}`;
   },
   'validation.recorded'({ data: { address, port, ok, status, error, totalUs } }) {

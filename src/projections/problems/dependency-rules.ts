@@ -3,7 +3,7 @@ import { shellCommand } from '../../base/shell-command.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { agentStatusOf, staleSinceOf } from '../agents/agent-status.ts';
 import { aliasRecordsOf } from '../configuration/alias-records.ts';
-import { aliasAddressesOf } from '../configuration/alias-targets.ts';
+import { type AliasAddresses, aliasAddressesOf } from '../configuration/alias-targets.ts';
 import type { Evidence, Occurrence, Rule } from './rule.ts';
 import { counted, firstOf, thisNode } from './words.ts';
 
@@ -211,13 +211,20 @@ export function withoutKeyText(zones: readonly string[]): string {
   return `zones without a key: ${zones.slice(0, 5).join(', ')}${zones.length > 5 ? `, and ${zones.length - 5} more` : ''}`;
 }
 
+function inUseText({ peer, isInherited }: Pick<AliasAddresses, 'peer' | 'isInherited'>): string {
+  if (isInherited) return 'the addresses from before the change of the target are in use, and are not updated';
+  return peer === undefined
+    ? 'the last known addresses are in use'
+    : `the resolver of this node fails, so the addresses from ${peer} are in use`;
+}
+
 function unresolvedNames({ state: { configuration, dnsNames }, failedLookups }: Evidence): readonly Occurrence[] {
   if (!failedLookups?.size) return [];
   return [...(configuration?.named ?? [])].flatMap(([service, servers]) =>
     [...new Set(servers.map((server) => server.dns_name))].flatMap((name) => {
       const failure = failedLookups.get(name);
       if (failure === undefined) return [];
-      const inUse = dnsNames.has(name) ? 'the last known addresses are in use' : 'no address is known';
+      const inUse = dnsNames.has(name) ? inUseText(failure) : 'no address is known';
       const text = `cannot resolve ${name}: ${failure.reason}; ${inUse}`;
       return { subject: service, title: `A server of ${service} cannot be resolved`, text, since: failure.since };
     }),
@@ -227,9 +234,9 @@ function unresolvedNames({ state: { configuration, dnsNames }, failedLookups }: 
 function unresolvedAliases({ state: { configuration, aliasTargets } }: Evidence): readonly Occurrence[] {
   return [...(configuration === undefined ? [] : aliasRecordsOf(configuration).values())].flatMap(({ owner, target, source }) => {
     if (source.kind === 'service') return [];
-    const { addresses, problem } = aliasAddressesOf(aliasTargets, owner, source);
+    const { addresses, problem, ...origin } = aliasAddressesOf(aliasTargets, owner, source);
     if (problem === undefined) return [];
-    const inUse = addresses.length > 0 ? 'the last known addresses are in use' : 'address queries get SERVFAIL';
+    const inUse = addresses.length > 0 ? inUseText(origin) : 'address queries get SERVFAIL';
     return {
       severity: addresses.length > 0 ? 'warning' : 'critical',
       subject: owner,

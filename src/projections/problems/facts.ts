@@ -42,7 +42,7 @@ export interface Facts {
   /** One for each token rule, named by its issuer. */
   readonly tokenIssuers: readonly (Attempt & { readonly rule: string; readonly hasKeys: boolean })[];
   /** By DNS name of servers, while its lookups fail. */
-  readonly failedLookups: ReadonlyMap<string, { readonly reason: string; readonly since: number }>;
+  readonly failedLookups: ReadonlyMap<string, { readonly reason: string; readonly since: number; readonly peer?: string }>;
   readonly overloads: readonly Overload[];
   /** Regions whose clients lose packets, with the counts of the last time that this was found. */
   readonly lossyRegions: readonly (Omit<RegionLoss, 'isAffected'> & { readonly since: number })[];

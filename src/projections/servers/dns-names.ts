@@ -26,7 +26,7 @@ export interface ResolvedName {
 export type DnsNames = ReadonlyMap<string, ResolvedName>;
 
 export function evolveDnsNames(names: Mutable<DnsNames>, { data, position, at }: EventOf<'dns_name.resolved'>): void {
-  const { name, ...resolved } = data;
+  const { name, peer: _peer, ...resolved } = data;
   names.set(name, { position, at, ...resolved });
 }
 

@@ -119,7 +119,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const requests = followRequests(truth, ledger);
   const advice = createAdvice(truth, findings);
   const checkSignatures = createSignatureCheck(truth, links);
-  const targets = watchTargets(truth, ledger, findings, checkSignatures);
+  const targets = watchTargets(truth, links, ledger, findings, checkSignatures);
   const move = truth.move && watchMove(truth, truth.move, lasting, findings);
   const illnesses = watchIllnesses(truth, lasting, findings);
   const lights = createLights(truth, links, ledger, findings, [

@@ -102,6 +102,8 @@ export const rareStates = [
   'alias of a load-balanced name',
   'restart while a target has no address',
   'server follows its DNS name',
+  'target is followed through a peer',
+  'alias keeps the addresses of its earlier target',
   'a latency group decided an answer',
   'agents have moved a provider',
   'a restricted provider is moved',

@@ -5,12 +5,15 @@
  *     the target                                        the name
  *     any                                               is not denied
  *     is a load-balanced name                           has its addresses
- *     is outside                                        has no address that the target never had, or that is not allowed
- *     has had the same addresses since a lookup         has them
+ *     is outside                                        has no address that none of its targets ever had, or that is not allowed
+ *     has had the same addresses since a lookup         has them, and an alias has no others
+ *     fails only at the resolver of this overwatch      has them if a connected peer does, and status has a problem
+ *     has replaced another one, and has no address      keeps the addresses of the other one
  *     fails, or has been missing for less than an hour  keeps its last addresses, and status has a problem
  *     fails or is missing, and no address is known      has SERVFAIL, and status has a problem, which is critical for an alias
  */
 import { BlockList, isIPv6 } from 'node:net';
+import { getOrCreate } from '../../base/maps.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import { mistypedPath } from '../world/servers.ts';
 import type { Findings, Results } from './laws.ts';
@@ -20,7 +23,7 @@ import { askedName, type SeenName, secondsText } from './names.ts';
 import type { Ask, Responses } from './responses.ts';
 import type { SignatureCheck } from './signature-rules.ts';
 import type { ListedServer, Subject } from './subjects.ts';
-import { type Resolution, sightOf, type Truth } from './truth.ts';
+import { type Links, type Resolution, sightOf, type Truth } from './truth.ts';
 
 export interface TargetWatch extends LightSource {
   /** `isTimeLost`: the hour of a missing target may have ended early by a wrong clock. */
@@ -32,10 +35,20 @@ export interface TargetWatch extends LightSource {
 /** A name on one overwatch, since the change that has given it its target. */
 interface Memory {
   readonly entry: Entry | undefined;
+  /** Whether it is an alias, and each possible target is outside. It then keeps its addresses from one target to the next. */
+  readonly isOutside: boolean;
   readonly certainSince: number;
   /** When the checks of its servers were last disturbed. */
   disturbedAt: number;
   answeredSince: number;
+  /** When neither the overwatch nor a connected peer could last look the target up. */
+  uninformedAt: number;
+}
+
+/** When the resolver of an overwatch last did each. */
+interface ResolverTimes {
+  workedAt: number;
+  failedAt: number;
 }
 
 interface Follower {
@@ -44,6 +57,8 @@ interface Follower {
   readonly mayExist: boolean;
   /** Undefined: several values are possible. */
   readonly target: string | undefined;
+  /** Those that an alias may have. Undefined: it may not exist. */
+  readonly targets?: readonly (string | undefined)[];
   readonly isUndisturbed: boolean;
   readonly entry: Entry | undefined;
 }
@@ -51,6 +66,9 @@ interface Follower {
 interface Observed extends Follower {
   readonly overwatch: string;
   readonly memory: Memory;
+  /** All that the alias may have had on any overwatch. */
+  readonly pastTargets: ReadonlySet<string | undefined>;
+  readonly resolver: ResolverTimes;
   readonly responses: Readonly<Record<'A' | 'AAAA', Responses>>;
   readonly answered: readonly string[];
   readonly results: Results;
@@ -60,6 +78,8 @@ const client = '198.19.0.1';
 const selections = 24;
 /** The world gives its names a TTL of 60 s, and a failed lookup is repeated within that time too. */
 const lookedUpWithinMs = 75_000;
+/** An overwatch asks soon after the next lookup of its peer, unless lookups were failing or are slowed down. */
+const takenWithinMs = 20_000;
 /** A start or a change leads to a lookup at once. A new server also needs its checks. */
 const settlesMs = { alias: 10_000, server: 60_000 } as const;
 const missingMsMax = 3_600_000;
@@ -92,6 +112,7 @@ function aliasOn(reader: Reader, subject: Subject): Follower {
     isAlias: true,
     mayExist: values.some(Boolean),
     target: values.length === 1 ? values[0] : undefined,
+    targets: values,
     isUndisturbed: true,
     entry,
   };
@@ -131,14 +152,33 @@ function checkOwnTarget({ overwatch, name, target, results }: Observed, ask: Ask
   }
 }
 
+/** The name must have what was looked up by `settledAt`. `knownSince`: since when the overwatch has run with this target. */
+function checkFollowing(observed: Observed, history: readonly Resolution[], settledAt: number, knownSince: number): void {
+  const { isAlias, target, memory, resolver, responses, answered, results } = observed;
+  const { since, addresses } = history.at(-1) as Resolution;
+  const isSteady = history.length < 5 && history.every((each) => each.addresses.length > 0);
+  const relayMs = isSteady ? takenWithinMs : lookedUpWithinMs;
+  const hasFailed = resolver.failedAt >= since - settlesMs.alias;
+  const from = hasFailed ? Math.max(since + relayMs, memory.uninformedAt, Math.min(knownSince, resolver.failedAt)) : since;
+  if (settledAt - from <= lookedUpWithinMs) return;
+  // After three changes, the name of a server may count as one that returns only a part of its addresses.
+  const mayRotate = !isAlias && history.length > 3;
+  const isRight = addresses.every((each) => answered.includes(each)) && (mayRotate || answered.length === addresses.length);
+  if (!isAlias && history.length > 1) results.reach('server follows its DNS name');
+  if (resolver.workedAt < since) results.reach('target is followed through a peer');
+  const reason = `although ${target} has had ${addresses.join(', ')} for more than ${secondsText(settledAt - since)}`;
+  results.check('target-is-followed', !isRight && `it has ${answered.join(', ') || responses.A.rcode}, ${reason}`);
+}
+
 /** Returns what `status` must show. */
 function checkOutsideTarget(observed: Observed, truth: Truth, isTimeLost: boolean): readonly Expectation[] {
-  const { overwatch, name, isAlias, target, memory, responses, answered, results } = observed;
+  const { overwatch, name, isAlias, target, memory, resolver, responses, answered, results } = observed;
   const [now, runningSince] = [truth.now(), truth.runningSince(overwatch) ?? 0];
   const history = allowedHistory(truth, observed);
   const { since, addresses } = history.at(-1) as Resolution;
   const answerText = `it has ${answered.join(', ') || responses.A.rcode}`;
-  const foreign = answered.find((address) => !history.some((each) => each.addresses.includes(address)));
+  const pasts = [...observed.pastTargets].flatMap((past) => allowedHistory(truth, { ...observed, target: past }));
+  const foreign = answered.find((address) => !pasts.some((each) => each.addresses.includes(address)));
   if (isAlias) results.check('target-is-followed', foreign && `it has ${foreign}, which is no allowed address of ${target}`);
   if (isAlias)
     results.check('existing-name-is-not-denied', answered.length === 0 && responses.A.rcode === 'NOERROR' && 'it denies both families');
@@ -151,31 +191,28 @@ function checkOutsideTarget(observed: Observed, truth: Truth, isTimeLost: boolea
   // A power cut can lose the last moment of lookups.
   if (now - memory.answeredSince > 2_000 && !mayHaveExpired && !results.excuses('last-addresses-stay', excuse)) {
     if (addresses.length === 0 && now - runningSince < now - since) results.reach('restart while a target has no address');
-    results.check('last-addresses-stay', answered.length === 0 && `${answerText}, although it had the addresses of ${target}`);
+    if (isAlias && answered.some((address) => !history.some((each) => each.addresses.includes(address))))
+      results.reach('alias keeps the addresses of its earlier target');
+    results.check('last-addresses-stay', answered.length === 0 && `${answerText}, although it had addresses for ${target}`);
   }
 
-  if (now - since <= lookedUpWithinMs + settleMs || now - Math.max(memory.certainSince, runningSince) <= settleMs) return [];
-  // After three changes, the target may count as one that returns only a part of its addresses.
-  const isRight =
-    history.length > 3 ? addresses.every((each) => answered.includes(each)) : answered.toSorted().join() === addresses.toSorted().join();
-  if (addresses.length > 0) {
-    if (!isAlias && history.length > 1) results.reach('server follows its DNS name');
-    results.check(
-      'target-is-followed',
-      !isRight && `${answerText}, although ${target} has had ${addresses.join(', ')} for ${secondsText(now - since)}`,
-    );
-    return [];
-  }
+  const knownSince = Math.max(memory.certainSince, runningSince);
+  if (now - knownSince <= settleMs) return [];
+  if (addresses.length > 0) checkFollowing(observed, history, now - settleMs, knownSince);
+  const failsSince = Math.min(addresses.length === 0 ? since : now, resolver.workedAt);
+  if (now - failsSince <= lookedUpWithinMs + settleMs) return [];
   const [wanted, isCritical] = [isAlias ? 'alias-unresolved' : 'dns-name-unresolved', isAlias && answered.length === 0];
   const breach: Expectation['breach'] = (problems) =>
     !problems.some(({ code, severity }) => code === wanted && (!isCritical || severity === 'critical')) &&
-    `${target} has no address and ${answerText}, but status lacks the ${isCritical ? 'critical ' : ''}problem ${wanted}`;
+    `${target} cannot be resolved and ${answerText}, but status lacks the ${isCritical ? 'critical ' : ''}problem ${wanted}`;
   const key = `target ${overwatch} ${name} ${since} ${runningSince} ${isCritical}`;
   return [{ key, afterMs: 2_000, guarantee: 'outage-is-reported', overwatch, service: name, breach }];
 }
 
-export function watchTargets(truth: Truth, ledger: Ledger, findings: Findings, checkSignatures: SignatureCheck): TargetWatch {
+export function watchTargets(truth: Truth, links: Links, ledger: Ledger, findings: Findings, checkSignatures: SignatureCheck): TargetWatch {
   const memories = new Map(truth.overwatches.map((overwatch) => [overwatch, new Map<string, Memory>()]));
+  const resolvers = new Map(truth.overwatches.map((overwatch) => [overwatch, { workedAt: truth.now(), failedAt: -Infinity }]));
+  const targetsByName = new Map<string, Set<string | undefined>>();
   let expectations: Expectation[] = [];
   let isHarmed = false;
 
@@ -188,18 +225,33 @@ export function watchTargets(truth: Truth, ledger: Ledger, findings: Findings, c
     ];
   }
 
+  function hasInformedPeer(overwatch: string, { name, target }: Follower): boolean {
+    return [...resolvers].some(
+      ([peer, { failedAt }]) =>
+        truth.now() - failedAt > lookedUpWithinMs &&
+        links(peer, overwatch) > settlesMs.alias &&
+        followersOn(peer).some((each) => each.name === name && each.target === target),
+    );
+  }
+
   function observe(overwatch: string, follower: Follower, ask: Ask): Observed {
-    const { name, target, entry, isUndisturbed } = follower;
+    const { name, target, targets = [], entry, isUndisturbed } = follower;
     const [now, own] = [truth.now(), memories.get(overwatch) as Map<string, Memory>];
     const known = own.get(name);
     const isSame = target !== undefined && known !== undefined && known.entry === entry;
-    const memory = isSame ? known : { entry, certainSince: now, disturbedAt: 0, answeredSince: Infinity };
+    const isOutside = follower.isAlias && targets.every((each = '') => truth.historyOf(each).length > 0);
+    const answeredSince = isOutside && known?.isOutside ? known.answeredSince : Infinity;
+    const memory = isSame ? known : { entry, isOutside, certainSince: now, disturbedAt: 0, answeredSince, uninformedAt: -Infinity };
+    if (!truth.hasResolver(overwatch) && !hasInformedPeer(overwatch, follower)) memory.uninformedAt = now;
+    const pastTargets = getOrCreate(targetsByName, name, () => new Set());
+    for (const each of targets) pastTargets.add(each);
     own.set(name, memory);
     const responses = { A: ask(askedName(name), 'A', client, selections), AAAA: ask(askedName(name), 'AAAA', client, selections) };
     const answered = [...responses.A.data, ...responses.AAAA.data];
     if (!isUndisturbed) memory.disturbedAt = now;
     if (answered.length > 0 && target !== undefined) memory.answeredSince = Math.min(memory.answeredSince, now);
-    return { ...follower, overwatch, memory, responses, answered, results: findings.resultsOf(overwatch, name) };
+    const resolver = resolvers.get(overwatch) as ResolverTimes;
+    return { ...follower, overwatch, memory, pastTargets, resolver, responses, answered, results: findings.resultsOf(overwatch, name) };
   }
 
   return {
@@ -209,6 +261,7 @@ export function watchTargets(truth: Truth, ledger: Ledger, findings: Findings, c
     forget: (overwatch) => memories.get(overwatch)?.clear(),
     check(serving, names, isTimeLost) {
       [expectations, isHarmed] = [[], false];
+      for (const [overwatch, times] of resolvers) times[truth.hasResolver(overwatch) ? 'workedAt' : 'failedAt'] = truth.now();
       for (const [overwatch, ask] of serving) {
         for (const observed of followersOn(overwatch).map((follower) => observe(overwatch, follower, ask))) {
           const { name, mayExist, target, isUndisturbed, responses, answered, results } = observed;

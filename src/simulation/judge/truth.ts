@@ -59,6 +59,8 @@ export interface Truth {
   readonly published: Published | undefined;
   /** What resolvers have returned for a name outside the zones, in chronological order. Nothing: the scenario does not have the name. */
   historyOf(name: string): readonly Resolution[];
+  /** Whether the resolver of the overwatch returns that too. */
+  hasResolver(overwatch: string): boolean;
   /** Undefined: no zone has begun at another provider. */
   readonly move: TrueMove | undefined;
 }

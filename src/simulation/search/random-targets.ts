@@ -12,6 +12,7 @@ type Result = NonNullable<Step['resolves']>['to'];
 
 const [balancer, host, service] = ['lb.example.net', 'host.example.net', `named.${randomZone}`];
 const [first, next] = ['10.0.9.2', '10.0.9.3'];
+const successor = 'next.example.net';
 const publicAddress = '203.0.113.1';
 
 /** One seed in six does. */
@@ -25,12 +26,13 @@ export function withOutsideNames({ perhaps }: Choices, installation: RandomInsta
     spare_servers: [...spare, ...[first, next].map((address) => ({ service, address, port: 80 }))],
     outside_names: [
       { name: balancer, addresses: [publicAddress] },
+      { name: successor, addresses: ['203.0.113.9'] },
       { name: host, addresses: [first] },
     ],
   };
 }
 
-/** The target changes before or after its first lookup, for long enough to be looked up again. An overwatch may restart meanwhile. */
+/** The target changes before or after its first lookup, for long enough to be looked up again. An overwatch may restart, or lose its resolver. */
 function targetChanges(scene: RandomScene, name: string, results: readonly Result[]): readonly GroupStep[] {
   const node = anyOverwatch(scene);
   const restart = scene.oneOf([
@@ -41,11 +43,15 @@ function targetChanges(scene: RandomScene, name: string, results: readonly Resul
   return [
     { at: scene.oneOf([0, 20, 20]) * second, for: scene.oneOf([30, 160, 160]) * second, resolves: { name, to: scene.oneOf(results) } },
     ...(scene.chance(0.5) ? [{ ...restart, at: scene.oneOf([25, 90]) * second, for: 3 * second }] : []),
+    ...(scene.chance(0.4) ? [resolverFails(scene)] : []),
   ];
 }
 
-function setAlias(scene: RandomScene, target: string): GroupStep {
-  const name = scene.oneOf([randomZone, `shop.${randomZone}`]);
+function resolverFails(scene: RandomScene): GroupStep {
+  return { at: scene.oneOf([0, 10]) * second, for: 170 * second, resolver_fails: { on: anyOverwatch(scene), silent: scene.chance(0.5) } };
+}
+
+function setAlias(scene: RandomScene, target: string, name = scene.oneOf([randomZone, `shop.${randomZone}`])): GroupStep {
   const end = scene.perhaps(0.3, { at_end: `records remove ${name} ALIAS` });
   return { at: second, run: { on: anyOverwatch(scene), command: `records set ${name} ALIAS ${target} --ttl 5`, ...end } };
 }
@@ -55,6 +61,16 @@ export const targetKinds = {
   'the target of an alias changes': (scene) => [
     setAlias(scene, balancer),
     ...targetChanges(scene, balancer, ['failure', 'nxdomain', ['203.0.113.2', '2001:db8::2'], ['10.0.8.1']]),
+  ],
+  'the target of an alias moves while a resolver fails': (scene) => [
+    setAlias(scene, balancer),
+    resolverFails(scene),
+    { at: 20 * second, for: 160 * second, resolves: { name: balancer, to: ['203.0.113.3'] } },
+  ],
+  'an alias gets a target that does not resolve yet': (scene) => [
+    setAlias(scene, balancer, randomZone),
+    { for: scene.oneOf([40, 120]) * second, resolves: { name: successor, to: scene.oneOf(['failure', 'nxdomain'] as const) } },
+    { at: 15 * second, run: { on: anyOverwatch(scene), command: `records set ${randomZone} ALIAS ${successor} --ttl 5` } },
   ],
   'an alias has a load-balanced target': (scene) => [setAlias(scene, askedName(scene.domain.name))],
   'the DNS name of a server changes': (scene) => {

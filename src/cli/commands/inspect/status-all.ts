@@ -11,6 +11,7 @@ import { fetchAnswerTexts, fetchStatus, type NodeStatus } from '../../client/nod
 import { causesOfNodes, linesOfEach } from '../../client/problems/causes.ts';
 import { problemsOfOlderOverwatch } from '../../client/problems/older-node-problems.ts';
 import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems/problems.ts';
+import { aliasDifferences } from '../../comparison/alias-differences.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
 import { guardDifferences, guardNotes, modeDifferences } from '../../comparison/guard-differences.ts';
@@ -45,7 +46,10 @@ export async function statusOfAll(io: Io, flags: NodeFlags): Promise<void> {
   const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
   const described = answered.flatMap(({ client, sections }) => (sections === undefined ? [] : [{ client, sections }]));
-  const ofStatus = differencesOfNodes(answered.map(({ status, answers }) => ({ ...status, answers })));
+  const ofStatus = [
+    ...differencesOfNodes(answered.map(({ status, answers }) => ({ ...status, answers }))),
+    ...(restores(io, 'short-comparison') ? [] : await aliasDifferences(io.time, answered)),
+  ];
   const known = new Set(ofStatus.map(({ kind, subject }) => `${kind} ${subject}`));
   const ofSections = (await sectionDifferences(described)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
   const guards = answered.flatMap(({ endpoint, drift }) => (drift === undefined ? [] : { ...drift, endpoint }));

@@ -23,6 +23,7 @@ import { truncateText } from '../../../platform/truncate-text.ts';
 import { workerUrl } from '../../../platform/worker-url.ts';
 import type { QueryMix } from '../../../projections/clients/query-mix.ts';
 import { editsIn } from '../../../projections/configuration/runtime-changes.ts';
+import { tryAliasTargets } from '../../dns-names/alias-trial.ts';
 import { logVariables } from '../restart-required.ts';
 import type { RedactedConfiguration } from '../secrets.ts';
 import {
@@ -106,9 +107,10 @@ export function createReload(host: Host, options: ReloadOptions): Reload {
       ...shiftWarnings(outcome.events, engine.state),
       ...zoneWarnings(command, outcome.events, previous, options.recentQueries),
     ];
-    logZoneWarnings(logger, ofZones);
     const replaced = replacedIn(outcome.events);
     const moved = movedPrimaries(primaries, engine.state);
+    ofZones.push(...(await tryAliasTargets(host, previous, engine.state.configuration)));
+    logZoneWarnings(logger, ofZones);
     if (moved.length > 0) logger.warn({ count: moved.length, primaries: moved.slice(0, 10) }, 'reload moves primaries');
     return {
       applied: true,

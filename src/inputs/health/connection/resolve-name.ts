@@ -8,7 +8,7 @@ import { getOrCreate } from '../../../base/maps.ts';
 import { errorCode } from '../../../platform/error-code.ts';
 import type { Files } from '../../../platform/host/files.ts';
 import type { Host } from '../../../platform/host/host.ts';
-import type { Resolver } from '../../../platform/host/network.ts';
+import { isDenial, type Resolver } from '../../../platform/host/resolver-fallback.ts';
 import type { Time } from '../../../platform/host/time.ts';
 
 type Family = 'ipv4' | 'ipv6';
@@ -33,7 +33,7 @@ export async function resolveName(host: Host, name: string, signal: AbortSignal,
     const result = await query(host.time, resolver, candidate, family);
     if (Array.isArray(result)) return result;
     failure ??= result;
-    if (!isMissing(result)) break;
+    if (!isDenial(result)) break;
   }
   const code = `DNS_${errorCode(failure)}`;
   throw Object.assign(new Error(`cannot resolve ${name}: ${code}`, { cause: failure }), { code });
@@ -52,12 +52,7 @@ async function query(time: Time, resolver: Resolver, name: string, family: Famil
   const addresses = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   if (addresses.length > 0) return alternating(addresses);
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason as Error] : []));
-  return errors.find((error) => !isMissing(error)) ?? errors[0] ?? new Error('no addresses');
-}
-
-/** The name does not exist, or has no addresses. */
-function isMissing(error: unknown): boolean {
-  return ['ENOTFOUND', 'ENODATA'].includes(errorCode(error) ?? '');
+  return errors.find((error) => !isDenial(error)) ?? errors[0] ?? new Error('no addresses');
 }
 
 function alternating(addresses: readonly string[]): readonly string[] {

@@ -18,7 +18,7 @@ const holderLengthMax = 140;
 
 /** `served`: resolves when this node answers with the current challenges. */
 export function challengeRoutes(api: Api, context: RouteContext, served = async (): Promise<boolean> => true): void {
-  const { engine, clock, sharing, generatedAt } = context;
+  const { host, engine, clock, sharing, generatedAt } = context;
   serve(api, listChallenges, () => ({
     challenges: challengesIn(engine.state.intent, clock.now()).map(({ until, ...others }) => ({
       ...others,
@@ -46,7 +46,7 @@ export function challengeRoutes(api: Api, context: RouteContext, served = async 
       return overwatches;
     };
     const patient = sharing && { ...sharing, confirm };
-    const { repeated, change } = await executeChange({ engine, sharing: patient, compatibility: undefined }, request, envelope);
+    const { repeated, change } = await executeChange({ host, engine, sharing: patient, compatibility: undefined }, request, envelope);
     await served();
     return { repeated, change };
   }

@@ -3,20 +3,33 @@
  * it never replaces servers by none.
  */
 
+import type { LookupFallback } from '../../../dns/resolution/name-resolver.ts';
 import type { Event } from '../../../events/event.ts';
-import { resolveAliases } from '../../../inputs/dns-names/alias-lookups.ts';
+import { type AliasLookups, resolveAliases } from '../../../inputs/dns-names/alias-lookups.ts';
 import type { DnsNames } from '../../../inputs/dns-names/dns-names.ts';
 import { resolveDnsNames } from '../../../inputs/dns-names/dns-names.ts';
+import { createPeerLookups, serveLookups } from '../../../inputs/dns-names/peer-lookups.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import { changesSection } from '../../../projections/intent/intent.ts';
 import type { State } from '../../../projections/state.ts';
 import type { Node } from '../../node.ts';
+import type { NodePeers } from '../peers/setup.ts';
 import { dnsNameMetrics } from './metrics.ts';
 
+interface NodeDnsNames extends DnsNames {
+  /** Peers need the first configuration, so they come later. Call it before their port opens. */
+  shareWith(peers: NodePeers): void;
+}
+
 /** `configure` applies the first configuration. */
-export async function setupDnsNames(node: Node, configure: () => Promise<void>): Promise<DnsNames> {
+export async function setupDnsNames(node: Node, configure: () => Promise<void>): Promise<NodeDnsNames> {
   const { engine, world, logger, secrets } = node;
-  const dnsNames = resolveDnsNames(node.host, { engine, ...world, logger, secrets, probes: node.host.probes });
+  let peers: NodePeers | undefined;
+  const fallback: LookupFallback = {
+    askPeers: createPeerLookups(node.host.time, () => peers?.exchange.views() ?? []),
+    resolvers: () => engine.state.configuration?.configuration.overwatch.resolvers ?? node.host.network.createResolver().getServers(),
+  };
+  const dnsNames = resolveDnsNames(node.host, { engine, ...world, logger, secrets, fallback, probes: node.host.probes });
   node.onStop(dnsNames.stop);
   node.beforeReload(dnsNames.prepare);
   node.onReload(dnsNames.update);
@@ -27,19 +40,26 @@ export async function setupDnsNames(node: Node, configure: () => Promise<void>):
   node.metrics((exposition) => dnsNameMetrics(exposition, dnsNames));
   await configure();
   dnsNames.update();
-  await setupAliases(node);
-  return dnsNames;
+  const aliases = await setupAliases(node, fallback);
+  return {
+    ...dnsNames,
+    shareWith(given) {
+      peers = given;
+      serveLookups(given.channel, (name) => aliases.ownLookup(name) ?? dnsNames.ownLookup(name));
+    },
+  };
 }
 
-async function setupAliases(node: Node): Promise<void> {
+async function setupAliases(node: Node, fallback: LookupFallback): Promise<AliasLookups> {
   const { engine, world, logger } = node;
-  const aliases = resolveAliases(node.host, { engine, ...world, logger });
+  const aliases = resolveAliases(node.host, { engine, ...world, logger, fallback });
   node.onStop(aliases.stop);
   // A name of a cluster may hide a wildcard CNAME that led outside the zones.
   node.onChange(({ cause }) => {
     if ('event' in cause && (changesConfiguration(cause.event) || cause.event.type.startsWith('domain.'))) void aliases.update();
   });
   await aliases.update();
+  return aliases;
 }
 
 /** A shared name is looked up only while its domain uses its region. */

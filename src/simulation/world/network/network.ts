@@ -14,7 +14,7 @@ import { simulatedClient } from './client.ts';
 import { createConnections } from './connections.ts';
 import { SimulatedDatagramSocket } from './datagrams.ts';
 import { createLinks, type Degradation, type Path, type RoundTrip } from './links.ts';
-import { createNames } from './names.ts';
+import { createNames, type Names } from './names.ts';
 import { createPorts, familyName, socketError } from './ports.ts';
 import type { ProcessOnNetwork } from './process.ts';
 import { drawRequestDelays, type RequestDelays } from './retransmission.ts';
@@ -44,6 +44,7 @@ export interface SimulatedNetwork {
   latencyMs(from: string, to: string): number;
   /** Without addresses, the name does not exist. Undefined: its lookups fail. */
   setName(name: string, addresses: readonly string[] | undefined): void;
+  readonly breakResolver: Names['breakResolver'];
 }
 
 export interface NetworkInterface {
@@ -98,6 +99,7 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
     passes: (from, to, traffic) => links.passes(links.placeOf(from), links.placeOf(to), traffic),
     latencyMs: (from, to) => links.latencyMs(links.placeOf(from), links.placeOf(to, links.placeOf(from).station)),
     setName: names.set,
+    breakResolver: names.breakResolver,
   };
 }
 
@@ -115,7 +117,7 @@ function socketsOf(scheduler: Scheduler, lifetime: Lifetime): Set<SimulatedSocke
 function networkOf(own: ProcessOnNetwork): Network {
   return {
     ...simulatedClient(own),
-    ...own.names.lookupsFor(own.lifetime),
+    ...own.names.lookupsFor(own.lifetime, own.station.name),
     interfaces: () => ({ lo: ['127.0.0.1', '::1'].map(interfaceWith), eth0: own.station.addresses.map(interfaceWith) }),
     adopt: (server, listener) => adoptServer(own, server, listener),
     listenPrivately: (server, path, onListening) => void server.listen({ path }, onListening),

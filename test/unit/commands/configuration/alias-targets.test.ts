@@ -92,7 +92,7 @@ describe('the lookups of a target', () => {
   function resolving() {
     const [node] = overwatchesWith(1, fileWith([alias('@', target)]));
     const lookUp = (reason?: string, addresses = [b]) =>
-      node.run({ kind: 'recordAliasLookups', lookups: [{ name: target, addresses, rotates: false, reason }] });
+      node.run({ kind: 'recordAliasLookups', lookups: [{ name: target, addresses, reason }] });
     lookUp();
     return { node, lookUp, addresses: () => node.state.aliasTargets.get(target)?.addresses };
   }
@@ -134,10 +134,12 @@ describe('the lookups of a target', () => {
       );
     set('example.com');
     node.run({ kind: 'reviewAliasTargets' });
+    node.run({ kind: 'recordAliasLookups', lookups: [{ name: next, addresses: [], reason: 'NXDOMAIN' }] });
     set('shop.example.com');
+    assert.equal(node.state.aliasTargets.get(next)?.problem?.reason, 'NXDOMAIN');
     assert.deepEqual(answered(), [[b], []]);
     assert.deepEqual(answered(stateOf(at(node.state.at, restated(node.state)))), [[b], []]);
-    node.run({ kind: 'recordAliasLookups', lookups: [{ name: next, addresses: [a], rotates: false, reason: undefined }] });
+    node.run({ kind: 'recordAliasLookups', lookups: [{ name: next, addresses: [a], reason: undefined }] });
     assert.deepEqual(answered(), [[a], [a]]);
   });
 

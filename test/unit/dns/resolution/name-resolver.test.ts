@@ -14,7 +14,7 @@ const servfail: AddressLookup = { A: { failure: 'SERVFAIL' }, AAAA: { failure: '
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 /** `answer` is the answer of the DNS for every name. */
-function started(answer: (name: string) => AddressLookup | Promise<AddressLookup>, random = () => 1) {
+function started(answer: (name: string) => AddressLookup | Promise<AddressLookup>, random = () => 1, options = {}) {
   const clock = virtualClock(0);
   const lookups: { readonly name: string; readonly at: number }[] = [];
   const known = new Map<string, readonly string[]>();
@@ -27,6 +27,9 @@ function started(answer: (name: string) => AddressLookup | Promise<AddressLookup
       lookups.push({ name, at: clock.now() });
       return answer(name);
     },
+    usable: (_name, lookup) => lookup,
+    fallback: { askPeers: async () => [], resolvers: () => [] },
+    isChecked: true,
     knownAddresses: (name) => known.get(name) ?? [],
     isRotating: (name) => rotating.has(name),
     onLookup: async (name, { addresses, rotates }) => {
@@ -36,6 +39,7 @@ function started(answer: (name: string) => AddressLookup | Promise<AddressLookup
       else rotating.delete(name);
     },
     onProblem: (name, problem) => problems.push(`${name}: ${problem?.reason ?? 'none'}`),
+    ...options,
   });
   return { clock, resolver, lookups, known, rotating, problems };
 }
@@ -165,4 +169,43 @@ it('keeps the omitted addresses of a name that rotated before a restart', async 
     assert.deepEqual([known.get('one'), rotating.has('one')], [expected, rotated]);
     resolver.stop();
   }
+});
+
+it('an unchecked name has the addresses of its last lookup, and is looked up after each TTL however often it changes', async () => {
+  const { clock, resolver, lookups, known } = started(() => found(10, lookups.length % 2 === 0 ? a : b), undefined, { isChecked: false });
+  await resolver.setNames(new Set(['one']));
+  await clock.moveTo(100_000);
+  assert.deepEqual([lookups.length, known.get('one')], [10, [a]]);
+});
+
+describe('the lookup of a peer', () => {
+  const fallback = { askPeers: async () => [{ peer: 'ns2', lookup: found(10, b) }], resolvers: () => ['127.0.0.53'] };
+
+  it('replaces a failure, which stays a problem, and is not passed on', async () => {
+    const { resolver, known } = started(() => servfail, undefined, { fallback });
+    await resolver.setNames(new Set(['one']));
+    assert.deepEqual([known.get('one'), resolver.ownLookup('one'), resolver.counts.failed], [[b], servfail, 1]);
+    assert.deepEqual(resolver.problems.get('one'), { reason: 'SERVFAIL (asked 127.0.0.53)', since: 0, peer: 'ns2' });
+  });
+
+  it('replaces no denial and no answered family, and brings no address that is not allowed', async () => {
+    for (const [own, usable, expected] of [
+      [{ ...servfail, A: { failure: 'NXDOMAIN' } }, (_name, lookup) => lookup, undefined],
+      [{ ...servfail, A: found(10, a).A }, (_name, lookup) => lookup, [a]],
+      [servfail, () => found(10), undefined],
+    ] as const) {
+      const { resolver, known } = started(() => own, undefined, { fallback, usable });
+      await resolver.setNames(new Set(['one']));
+      assert.deepEqual([known.get('one'), resolver.problems.get('one')?.peer], [expected, undefined]);
+    }
+  });
+
+  it('is offered only until the next one is overdue', async () => {
+    const { clock, resolver, lookups } = started(() => (lookups.length === 1 ? found(10, a) : new Promise(() => {})));
+    await resolver.setNames(new Set(['one']));
+    await clock.moveTo(4_000);
+    assert.deepEqual(resolver.ownLookup('one')?.A, found(6, a).A);
+    await clock.moveTo(10_001 + lookupMs);
+    assert.equal(resolver.ownLookup('one'), undefined);
+  });
 });
