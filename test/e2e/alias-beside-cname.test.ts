@@ -57,11 +57,12 @@ test('an alias equals a CNAME after each change of its target, or keeps its addr
       const responses = await Promise.all([types.A, types.AAAA].map((type) => unbound.ask(`${label}.demo.local`, type)));
       return responses.flatMap(({ lines }) => lines.flatMap((line) => / A+ (\S+)$/.exec(line)?.[1] ?? [])).sort();
     }
-    for (const [index, change] of changes.entries()) {
+    async function compare(change: (typeof changes)[number], index: number): Promise<void> {
       const [ofCname, what] = [await addressesOf(`cname${index}`), `phase ${phase} of ${JSON.stringify(change)}`];
       assert.equal(ofCname.length > 0, working.includes(change[phase]), what);
       if (ofCname.length > 0) last[index] = ofCname;
       await until(what, async () => isDeepStrictEqual(await addressesOf(`alias${index}`), last[index] ?? []));
     }
+    await Promise.all(changes.map(compare));
   }
 });
