@@ -47,10 +47,11 @@ export async function startRecursiveResolver(port = 0, names = new Map<string, N
     socket.on('error', () => socket.destroy());
     socket.on('data', (chunk) => {
       received = Buffer.concat([received, chunk]);
-      if (received.length < 2 || received.length < 2 + received.readUInt16BE(0)) return;
-      const response = responseTo(streamDecode(received));
-      received = Buffer.alloc(0);
-      if (response !== undefined) socket.write(streamEncode(response));
+      while (received.length >= 2 && received.length >= 2 + received.readUInt16BE(0)) {
+        const response = responseTo(streamDecode(received));
+        received = received.subarray(2 + received.readUInt16BE(0));
+        if (response !== undefined) socket.write(streamEncode(response));
+      }
     });
   });
   tcp.listen(port, '127.0.0.1');
