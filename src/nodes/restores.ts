@@ -5,7 +5,6 @@ import {
   applyRestore,
   claimRestore,
   completeRestores,
-  endRestore,
   previousDataOf,
   restoredFolders,
   restoresAmong,
@@ -74,7 +73,8 @@ export async function restartWith<Node>(
     await stop(restoreReason);
     applyRestore(host, staged);
     const restored = await startWith(configuration);
-    endRestore(host.files, staged, 'applying');
+    // The node runs again, so a synchronous call could fail on a slow disk, and that would revert the restore.
+    await host.files.promises.rm(`${staged}.applying`, { recursive: true, force: true });
     logger.info('backup restored');
     return restored;
   } catch (error) {
