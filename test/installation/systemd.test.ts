@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { collectOutput } from '../e2e/overwatch-process.ts';
+import { cannotFreeze, freezableDisk } from '../support/freezable-disk.ts';
 import { packageFile, packagesMissing } from '../support/packages.ts';
 import { missing } from '../support/programs.ts';
 import { until } from '../support/until.ts';
@@ -51,6 +52,7 @@ describe('the deb under systemd', { skip: packagesMissing || cannotBoot || missi
   let folder: string;
   let root: string;
   let host: Host;
+  let disk: ReturnType<typeof freezableDisk> | undefined;
   let web: ChildProcess | undefined;
 
   async function powerOn(): Promise<void> {
@@ -66,10 +68,13 @@ describe('the deb under systemd', { skip: packagesMissing || cannotBoot || missi
     copyFileSync(packageFile('.deb'), join(root, 'root/opengslb.deb'));
     writeFileSync(join(root, 'root/gslb.yaml'), domains);
     await succeed(spawn('sh', ['-ec', repack], { cwd: join(root, 'root') }));
+    // systemd keeps the data directories of both nodes here.
+    if (!cannotFreeze) disk = freezableDisk(join(root, 'var/lib/private'));
     await powerOn();
   });
 
   after(async () => {
+    await disk?.close();
     web?.kill();
     await host?.remove();
     rmSync(folder, { recursive: true, force: true });
@@ -192,6 +197,29 @@ describe('the deb under systemd', { skip: packagesMissing || cannotBoot || missi
     assert.equal(await property(overwatch, 'MainPID'), ofOverwatch);
     assert.notEqual(await property(agent, 'MainPID'), ofAgent);
     assert.equal(await answer(), both);
+  });
+
+  test('the watchdog ends no node whose disk and journal hang, and a dead server leaves', { skip: cannotFreeze }, async () => {
+    const running = await processIds();
+    const lastPing = async (unit: string) => Number(await property(unit, 'WatchdogTimestampMonotonic')) / 1_000_000;
+    const pingBefore = await lastPing(overwatch);
+    await host.type('systemctl kill --signal=STOP systemd-journald');
+    disk.freeze();
+    try {
+      web?.kill();
+      web = host.inNetwork(process.execPath, '--eval', webServer.replace('80', `80, '${otherServer}'`));
+      await answers(otherServer);
+      await until(async () => /disk does not respond/.test(await property(overwatch, 'StatusText')));
+      for (const unit of [overwatch, agent]) await until(async () => (await lastPing(unit)) > pingBefore + 50, { withinMs: 120_000 });
+    } finally {
+      disk.thaw();
+      await host.type('systemctl kill --signal=CONT systemd-journald');
+      web?.kill();
+      web = host.inNetwork(process.execPath, '--eval', webServer);
+    }
+    await answers(both);
+    await until(async () => /log writable again/.test(await journal(overwatch)));
+    assert.deepEqual(await processIds(), running);
   });
 
   test('the watchdog restarts nodes that hang', async () => {

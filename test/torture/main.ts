@@ -4,6 +4,7 @@
  *     npm run torture -- [--rounds 200] [--seed N] [--disk-seconds 60]
  *     npm run torture -- dns [--seconds 60] [--seed N]                        answers during constant changes, then with killed workers
  *     npm run torture -- explain [--queries 1000000] [--seconds 1] [--seed N] recorded answers compared with the explanations of the log
+ *     npm run torture -- frozen [--count 4000] [--seconds 600]                frozen disks of three overwatches with so many servers
  *     npm run torture -- fuzz [--packets 50000000] [--seed N]                 the answer table compared with the reference responder
  *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
@@ -29,6 +30,7 @@ import { playCampaign } from './campaign.ts';
 import { playDnsCampaign } from './dns.ts';
 import { explainAnswers, figuresTable } from './explain/campaign.ts';
 import { canMount, failDisk } from './failing-disk.ts';
+import { freezeDisks } from './frozen-disks.ts';
 import { type FuzzFigures, playFuzz } from './fuzz/fuzz.ts';
 import { searchLaws } from './laws/campaign.ts';
 import { playMutations } from './mutations/campaign.ts';
@@ -66,6 +68,7 @@ const named = [
   'dashboard',
   'dns',
   'explain',
+  'frozen',
   'fuzz',
   'gossip',
   'laws',
@@ -121,6 +124,10 @@ if (campaign === 'explain') {
     console.log(figuresTable(figures));
     return { explained: figures.explained };
   });
+}
+if (campaign === 'frozen') {
+  const size = { servers: whole('count', 4_000), minutes: Math.ceil(whole('seconds', 600) / 60) };
+  await part(`frozen disks with ${size.servers} servers for ${size.minutes} minutes`, () => freezeDisks(size));
 }
 if (campaign === 'fuzz') {
   const packets = whole('packets', 50_000_000);
