@@ -10,7 +10,7 @@
  *     STOPPING=1       when the stop begins                                       -
  *
  * Watchdog pings are sent from the event loop of the engine, so a blocked loop stops them. A stalled disk does not stop
- * them, although turns wait for the disk: DNS continues without the disk, and a restart would interrupt it.
+ * them: DNS continues without the disk, and a restart would interrupt it.
  */
 
 import { noNotifySocket } from '../native/notify-socket.ts';

@@ -61,3 +61,12 @@ test('stays in memory, without flapping, for as long as each write is late', asy
   await world.until(() => output('ns1').includes('log writable again'), 45_000);
   await run('ns1', `records set after.${zone} A 192.0.2.97`);
 });
+
+test('closes DNS when a stop waits for the disk', async () => {
+  hosts.ns1.disk.hang();
+  await world.pass(70_000);
+  processOf('ns1').signal('SIGTERM');
+  await world.pass(6_000);
+  assert.doesNotMatch(output('ns1'), /"stopped"/);
+  await assert.rejects(dig('ns1', `after.${zone}`), /ns1 is silent/);
+});

@@ -126,7 +126,7 @@ export async function freezeDisks({ servers, minutes }: { servers: number; minut
 
     disks[0].freeze();
     seconds.oneDisk = await secondsToLeave(steady, drained);
-    await run('ns2', `drain --address ${drained} --reason repair`);
+    await run('ns2', `drain ${drained} --reason repair`);
     await allAnswer(steady, dying);
     assert.match((await attempt('ns1', `records set rejected.${zone} A 127.0.9.2`)).stderr, /the disk does not respond/);
     assert.match((await attempt('ns1', 'status')).stdout, /critical .*the disk of .* does not respond/);

@@ -116,7 +116,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     await peers.open(answers.publisher.isCurrent);
     await takeClusterReports();
     await takeTakeovers();
-    const dnsPort = await setupDns(node, answers, workers, updates);
+    const { port: dnsPort, closeDuring } = await setupDns(node, answers, workers, updates);
     const stuckPeers = setupPulse(node, peers, answers.readers, dnsPort);
     const publishers = setupPublishers(node, {
       answerOf: answers.readers.writer.answerOf,
@@ -181,7 +181,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const listeners = ports.map(([name, port]) => [name, port === null ? 'off' : `port ${port}`] as const);
     logger.info({ node: node.world.log.node, ...Object.fromEntries(listeners), position: node.engine.state.position }, 'serving');
     reportReady(`Serving: ${listeners.map(([name, port]) => `${name} ${port}`).join(', ')}`);
-    return { ...running, dnsPort, gossipPort };
+    return { ...running, dnsPort, gossipPort, stop: (reason) => closeDuring(running.stop(reason)) };
   });
 }
 

@@ -18,6 +18,7 @@ import { createTableReaders } from '../../../dns/server/table-readers.ts';
 import { startTableServer } from '../../../dns/server/table-server.ts';
 import type { UpdateService } from '../../../dns/update/received-update.ts';
 import { answersNsid, cookieSecretsOf, rateLimitOf } from '../../../inputs/configuration/dns-settings.ts';
+import { settlesWithin } from '../../../platform/clock.ts';
 import { openKeyFile } from '../../../platform/secrets-folder.ts';
 import type { Node } from '../../node.ts';
 import type { Countries } from '../geography/setup.ts';
@@ -90,8 +91,15 @@ export async function setupAnswers(
   return { readers, publisher };
 }
 
-/** Returns the port. */
-export async function setupDns(node: Node, { readers, publisher }: Answers, workers: DnsWorkers, updates: UpdateService): Promise<number> {
+interface OpenDns {
+  readonly port: number;
+  /** A stop ends the checks first, and may then wait for a hung disk. DNS must not go on answering with the last state meanwhile. */
+  closeDuring(stopping: Promise<void>): Promise<void>;
+}
+
+const stoppingMsMax = 5_000;
+
+export async function setupDns(node: Node, { readers, publisher }: Answers, workers: DnsWorkers, updates: UpdateService): Promise<OpenDns> {
   const { configuration, engine, world, logger, recentQueries } = node;
   const { listen_address: listenAddress, query_log: queryLog, dnstap } = configuration.dns;
   const formatters = { log: (fields: object) => translate(fields, oldQueryLine) as object };
@@ -107,12 +115,21 @@ export async function setupDns(node: Node, { readers, publisher }: Answers, work
     sample: queryLog.enabled ? queryLog.sample : 0,
     dnstap: dnstap && { ...dnstap, identity: world.log.node, version: `opengslb ${node.version}` },
   });
-  node.onStop(() => dns.close());
+  let closing: Promise<void> | undefined;
+  const close = (): Promise<void> => (closing ??= dns.close());
+  node.onStop(close);
   node.onStop(recentQueries.follow(dns.numbers));
   node.readiness('dns', () => dns.pool.isAnswering());
   node.routes((api, context) => trafficRoutes(api, context, recentQueries.mix));
   const served = { source: () => readers.writer, isCurrent: publisher.isCurrent, port: dns.port };
   node.routes((api, context) => zoneRecordsRoute(api, context, served));
   node.metrics((exposition) => dnsMetrics(exposition, dns.numbers, engine.state));
-  return dns.port;
+  return {
+    port: dns.port,
+    async closeDuring(stopping) {
+      // The stop itself reports an error of this call.
+      if (!(await settlesWithin(world.clock, stoppingMsMax, stopping))) await close().catch(() => {});
+      await stopping;
+    },
+  };
 }
