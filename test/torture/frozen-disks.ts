@@ -116,7 +116,7 @@ export async function freezeDisks({ servers, minutes }: { servers: number; minut
     // The lookup of the name needs a thread of libuv that no call to the disk occupies.
     const url = receiver.url.replace('127.0.0.1', 'localhost');
     writeFileSync(hosts.at('ns1', 'names.yaml'), JSON.stringify(configuration(port, fleetPort, servers, url)), { mode: 0o600 });
-    await run('ns1', 'apply names.yaml --wait');
+    await run('ns1', 'apply names.yaml --webhooks --wait');
     await allAnswer(steady, drained, dying);
     const seconds: Record<string, number> = { usual: await secondsToLeave(steady, drained) };
 
