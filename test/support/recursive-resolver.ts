@@ -1,7 +1,7 @@
 /** A DNS resolver on loopback, over UDP and TCP, for names whose addresses a test changes. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { type Answer, decode, encode, type Packet, streamDecode, streamEncode } from 'dns-packet';
 
 /** The answers for one name. `silent`: no response. `cname`: the addresses are behind a CNAME with a TTL of 1 s. */
@@ -42,7 +42,9 @@ export async function startRecursiveResolver(port = 0, names = new Map<string, N
     return { type: 'response', id, flags: noError | code, questions, answers };
   }
 
+  const sockets: Socket[] = [];
   const tcp = createServer((socket) => {
+    sockets.push(socket);
     let received = Buffer.alloc(0);
     socket.on('error', () => socket.destroy());
     socket.on('data', (chunk) => {
@@ -74,6 +76,7 @@ export async function startRecursiveResolver(port = 0, names = new Map<string, N
     async close() {
       udp.close();
       tcp.close();
+      for (const socket of sockets) socket.destroy();
       await Promise.all([once(udp, 'close'), once(tcp, 'close')]);
     },
   };
