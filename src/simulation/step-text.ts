@@ -103,10 +103,8 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       return `${step.wrong_token?.cluster}: ${text(`its agent gets a token of ${step.wrong_token?.of}`, 'its agent gets its own token')}`;
     case 'secret_copied':
       return `${step.secret_copied}: ${text('an empty cluster runs an agent with its Secret', 'that agent stops')}`;
-    case 'resolves': {
-      const { name: target, to } = step.resolves as NonNullable<Step['resolves']>;
-      return `${target}: ${text(`lookups return ${[to].flat().join(', ')}`, 'that change ends')}`;
-    }
+    case 'resolves':
+      return `${step.resolves?.name}: ${text(`lookups return ${[step.resolves?.to].flat().join(', ')}`, 'that change ends')}`;
     case 'resolver_fails':
       return `${step.resolver_fails?.on}: its resolver ${text(step.resolver_fails?.silent ? 'is silent' : 'fails', 'works again')}`;
     case 'lagging':

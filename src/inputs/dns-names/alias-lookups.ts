@@ -12,8 +12,7 @@ import type { Host } from '../../platform/host/host.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
 import { aliasLookupsOf } from '../../projections/configuration/alias-records.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import type { DnsNamesOptions } from './dns-names.ts';
-import { createBatches, createProblemLog } from './lookup-batches.ts';
+import { createBatches, createProblemLog, type LookupOptions } from './lookup-batches.ts';
 
 export interface AliasLookups extends Pick<NameResolver, 'ownLookup' | 'stop'> {
   /** The configuration may have changed. Resolves when each new target was looked up once, or after the time of one lookup. */
@@ -23,7 +22,7 @@ export interface AliasLookups extends Pick<NameResolver, 'ownLookup' | 'stop'> {
 const actor = { kind: 'system', name: 'overwatch' } as const;
 
 /** The node must have a configuration. */
-export function resolveAliases(host: Host, options: Omit<DnsNamesOptions, 'probes' | 'secrets'>): AliasLookups {
+export function resolveAliases(host: Host, options: LookupOptions): AliasLookups {
   const { engine, clock, random, logger, fallback } = options;
   const lookups = createAddressLookups(host);
   const problemLog = createProblemLog(clock, logger, {

@@ -7,19 +7,17 @@ import { setMaxListeners } from 'node:events';
 import { loadBalancerNames } from '../../commands/agents/cluster-placements.ts';
 import { resolvedAddressProblem, serverNetworkProblem } from '../../commands/servers/server-networks.ts';
 import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
-import { createNameResolver, type LookupFallback, type NameResolver, type NameResult } from '../../dns/resolution/name-resolver.ts';
+import { createNameResolver, type NameResolver, type NameResult } from '../../dns/resolution/name-resolver.ts';
 import type { Engine } from '../../engine/engine.ts';
-import type { World } from '../../engine/world.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Host } from '../../platform/host/host.ts';
-import type { Logger } from '../../platform/logger.ts';
 import { dnsNamesIn } from '../../projections/servers/dns-names.ts';
 import type { State } from '../../projections/state.ts';
 import type { ActiveSecrets } from '../configuration/reload/reload.ts';
 import type { ServerCheckResult } from '../health/shared-checks.ts';
 import type { Probes } from '../probes.ts';
 import { firstChecksOf, runFirstChecks } from './first-checks.ts';
-import { createBatches, createProblemLog } from './lookup-batches.ts';
+import { createBatches, createProblemLog, type LookupOptions } from './lookup-batches.ts';
 
 export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'ownLookup' | 'stop'> {
   /** Looks up the new names of a configuration before it is applied, so that it never replaces servers by none. Never rejects. */
@@ -29,12 +27,9 @@ export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'ow
   isLookedUp(name: string): boolean;
 }
 
-export interface DnsNamesOptions extends Pick<World, 'clock' | 'random'> {
-  readonly engine: Engine;
-  readonly fallback: LookupFallback;
+interface DnsNamesOptions extends LookupOptions {
   readonly probes: Probes;
   readonly secrets: ActiveSecrets;
-  readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
 
 type Resolved = Omit<NameResult, 'reason'>;

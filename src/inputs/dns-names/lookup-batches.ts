@@ -1,7 +1,14 @@
 /** Thousands of names may be looked up at once, so their results reach the engine and the logger in batches. */
-import type { NameProblem } from '../../dns/resolution/name-resolver.ts';
+import type { LookupFallback, NameProblem } from '../../dns/resolution/name-resolver.ts';
+import type { Engine } from '../../engine/engine.ts';
 import type { World } from '../../engine/world.ts';
 import type { Logger } from '../../platform/logger.ts';
+
+export interface LookupOptions extends Pick<World, 'clock' | 'random'> {
+  readonly engine: Engine;
+  readonly fallback: LookupFallback;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+}
 
 /** Names in one command, so that it takes a few milliseconds. */
 const recordedAtOnce = 256;
