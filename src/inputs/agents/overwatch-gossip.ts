@@ -3,8 +3,10 @@
  * crashes. The node keeps answering DNS meanwhile. A failure of the first start is returned to the caller; later starts are
  * retried until one succeeds.
  */
+import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { durationMs } from '../../base/values/duration.ts';
+import { hostOf } from '../../base/values/host-port.ts';
 import type { Gossip, GossipOptions } from '../../cluster/gossip/host/gossip.ts';
 import { openStoredKeys, type StoredKeys, withStoredKeys } from '../../cluster/gossip/host/gossip-keys.ts';
 import { startGossip } from '../../cluster/gossip/host/start-gossip.ts';
@@ -12,6 +14,7 @@ import { writeMetadata } from '../../cluster/identity/member-metadata.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import type { World } from '../../engine/world.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -85,22 +88,31 @@ export async function openRestartingGossip(
   options: Omit<GossipOptions, 'listeners'> & { readonly listeners: Listeners },
   { start, join: addresses, clock, logger, lost }: RestartingGossipParts,
 ): Promise<RestartingGossip> {
+  /** Cancels the next join or restart. */
   let cancel = () => {};
   let closed = false;
 
   const open = async () => {
     const started = await start({ ...options, listeners: { ...options.listeners, failed } });
-    if (addresses.length > 0) void joinAll(started);
+    if (addresses.length > 0) void joinAll(started, addresses, 0);
     return started;
   };
-  async function joinAll(started: Gossip): Promise<void> {
+  /** The gossip retries only the IP addresses that it was given, so a host name is looked up again until it is joined. */
+  async function joinAll(started: Gossip, targets: readonly string[], retries: number): Promise<void> {
     // A failure of the gossip itself is handled by `failed`.
-    for (const { address, failure } of await started.join(addresses, { remember: true }).catch(() => [])) {
-      if (failure !== undefined) logger.warn({ address, reason: failure }, 'gossip join failed, retrying');
+    const outcomes = await started.join(targets, { remember: true }).catch(() => []);
+    for (const { address, failure } of outcomes) {
+      if (failure !== undefined && retries === 0) logger.warn({ address, reason: failure }, 'gossip join failed, retrying');
+      if (failure === undefined && retries > 0) logger.info({ address }, 'gossip joined');
     }
+    const names = outcomes.flatMap(({ address, failure }) => (failure === undefined || isIP(hostOf(address)) ? [] : address));
+    if (closed || names.length === 0) return;
+    const delayMs = backoffMs({ firstMs: agentLimits.joinFirstMs, maxMs: agentLimits.joinMostMs }, retries);
+    cancel = clock.schedule(clock.now() + delayMs, () => void joinAll(started, names, retries + 1));
   }
   function failed(error: Error): void {
     logger.error({ err: error, retryMs: agentLimits.restartDelayMs }, 'gossip failed, restarting');
+    cancel();
     lost();
     scheduleRestart();
   }

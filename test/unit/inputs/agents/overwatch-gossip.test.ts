@@ -56,3 +56,34 @@ test('joins the given members, restarts a failed gossip until it succeeds, and n
   await clock.moveTo(10 * agentLimits.restartDelayMs);
   assert.equal(opened.length, 2);
 });
+
+test('looks up a host name again until it is joined, and warns once', async (context) => {
+  const clock = virtualClock(0);
+  const peer = await startGossip(machine, { ...options, name: 'another', listeners: {} });
+  context.after(() => peer.close());
+  let lookups = 0;
+  async function lookup() {
+    if (++lookups === 1) throw new Error('the name does not exist yet');
+    // The second result is outdated: nothing listens there.
+    return [{ address: lookups === 2 ? '127.0.0.2' : '127.0.0.1', family: 4 }];
+  }
+  const messages: string[] = [];
+  const log = (_details: unknown, text: string) => messages.push(text);
+  const restarting = await openRestartingGossip(
+    { ...options, listeners: {} },
+    {
+      clock,
+      join: [`peer.test:${peer.port}`],
+      start: (given) => startGossip({ ...machine, network: { ...machine.network, lookup } }, given),
+      logger: { info: log, warn: log, error: log } as never,
+      lost: () => {},
+    },
+  );
+  context.after(() => restarting.close());
+  await until(async () => {
+    await clock.moveTo(clock.now() + agentLimits.joinMostMs);
+    return messages.length > 1 && peer.members().length > 1;
+  });
+  await clock.moveTo(clock.now() + agentLimits.joinMostMs);
+  assert.deepEqual([lookups, messages], [3, ['gossip join failed, retrying', 'gossip joined']]);
+});
