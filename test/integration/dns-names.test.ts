@@ -74,6 +74,18 @@ test('the next resolver is asked after a failure or silence, but not after a den
   assert.deepEqual(await Promise.all(results), [works.A, works.A, works.A, 'ENOTFOUND', 'ENOTFOUND']);
 });
 
+test('the other resolvers are asked after empty responses for both families, but not for one', async (context) => {
+  const works = { A: ['192.0.2.1'], AAAA: ['2001:db8::1'] };
+  const first = await resolverWith(context, { 'a.test': {}, 'b.test': { A: ['192.0.2.2'] }, 'c.test': {} });
+  const second = await resolverWith(context, { 'a.test': works, 'b.test': works, 'c.test': 'SERVFAIL' });
+  const results = [...'abc'].map(async (label) => {
+    const lookup = await createAddressLookups(machine, 60_000).lookUp(`${label}.test`, [first.endpoint, second.endpoint]);
+    return Object.values(lookup).flatMap((each) => ('failure' in each ? each.failure : each.addresses));
+  });
+  assert.deepEqual(await Promise.all(results), [[...works.A, ...works.AAAA], ['192.0.2.2'], []]);
+  assert.ok(!second.queries.includes('AAAA b.test'));
+});
+
 test('an overwatch finds the servers of a thousand names', { timeout: 120_000 }, async (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-names-'));
   const names = Array.from({ length: 1_000 }, (_, index) => `name-${index}.test`);

@@ -21,6 +21,8 @@ const failures: Readonly<Record<string, string>> = {
   ECANCELLED: 'no response in time',
 };
 
+export const hasAddresses = (lookup: FamilyLookup): boolean => 'addresses' in lookup && lookup.addresses.length > 0;
+const isEmpty = (lookup: FamilyLookup): boolean => 'addresses' in lookup && lookup.addresses.length === 0;
 export const isNxdomain = (lookup: FamilyLookup): boolean => 'failure' in lookup && lookup.failure === 'NXDOMAIN';
 
 export interface AddressLookups {
@@ -34,25 +36,50 @@ export interface AddressLookups {
 }
 
 export function createAddressLookups(host: Host, lookupMs: number = resolutionLimits.lookupMs): AddressLookups {
-  const active = new Set<Resolver>();
+  const active = new Set<() => void>();
   return {
     async lookUp(name, resolvers) {
-      const resolver = host.network.createResolver({ timeout: lookupMs / 4, tries: 2 });
-      active.add(resolver);
-      if (resolvers !== undefined) resolver.setServers(resolvers);
-      const timer = host.time.setTimeout(() => resolver.cancel(), lookupMs);
-      const [A, AAAA] = await Promise.all([
-        familyLookup('A', resolver.resolve4(name, { ttl: true })),
-        familyLookup('AAAA', resolver.resolve6(name, { ttl: true })),
-      ]);
+      const opened: Resolver[] = [];
+      function open(servers: readonly string[] | undefined): Resolver {
+        const resolver = host.network.createResolver({ timeout: lookupMs / 4, tries: 2 });
+        opened.push(resolver);
+        if (servers !== undefined) resolver.setServers(servers);
+        return resolver;
+      }
+      function cancel(): void {
+        for (const resolver of opened) resolver.cancel();
+      }
+      active.add(cancel);
+      const timer = host.time.setTimeout(cancel, lookupMs);
+      const lookup = await firstWithAddresses(name, open(resolvers), open);
       host.time.clear(timer);
-      active.delete(resolver);
-      return { A, AAAA };
+      active.delete(cancel);
+      return lookup;
     },
     cancel() {
-      for (const resolver of active) resolver.cancel();
+      for (const cancel of active) cancel();
     },
   };
+}
+
+/**
+ * A resolver that does not recurse responds with a referral, which c-ares reports as NODATA. So each resolver is asked before a name
+ * counts as having no address at all. One empty family is usual, and causes no further query.
+ */
+async function firstWithAddresses(name: string, ofAll: Resolver, open: (servers: readonly string[]) => Resolver): Promise<AddressLookup> {
+  const first = await bothFamilies(name, ofAll);
+  const servers = Object.values(first).every(isEmpty) ? ofAll.getServers() : [];
+  if (servers.length < 2) return first;
+  const lookups = await Promise.all(servers.map((server) => bothFamilies(name, open([server]))));
+  return lookups.find((lookup) => Object.values(lookup).some(hasAddresses)) ?? first;
+}
+
+async function bothFamilies(name: string, resolver: Resolver): Promise<AddressLookup> {
+  const [A, AAAA] = await Promise.all([
+    familyLookup('A', resolver.resolve4(name, { ttl: true })),
+    familyLookup('AAAA', resolver.resolve6(name, { ttl: true })),
+  ]);
+  return { A, AAAA };
 }
 
 async function familyLookup(

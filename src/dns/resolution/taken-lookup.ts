@@ -8,14 +8,12 @@
  *     failed, and none is known          gives them if it has any
  */
 import { type Family, families, familyOf } from '../../projections/answers/address-family.ts';
-import { type AddressLookup, type FamilyLookup, isNxdomain } from './address-lookup.ts';
+import { type AddressLookup, hasAddresses, isNxdomain } from './address-lookup.ts';
 
 export interface PeerLookup {
   readonly peer: string;
   readonly lookup: AddressLookup;
 }
-
-const hasAddresses = (lookup: FamilyLookup): boolean => 'addresses' in lookup && lookup.addresses.length > 0;
 
 function failureOf(own: AddressLookup, family: Family): string | undefined {
   const lookup = own[family];
