@@ -72,7 +72,8 @@ export function createDisk({ scheduler, seed, name }: DiskOptions): SimulatedDis
     files,
     filesFor(lifetime, mustNotBlock) {
       const { isEnded } = lifetime;
-      const later = (callback: () => void): void => stalls.serve(lifetime, callback);
+      const later = (callback: () => void, file?: unknown): void =>
+        typeof file === 'string' && pathWithoutDisk.test(file) ? void lifetime.after(1, callback) : stalls.serve(lifetime, callback);
       const session = createSession({ ...common, isEnded, isFull: () => fullPeriods.size > 0, syncsAtOnce: false, announce, later });
       return failingWhenBlocked(diskFiles(session), (operation, file) => {
         if (!stalls.isHung() || isEnded() || !mustNotBlock?.()) return false;

@@ -97,7 +97,7 @@ function inBackground<Args extends unknown[], Result>(
         } catch (error) {
           if (!session.user.isEnded()) reject(error);
         }
-      });
+      }, args[0]);
     });
 }
 

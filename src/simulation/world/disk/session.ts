@@ -13,8 +13,8 @@ export interface DiskUser {
   readonly syncsAtOnce: boolean;
   /** Called before each call that changes or syncs something. It may end the process. */
   readonly announce: (call: Call) => void;
-  /** Runs the callback as a later event of the process. */
-  readonly later: (callback: () => void) => void;
+  /** Runs the callback as a later event of the process. `file`: the first argument of the call. */
+  readonly later: (callback: () => void, file?: unknown) => void;
 }
 
 export interface OpenFile extends Entry {
