@@ -12,8 +12,8 @@ import { answerFor, checkAnswer } from './answer-rules.ts';
 import { checkDerivedName } from './cluster-rules.ts';
 import { watchClusters } from './clusters.ts';
 import type { CommandLine } from './commands.ts';
-import { watchDisks } from './disk-rules.ts';
 import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
+import { watchDisks } from './illnesses/disk-rules.ts';
 import { watchIllnesses } from './illnesses/illness-rules.ts';
 import type { Findings } from './laws.ts';
 import { createLedger, type Ledger } from './ledger.ts';
@@ -122,12 +122,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const targets = watchTargets(truth, links, ledger, findings, checkSignatures);
   const move = truth.move && watchMove(truth, truth.move, lasting, findings);
   const illnesses = watchIllnesses(truth, lasting, findings);
-  const lights = createLights(truth, links, ledger, findings, [
-    targets,
-    illnesses,
-    watchDisks(truth),
-    ...(move === undefined ? [] : [move]),
-  ]);
+  const lights = createLights(truth, links, ledger, findings, [targets, illnesses, watchDisks(truth), move ?? []].flat());
   const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched(overwatch, findings)]));
   const recovering = new Set<string>();
   const zones = new Map(configuration.dns.zones.map(({ name }) => [name, new Set<string>()]));

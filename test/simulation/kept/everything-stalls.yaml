@@ -16,7 +16,7 @@ steps:
   - { at: 60s, for: 25s, down: 10.0.1.3 }
   - { at: 100s, for: 70s, stall: { part: disk, of: overwatches } }
   - { at: 100s, for: 70s, stall: { part: disk, of: web } }
-  - { at: 100s, run: { on: ow-1, command: drain app.example.com 10.0.1.2 --reason work --force } }
+  - { at: 100s, run: { on: ow-1, command: drain app.example.com 10.0.1.3 --reason work --force } }
   - { at: 100s, for: 30s, down: 10.0.1.1 }
   - { at: 125s, for: 20s, drain: web }
   - { at: 160s, for: 1s, power_cut: ow-1 }

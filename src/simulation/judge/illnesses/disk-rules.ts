@@ -1,6 +1,6 @@
 /** Law 7 for a disk that hangs or is slow. */
-import type { Expectation, LightSource } from './light-rules.ts';
-import type { Truth } from './truth.ts';
+import type { Expectation, LightSource } from '../light-rules.ts';
+import type { Truth } from '../truth.ts';
 
 /** A node notices the hang with its next write, which may be the result of a check. */
 const reportedWithinMs = 45_000;
