@@ -32,8 +32,19 @@ export function inOrder(from: Moment, to: Moment): readonly [Moment, Moment] {
   return [from, to];
 }
 
+/** For a question to the log. While events wait for the disk, the stored ones would give a false result for a later time. */
+export function readMoment(text: string, context: Pick<RouteContext, 'clock' | 'log'>, edge?: Edge): Moment {
+  const moment = readMomentUpToNow(text, context, edge);
+  const { bufferedBytes, synced } = context.log;
+  if (bufferedBytes > 0 && 'at' in moment && moment.at > synced.at) {
+    const message = `the history of this node ends at ${formatTime(synced.at)}, because later events wait for its disk`;
+    throw new ApiError('log-unavailable', message, 'ask another overwatch, or request a moment or period up to that time');
+  }
+  return moment;
+}
+
 /** Rejects a moment after the newest one: nothing is known about it. */
-export function readMoment(text: string, { clock, log }: Pick<RouteContext, 'clock' | 'log'>, edge?: Edge): Moment {
+export function readMomentUpToNow(text: string, { clock, log }: Pick<RouteContext, 'clock' | 'log'>, edge?: Edge): Moment {
   const now = clock.now();
   const last = log.synced.position;
   const moment = parseMoment(text, { at: now, position: last }, edge);

@@ -12,7 +12,7 @@ import type { explanationSchema } from './shapes/explanation.ts';
 export function explainAlias(
   state: State,
   { owner, target, ttlSeconds }: AliasRecord,
-  { addresses, problem, position }: AliasAddresses,
+  { addresses, peer, problem, position }: AliasAddresses,
 ): z.output<typeof explanationSchema> {
   const shown = families.flatMap((family): readonly (readonly [Family, z.output<typeof familySchema>])[] => {
     const own = addresses.filter((address) => familyOf(address) === family);
@@ -27,7 +27,14 @@ export function explainAlias(
     regions: [],
     inactive_regions: [],
     unavailable_regions: [],
-    dns_names: [{ name: target, addresses: [...addresses], ...(problem && { problem: problem.reason }), ...since }],
+    dns_names: [
+      {
+        name: target,
+        addresses: [...addresses],
+        ...(problem && { problem: peer === undefined ? problem.reason : `${problem.reason}, but ${peer} resolves it` }),
+        ...since,
+      },
+    ],
     families: Object.fromEntries(shown),
     records: addresses.map((address) => `${owner}. ${ttlSeconds} IN ${familyOf(address)} ${address}`),
     cached_seconds: ttlSeconds,

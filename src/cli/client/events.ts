@@ -69,11 +69,13 @@ function missingEvent(client: NodeClient, position: number): NodeError {
   );
 }
 
-/** Events by position, if the log still contains them. Adjacent events are fetched with one request. */
-export async function eventsAt(client: NodeClient, positions: readonly number[]): Promise<ReadonlyMap<number, ShownEvent>> {
+/** Events by position, if the log still contains them. Null: the event is not stored yet, or the disk fails. */
+export async function eventsAt(client: NodeClient, positions: readonly number[]): Promise<ReadonlyMap<number, ShownEvent | null>> {
+  const unread = positions.map((position) => [position, null] as const);
   try {
-    return await fetchEventsAt(client, positions);
+    return new Map<number, ShownEvent | null>([...unread, ...(await fetchEventsAt(client, positions))]);
   } catch (error) {
+    if (error instanceof NodeError && error.reason === 'log-unavailable') return new Map(unread);
     if (!isDropped(error)) throw error;
     const { oldest } = await fetchEvents(client, { limit: 1 });
     return fetchEventsAt(
@@ -88,6 +90,7 @@ export function isDropped(error: unknown): error is NodeError {
   return error instanceof NodeError && error.reason === 'log-dropped';
 }
 
+/** Adjacent events are fetched with one request. */
 async function fetchEventsAt(client: NodeClient, positions: readonly number[]): Promise<ReadonlyMap<number, ShownEvent>> {
   const found = new Map<number, ShownEvent>();
   const wanted = new Set(positions);

@@ -26,9 +26,10 @@ export function eventLine(event: ShownEvent): string {
  */
 export function causeText(
   position: number,
-  event: ShownEvent | undefined,
+  event: ShownEvent | null | undefined,
   server: Pick<Server, 'service' | 'address' | 'port' | 'agent'>,
 ): string {
+  if (event === null) return `#${position} waits for the disk of the node`;
   if (event === undefined) return `#${position} is older than the first available event`;
   const head = `${style.dim(`#${position}`)} ${moment(event.at)}`;
   const { service, address, port } = event.data;

@@ -29,7 +29,7 @@ export async function tryAliasTargets(host: Host, before: State, next: State['co
   const warnings = changed.flatMap(({ owner, target, hasAddresses }) => {
     const failure = failures.get(target);
     if (failure === undefined) return [];
-    const effect = `until the target resolves, the alias ${hasAddresses ? 'keeps its present addresses' : 'gets SERVFAIL'}`;
+    const effect = `until an overwatch resolves the target, the alias ${hasAddresses ? 'keeps its present addresses' : 'gets SERVFAIL'}`;
     const message = `${owner} is an alias of ${target}, which this overwatch cannot resolve: ${failure}; ${effect}`;
     return warning(owner, message, 'check the spelling of the target, and the resolvers of this overwatch');
   });

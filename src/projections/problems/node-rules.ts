@@ -170,7 +170,7 @@ export const nodeRules = {
   'configuration-rejected': {
     meaning: 'The last reload was rejected, so the next start may fail. The problem ends with the next successful reload',
     severities: ['warning'],
-    remedy: 'Correct the configuration file, and reload it.',
+    remedy: 'Remove the cause that the log of the node names, and reload the configuration.',
     runbook: 'runbooks/configuration-rejected.md',
     find({ isReloadRejected }) {
       if (!isReloadRejected) return [];

@@ -115,15 +115,16 @@ function describeOverload(service: string, { since, results }: CommonCause, view
   };
 }
 
-/** One occurrence for each address, which its first item describes. `names`: the words for all its services. */
-function byAddress<T extends { readonly address: string; readonly service: string }>(
+/** One occurrence for each address, which its first item describes. `names`: the words for the services to which that applies. */
+function byAddress<T extends Pick<Held, 'address' | 'service'> & Partial<Pick<Held, 'stay'>>>(
   items: readonly T[],
   describe: (first: T, names: string) => Description,
 ): readonly Occurrence[] {
   return Array.from(groupBy(items, ({ address }) => [address]).values(), (own) => ({
     describe() {
       const first = own[0] as T;
-      const others = new Set(own.map(({ service }) => service)).size - 1;
+      const alike = own.filter(({ stay }) => stay?.reason === first.stay?.reason);
+      const others = new Set(alike.map(({ service }) => service)).size - 1;
       return describe(first, others === 0 ? first.service : `${first.service} and ${counted(others, 'more name')}`);
     },
   }));

@@ -100,7 +100,7 @@ export const peerRules = {
         .map(({ name }) => ({
           subject: `peer ${name}`,
           title: `Overwatch ${name} cannot write its log`,
-          text: 'its log is not writable, so it stores no changes; free space on its disk, or repair the disk',
+          text: 'its log is not writable, so it stores no changes: its disk is full, fails or hangs',
         })),
   },
   'peer-outdated': {

@@ -133,7 +133,7 @@ function causePositions({ servers, comparison }: AnswersCandidate): readonly num
 function explanation(
   origin: string,
   answers: ServiceAnswers,
-  events: ReadonlyMap<number, ShownEvent>,
+  events: ReadonlyMap<number, ShownEvent | null>,
   moves: Moves | undefined,
   isPast: boolean,
 ): string {
@@ -238,7 +238,7 @@ function selectionOf(text: string): number {
   throw new InvalidArgumentError('Expected a whole number, as in the query log.');
 }
 
-function serverDetails(service: string, { servers }: AnswersCandidate, events: ReadonlyMap<number, ShownEvent>): readonly string[] {
+function serverDetails(service: string, { servers }: AnswersCandidate, events: ReadonlyMap<number, ShownEvent | null>): readonly string[] {
   return servers.flatMap(
     ({ address, port, agent, kubernetes, overruled, health: { status, decided_by: decidedBy, since, causes, votes } }) => {
       const title = `${style.strong(plain(endpointText(address, port)))}: ${plain(status)} since ${momentOf(since)}, decided by ${plain(decidedBy)}`;
@@ -260,7 +260,7 @@ function serverDetails(service: string, { servers }: AnswersCandidate, events: R
   );
 }
 
-function comparisonLines(service: string, candidate: AnswersCandidate, events: ReadonlyMap<number, ShownEvent>): readonly string[] {
+function comparisonLines(service: string, candidate: AnswersCandidate, events: ReadonlyMap<number, ShownEvent | null>): readonly string[] {
   const { address, comparison } = candidate;
   if (comparison === undefined || comparison.causes.length === 0) return [];
   const title = comparison.since === undefined ? 'kept' : `outlier since ${momentOf(comparison.since)}`;

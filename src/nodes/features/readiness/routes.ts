@@ -1,7 +1,7 @@
 /** Whether the loss of any one region would be survived. */
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { inOrder, readMoment } from '../../../api/moment-parameter.ts';
+import { inOrder, readMomentUpToNow } from '../../../api/moment-parameter.ts';
 import { getReadiness, type ReadinessAnswer, type RegionLossAnswer } from '../../../api/operations/readiness.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
@@ -21,8 +21,8 @@ export function readinessRoute(api: Api, context: RouteContext, assessor: Assess
     const missing = ignore.find((service) => !domains?.has(service));
     if (missing !== undefined)
       throw new ApiError('request-invalid', `there is no service ${missing} to ignore`, 'correct or remove the name');
-    const to = await timeOf(log, readMoment(query.to ?? 'now', context, 'end'));
-    const from = query.from === undefined ? to - defaultPeriodMs : await timeOf(log, readMoment(query.from, context));
+    const to = await timeOf(log, readMomentUpToNow(query.to ?? 'now', context, 'end'));
+    const from = query.from === undefined ? to - defaultPeriodMs : await timeOf(log, readMomentUpToNow(query.from, context));
     inOrder({ at: from }, { at: to });
 
     const closed = new AbortController();

@@ -36,6 +36,14 @@ test('tells why an outlier stays, and leaves the takeover from a manual primary 
   assert.equal(command, `opengslb explain ${app}`);
 });
 
+test('does not say that an outlier stays for the names from which it is ejected', () => {
+  const state = stateOf(...healthyPair(manual), ...illness([a]));
+  const ejecting = stateOf(...healthyPair(), ...illness([a])).comparisons.get(app);
+  state.comparisons.set('other.test', { ...ejecting, service: 'other.test' });
+  const { text } = listed(state).problems.find(({ code }) => code === 'server-outlier');
+  assert(text.startsWith(`for ${app}, it is`), text);
+});
+
 test('reports a second removal without the setting, for ten minutes, and names the setting', () => {
   const history = [...healthyPair({}, {}), ...crashes(10_000, 100_000)];
   const [{ code, text, remedy }] = problems(...history);
