@@ -68,3 +68,6 @@ export const rejectionReasons = [
   'zone-served',
 ] as const;
 export type RejectionReason = (typeof rejectionReasons)[number];
+
+/** A rejection `log-unavailable` begins with these words if its write may still complete. The command line treats it as a timeout. */
+export const unknownResultText = 'the disk does not respond, so the result is unknown';

@@ -1,5 +1,6 @@
 /** Outcomes of commands that do not depend on the command: rejections by the engine, and the events of a repeated command. */
 import type { Rejection } from '../commands/command.ts';
+import { unknownResultText } from '../commands/rejection-reasons.ts';
 import { TooLargeError } from '../events/encoded-value.ts';
 import type { Event } from '../events/event.ts';
 import type { ExecutedCommand } from '../projections/executed-commands.ts';
@@ -43,7 +44,7 @@ export const stopping: Rejection = {
 /** The running node discards the late write. A node that ends before that may find the write in its log. */
 export const unknownResult: Rejection = {
   rejected: 'log-unavailable',
-  error: 'the disk does not respond, so the result is unknown: the change is not active, but may apply after a restart of this node',
+  error: `${unknownResultText}: the change is not active, but may apply after a restart of this node`,
   remedy: 'send the command to another overwatch, or repeat it with the same idempotency key when the disk responds',
 };
 

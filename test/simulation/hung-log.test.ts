@@ -30,10 +30,13 @@ test('blames no disk for a pause of the process during a write', async () => {
 });
 
 test('removes a dead server, names the disk in a critical message, and discards the command that was under way', async () => {
+  // A command stores all earlier events, so the next write is that of the next command.
+  await run('ns1', `records set early.${zone} A 192.0.2.96`);
   const thaw = hosts.ns1.disk.hang();
   const { code, stderr } = await attempt('ns1', `records set late.${zone} A 192.0.2.99`);
-  assert.equal(code, 1);
-  assert.match(stderr, /the disk does not respond/);
+  assert.equal(code, 3, stderr);
+  assert.match(stderr, /the result is unknown/);
+  assert.equal((await attempt('ns1', `records set late.${zone} A 192.0.2.99`)).code, 1);
   const repair = world.servers.disturb([{ address: addresses.web1, port: 80 }], { kind: 'down' });
   await untilAnswered('ns2', others, 120_000);
   await untilAnswered('ns1', others, 5_000);

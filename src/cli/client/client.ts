@@ -20,6 +20,7 @@ import { readPeer } from '../../api/operations/peers/relay.ts';
 import { compatibilityHeader, guardsHeader, noCompatibility, secondRelease } from '../../base/compatibility/mode.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { durationText } from '../../base/values/duration.ts';
+import { unknownResultText } from '../../commands/rejection-reasons.ts';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
 import { isTimeout, type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';
 import { parseJson } from '../../platform/parse-json.ts';
@@ -163,8 +164,9 @@ export function createClient(io: Io, settings: ClientOptions): NodeClient {
       if (bytes === undefined) throw notANode(endpoint, `response larger than ${clientLimits.answerBytesMax / 1024 / 1024} MiB`);
       const isAnswer = (status >= 200 && status < 300) || options.alsoStatuses?.includes(status);
       const body = parsedBody(bytes);
-      if (!isAnswer) throw rejection(endpoint, status, body);
-      return { status, headers, body };
+      if (isAnswer) return { status, headers, body };
+      const error = rejection(endpoint, status, body);
+      throw error.message.startsWith(unknownResultText) ? new NodeError('unreachable', endpoint, error.message, error.remedy) : error;
     },
   });
 }
