@@ -223,7 +223,7 @@ async function openNode(
     },
     async serve(parts) {
       // Until now the node has waited for a slow disk, because a rejected write could end its start.
-      log.startDeadlines(host.time);
+      log.startDeadlines(host.time, () => void engine.sync());
       const metricsListener = metrics && (await serveMetrics(host.network, metrics, configuration.metrics, logger));
       node.onStop(() => metricsListener?.close());
       let apiPort: number | null = null;

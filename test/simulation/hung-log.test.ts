@@ -75,3 +75,12 @@ test('closes DNS when a stop waits for the disk', async () => {
   assert.doesNotMatch(output('ns1'), /"stopped"/);
   await assert.rejects(dig('ns1', `after.${zone}`), /ns1 is silent/);
 });
+
+test('finds the hang through a read if the node has nothing to write', async () => {
+  const idle = createOperator(2);
+  await idle.run('ns1', `init --zone ${zone} --address ${addresses.ns1}`);
+  await idle.world.pass(20_000);
+  idle.hosts.ns1.disk.hang();
+  assert.doesNotMatch((await idle.attempt('ns1', 'status')).stderr, /sent no response/);
+  assert((await idle.problemsOf('ns1')).includes('log-not-writable'));
+});

@@ -151,8 +151,11 @@ export interface EventLog extends Required<EventSource> {
    * then. The failure lasts until `reopen` has written the rest.
    */
   prepareReopen(): Promise<void>;
-  /** From now on, a disk that hangs fails with a `HungDiskError` (`chained/store-deadlines.ts`). */
-  startDeadlines(time: Time): void;
+  /**
+   * From now on, a disk that hangs fails with a `HungDiskError` (`chained/store-deadlines.ts`). Only a write shows that, and an idle node
+   * makes none. So `onLateRead` must cause a `sync`, which then writes even if everything is synced.
+   */
+  startDeadlines(time: Time, onLateRead: () => void): void;
   /**
    * Deletes all events before `position`, which must be a synced checkpoint; they are hidden immediately. Resolves
    * when their disk space is released. The new beginning is synced before anything is deleted, so the same call can

@@ -20,7 +20,7 @@ export interface Appender extends Pick<EventLog, 'append' | 'buffer' | 'reopen' 
 }
 
 export interface AppenderOptions {
-  readonly store: Pick<StoreWithDeadlines, 'write' | 'sync' | 'recover' | 'writesEnded'>;
+  readonly store: Pick<StoreWithDeadlines, 'write' | 'sync' | 'recover' | 'writesEnded' | 'hangs'>;
   readonly node: string;
   readonly codec: Codec;
   readonly bufferBytesMax: number;
@@ -94,7 +94,7 @@ export function createAppender(bounds: LogBounds, writes: WriteQueue, options: A
     },
     syncAll: () =>
       writes.write(async () => {
-        if (bounds.synced().position === bounds.end().position) return;
+        if (bounds.synced().position === bounds.end().position && !store.hangs('read')) return;
         await store.sync(bounds.end());
         bounds.markSynced();
       }),

@@ -4,7 +4,7 @@
  *     call                                  is rejected
  *     a write                               after 3 s. It may still complete, so `recover` waits for it and replaces what it stored
  *     a read, while a late write is running after 1 s, or at once if an earlier read is late, because each occupies a thread of libuv
- *     any other read; a first `recover`     never, because no answer waits for it
+ *     any other read; a first `recover`     never, because no answer waits for it. A late `recover` counts as a late write
  *
  * The time is counted in ticks of a timer, so a process that was paused or busy does not blame its disk.
  */
@@ -24,18 +24,19 @@ interface Call {
   waitedMs: number;
 }
 
-export interface StoreWithDeadlines extends BatchStore, Pick<CallWatch, 'writesEnded'> {
-  /** Until this call, the store waits for as long as the disk needs. */
-  startDeadlines(time: Time): void;
+export interface StoreWithDeadlines extends BatchStore, Pick<CallWatch, 'writesEnded' | 'hangs'> {
+  /** Until this call, the store waits for as long as the disk needs. A write that is under way gets its deadline now. */
+  startDeadlines(time: Time, onLateRead: () => void): void;
 }
 
 export function withDeadlines(store: BatchStore): StoreWithDeadlines {
-  const { watch, writesEnded, start } = createCallWatch();
+  const { watch, writesEnded, hangs, start } = createCallWatch();
   const write = <T>(call: () => Promise<T>): Promise<T> => watch('write', call);
   const read = <T>(call: () => Promise<T>): Promise<T> => watch('read', call);
   return {
     startDeadlines: start,
     writesEnded,
+    hangs,
     write: (...batch) => write(() => store.write(...batch)),
     sync: (end) => write(() => store.sync(end)),
     recordStart: (beginning) => write(() => store.recordStart(beginning)),
@@ -45,7 +46,11 @@ export function withDeadlines(store: BatchStore): StoreWithDeadlines {
     async recover(synced, records, end, isOurs, isReopened) {
       await writesEnded();
       const recover = (): Promise<void> => store.recover(synced, records, end, isOurs, isReopened);
-      return isReopened ? write(recover) : recover();
+      if (isReopened) return write(recover);
+      const recovering = recover();
+      // Its caller waits without a deadline, but readers must not wait for a disk that hangs meanwhile.
+      write(() => recovering).catch(() => {});
+      return recovering;
     },
     async *read(from) {
       const chunks = store.read(from)[Symbol.asyncIterator]();
@@ -61,7 +66,8 @@ export function withDeadlines(store: BatchStore): StoreWithDeadlines {
 }
 
 interface CallWatch {
-  start(time: Time): void;
+  start(time: Time, onLateRead: () => void): void;
+  hangs(kind: Kind): boolean;
   watch<T>(kind: Kind, call: () => Promise<T>): Promise<T>;
   /** Resolves when the running writes have ended, with or without an error. */
   writesEnded(): Promise<unknown>;
@@ -70,6 +76,7 @@ interface CallWatch {
 function createCallWatch(): CallWatch {
   const running = new Set<Call>();
   let time: Time | undefined;
+  let onLateRead = (): void => {};
   let isTicking = false;
 
   const isLate = ({ kind, waitedMs }: Call): boolean => waitedMs > deadlinesMs[kind];
@@ -77,25 +84,34 @@ function createCallWatch(): CallWatch {
   const hangs = (kind: Kind): boolean => runningOf(kind).some(isLate);
 
   function tick(): void {
+    const timelyReads = runningOf('read').filter((call) => !isLate(call));
     for (const call of running) call.waitedMs += tickMs;
+    if (timelyReads.some(isLate)) onLateRead();
     if (hangs('write')) for (const call of [...running].filter(isLate)) call.reject(new HungDiskError());
-    isTicking = running.size > 0;
-    if (isTicking) time?.setTimeout(tick, tickMs).unref();
+    isTicking = false;
+    scheduleTick();
+  }
+
+  function scheduleTick(): void {
+    if (isTicking || time === undefined || running.size === 0) return;
+    isTicking = true;
+    time.setTimeout(tick, tickMs).unref();
   }
 
   return {
-    start(timers) {
-      time = timers;
+    hangs,
+    start(timers, listener) {
+      [time, onLateRead] = [timers, listener];
+      scheduleTick();
     },
     watch(kind, begin) {
-      if (time === undefined) return begin();
+      if (time === undefined && kind === 'read') return begin();
       if (kind === 'read' && hangs('write') && hangs('read')) return Promise.reject(new HungDiskError());
-      if (!isTicking) time.setTimeout(tick, tickMs).unref();
-      isTicking = true;
       return new Promise((resolve, reject) => {
         const result = begin();
         const call: Call = { kind, result, reject, waitedMs: 0 };
         running.add(call);
+        scheduleTick();
         result.finally(() => running.delete(call)).then(resolve, reject);
       });
     },

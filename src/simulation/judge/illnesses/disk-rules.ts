@@ -7,6 +7,8 @@ const reportedWithinMs = 45_000;
 /** The log is opened again within 31 s, and a message can wait for its group and its rank. */
 const reportedForMs = 90_000;
 const notWritable = 'log-not-writable';
+/** The code may be another one, because `status` joins this problem with `node-not-ready`. */
+const namesDisk = /log is not writable.*the disk/;
 
 export function watchDisks(truth: Truth): LightSource {
   const reportOf = (overwatch: string): Expectation => ({
@@ -16,7 +18,7 @@ export function watchDisks(truth: Truth): LightSource {
     overwatch,
     service: null,
     breach: (problems) =>
-      !problems.some(({ code, severity }) => code === notWritable && severity === 'critical') &&
+      !problems.some(({ text, severity }) => severity === 'critical' && namesDisk.test(text)) &&
       'its disk hangs, but status shows no critical problem about that',
   });
   return {

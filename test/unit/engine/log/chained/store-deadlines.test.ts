@@ -4,15 +4,17 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { withDeadlines } from '../../../../../src/engine/log/chained/store-deadlines.ts';
 
 /** Each call of the store hangs until `thaw`. */
-function open() {
+function open({ isStarted = true } = {}) {
   const [calls, results, timers, waiting] = [[], [], [], []];
   const hang = (name: string) => () => {
     calls.push(name);
     return new Promise((resolve) => waiting.push(resolve));
   };
   const store = withDeadlines({ write: hang('write'), size: hang('size'), recover: hang('recover') });
-  store.startDeadlines({ setTimeout: (tick) => ({ unref: () => timers.push(tick) }) });
+  const start = () => store.startDeadlines({ setTimeout: (tick) => ({ unref: () => timers.push(tick) }) }, () => calls.push('late read'));
+  if (isStarted) start();
   return {
+    start,
     calls,
     results,
     begin: (name: string, ...args) =>
@@ -47,6 +49,22 @@ test('rejects a write after three seconds of ticks, and recovers only when that 
   assert.deepEqual(results, ['write log-unavailable', 'recover done']);
 });
 
+test('gives a deadline to a write that has begun during the start of the node', async () => {
+  const { results, begin, start, ticks } = open({ isStarted: false });
+  begin('write');
+  start();
+  await ticks(13);
+  assert.deepEqual(results, ['write log-unavailable']);
+});
+
+test('rejects a late read while a recovery hangs', async () => {
+  const { results, begin, ticks } = open();
+  begin('recover');
+  begin('size');
+  await ticks(14);
+  assert.deepEqual(results, ['size log-unavailable']);
+});
+
 test('rejects a late read only while a write hangs, and then begins no other read', async () => {
   const { calls, results, begin, ticks } = open();
   begin('size');
@@ -57,5 +75,5 @@ test('rejects a late read only while a write hangs, and then begins no other rea
   begin('size');
   await ticks(0);
   assert.deepEqual(results, ['size log-unavailable', 'write log-unavailable', 'size log-unavailable']);
-  assert.deepEqual(calls, ['size', 'write']);
+  assert.deepEqual(calls, ['size', 'late read', 'write']);
 });
