@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
@@ -68,8 +68,12 @@ describe('the deb under systemd', { skip: packagesMissing || cannotBoot || missi
     copyFileSync(packageFile('.deb'), join(root, 'root/opengslb.deb'));
     writeFileSync(join(root, 'root/gslb.yaml'), domains);
     await succeed(spawn('sh', ['-ec', repack], { cwd: join(root, 'root') }));
-    // systemd keeps the data directories of both nodes here.
-    if (!cannotFreeze) disk = freezableDisk(join(root, 'var/lib/private'));
+    if (!cannotFreeze) {
+      // systemd renames data directories within /var/lib, so all of that folder must be on one file system.
+      renameSync(join(root, 'var/lib'), join(folder, 'lib'));
+      disk = freezableDisk(join(root, 'var/lib'));
+      await succeed(spawn('cp', ['--archive', `${folder}/lib/.`, join(root, 'var/lib')]));
+    }
     await powerOn();
   });
 

@@ -3,7 +3,11 @@
  * take effect. Until it has ended, further calls throw at once, so a disk that hangs costs one wait and one thread.
  */
 import fs from 'node:fs';
-import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { createRequire } from 'node:module';
+import type { MessagePort } from 'node:worker_threads';
+
+/** Every command loads this file, and only a node needs threads. */
+const threads = (): typeof import('node:worker_threads') => createRequire(process.execPath)('node:worker_threads');
 
 const limits = {
   waitMs: 2_000,
@@ -90,6 +94,7 @@ export function createFileThread(): FileThread {
 }
 
 function startThread(onIdle: () => void): Thread | undefined {
+  const { MessageChannel, Worker } = threads();
   const { port1: port, port2 } = new MessageChannel();
   const isBusy = new Int32Array(new SharedArrayBuffer(4)).fill(1);
   try {
@@ -109,7 +114,7 @@ function ask({ port, isBusy, idle }: Thread, request: object, waitMs: number): R
   port.postMessage(request);
   for (let parts = 10; ; ) {
     Atomics.store(isBusy, 0, 1);
-    const reply = receiveMessageOnPort(port)?.message;
+    const reply = threads().receiveMessageOnPort(port)?.message;
     if (reply !== undefined || parts === 0) return reply;
     if (Atomics.wait(isBusy, 0, 1, waitMs / 10) === 'timed-out') parts--;
   }

@@ -40,8 +40,8 @@ export const collections: Readonly<Record<string, Collection>> = {
   },
   'recorded traffic': {
     file: 'history/traffic/compaction.ts',
-    dropsAt: 'files.remove(level, (from) => from + lengthMs <= end - keptMs);',
-    when: 'files.list().some((chunk) => chunk.level === level && chunk.from + lengthMs <= end - keptMs)',
+    dropsAt: 'if (next === undefined) return files.remove(',
+    when: 'next === undefined && files.list().some((chunk) => chunk.level === level && chunk.from + lengthMs <= end - keptMs)',
   },
   'recent queries': {
     file: 'dns/server/recent-queries.ts',
