@@ -4,7 +4,7 @@
  *     npm run bench -- fleet [SIZE...] [PART...]      default: 400, 4000 and 16000 servers, all parts
  *
  *     gdnsd, same   CPU, memory and the outage, with the same check settings
- *     release       the same for release 58e8751e
+ *     release       the same for release 0.4.0
  *     init          the outage, with the settings for retries that `opengslb init` writes
  *     start         from the start to the first answer, in turns with gdnsd and the previous release
  *     agent         resident memory of an agent with one backend, and of the previous release
@@ -67,11 +67,15 @@ function reportWatched(who: string, own: Watched, peer?: Watched): void {
   report(`checks made of those due: ${who}`, whole('%')(100 * own.madeOfDue));
   if (own.apiP99Ms !== undefined) report(`API p99 while the site hangs: ${who}`, whole('ms')(own.apiP99Ms));
   report(`resident memory: ${who}`, beside(own.rssMiB, peer?.rssMiB, whole('MiB')));
+  report(`peak memory before the outage: ${who}`, whole('MiB')(own.peakMiB));
 }
+
+/** An overwatch records the changes of its start, and its first digest a minute later. The thread for that ends after another minute. */
+const recordedAfterMs = 140_000;
 
 async function compareOutages(servers: number): Promise<void> {
   const watch = (prepare: (folder: string) => fleet.Command, hasApi: boolean) =>
-    withProgram(prepare, (server) => watchFleet(server, { servers, intervals: 2, hasApi }));
+    withProgram(prepare, (server) => watchFleet(server, { servers, intervals: 4, warmUpMs: hasApi ? recordedAfterMs : 10_000, hasApi }));
   const overwatch = (settings: object, program = checkout) =>
     watch((folder) => fleet.prepareOverwatch(folder, program, servers, settings), true);
   const gdnsd = parts.has('gdnsd') ? await watch((folder) => fleet.prepareGdnsd(folder, servers), false) : undefined;

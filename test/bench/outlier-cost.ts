@@ -56,7 +56,7 @@ async function measure(isOn: boolean): Promise<Record<string, number>> {
     await firstAnswerSeconds(node);
     await setTimeout(1_000 * fleet.check.intervalSeconds * 2);
     const healthy = await during(node.pid, log);
-    const { siteOutSeconds } = await watchFleet(node, { servers, intervals: 0, hasApi: false });
+    const { siteOutSeconds } = await watchFleet(node, { servers, intervals: 0, warmUpMs: 0, hasApi: false });
     writeFileSync(illFile, '');
     await setTimeout(1_000 * fleet.check.intervalSeconds * 2);
     const ill = await during(node.pid, log).finally(() => rmSync(illFile));

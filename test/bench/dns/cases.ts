@@ -15,7 +15,7 @@ export const worlds = {
 } as const satisfies Readonly<Record<string, World>>;
 export type WorldName = keyof typeof worlds;
 
-/** `release` is the overwatch of release 58e8751e. */
+/** `release` is the overwatch of release 0.4.0. */
 export type ServerName = 'floor' | 'overwatch' | 'release' | 'batches' | 'dgram' | 'reference' | 'nsd' | 'knotd' | 'gdnsd';
 
 export interface Case {

@@ -16,6 +16,8 @@ export interface Watched {
   /** Checks made, as a fraction of those due. */
   readonly madeOfDue: number;
   readonly rssMiB: number;
+  /** Since the start. */
+  readonly peakMiB: number;
   /** Infinity: not within `outageMsMax`. */
   readonly siteOutSeconds: number;
   /** Servers of the other site that were missing in an answer during the outage, or at its end. */
@@ -26,8 +28,10 @@ export interface Watched {
 
 export interface Watching {
   readonly servers: number;
-  /** Duration of the measurement of CPU time; the same time passes before it. */
+  /** Duration of the measurement of CPU time. */
   readonly intervals: number;
+  /** From the first answer to that measurement. */
+  readonly warmUpMs: number;
   readonly hasApi: boolean;
 }
 
@@ -89,11 +93,11 @@ function probeApi(path: string): () => Promise<number> {
 }
 
 /** Measures the steady state, then drops all packets to one site until no name is answered with it. */
-export async function watchFleet(server: Running, { servers, intervals, hasApi }: Watching): Promise<Watched> {
+export async function watchFleet(server: Running, { servers, intervals, warmUpMs, hasApi }: Watching): Promise<Watched> {
   const names = namesOf(servers);
   const windowMs = intervals * check.intervalSeconds * 1_000;
   await firstAnswerSeconds(server);
-  const warm = setTimeout(windowMs);
+  const warm = setTimeout(warmUpMs);
   assert(await untilAll(names, (addresses) => addresses.length === serversPerName), 'not all servers are in DNS before the outage');
   await warm;
 
@@ -122,6 +126,7 @@ export async function watchFleet(server: Running, { servers, intervals, hasApi }
     cpuUsPerCheck: ((after.cpuMs - before.cpuMs) * 1_000) / made,
     madeOfDue: made / ((servers * (after.at - before.at)) / (check.intervalSeconds * 1_000)),
     rssMiB: after.rssMiB,
+    peakMiB: after.peakMiB,
     siteOutSeconds,
     healthyLeft: [...missing.values()].reduce((sum, count) => sum + count, 0),
     apiP99Ms,

@@ -33,6 +33,7 @@ export interface Cost {
   /** CPU time of the process since its start, in user and kernel mode. */
   readonly cpuMs: number;
   readonly rssMiB: number;
+  readonly peakMiB: number;
 }
 
 /** Linux counts CPU in hundredths of a second. */
@@ -42,6 +43,11 @@ export function costOf(pid: number): Cost {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   // The second field is the program name in parentheses, which can contain any characters.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const rssKiB = Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
-  return { cpuMs: (Number(fields[11]) + Number(fields[12])) * tickMs, rssMiB: rssKiB / 1024 };
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  const mebibytes = (field: RegExp) => Number(field.exec(status)?.[1]) / 1024;
+  return {
+    cpuMs: (Number(fields[11]) + Number(fields[12])) * tickMs,
+    rssMiB: mebibytes(/^VmRSS:\s+(\d+)/m),
+    peakMiB: mebibytes(/^VmHWM:\s+(\d+)/m),
+  };
 }
