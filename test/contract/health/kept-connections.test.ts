@@ -133,6 +133,8 @@ for (const [name, happen] of Object.entries(endsKeeping)) {
 const losses: Record<string, (socket: Socket) => unknown> = {
   'a close that crosses the request [node 35526, istio 36390]': (socket) => socket.destroy(),
   'a 408': () => response('408 Request Timeout'),
+  'a 400 for a second request [typhoeus 659]': () => response('400 Bad Request'),
+  'a 503 of a process that was replaced [dockercloud-haproxy 172]': () => response('503 Unavailable'),
   'silence, as behind a NAT [envoy 16433, envoy 11325]': () => {},
 };
 for (const [name, lose] of Object.entries(losses)) {
@@ -149,14 +151,29 @@ for (const [name, lose] of Object.entries(losses)) {
 }
 
 for (const wrong of [response('503 Unavailable'), response('200 OK', 'no')]) {
-  test(`counts a wrong response with status ${wrong.slice(9, 12)}, and opens new connections for a minute`, async (context) => {
+  test(`counts a repeated wrong response with status ${wrong.slice(9, 12)}, and opens new connections for a minute`, async (context) => {
     let requests = 0;
-    const { run, server } = await given(context, () => (++requests === 2 ? wrong : ok), text);
+    const { run, server } = await given(context, () => ([2, 3].includes(++requests) ? wrong : ok), text);
     assert.equal(await run(2), 'nF');
     await server.allClosed();
     assert.match(await run(13), /^n{12}k$/);
   });
 }
+
+test('passes a body that ends only with its connection, and pauses for ten minutes [vial 5]', async (context) => {
+  const { run, pass, server } = await given(context, () => 'HTTP/1.1 200 OK\r\n\r\n{"a":"ok"}', {
+    expectedJson: { a: 'ok' },
+    timeoutMs: 3_000,
+  });
+  assert.equal(await run(1), 'n');
+  await pass(590_000);
+  assert.deepEqual([await run(1), server.accepted()], ['n', 3]);
+});
+
+test('does not repeat a wrong response on a new connection', async (context) => {
+  const { run, server } = await given(context, () => response('503 Unavailable'));
+  assert.deepEqual([await run(2), server.accepted()], ['FF', 2]);
+});
 
 test('keeps a tunnel, and survives its reset while idle [node 3595]', async (context) => {
   const tunnels: Socket[] = [];

@@ -5,10 +5,11 @@
  *     on a kept connection                                   the check                    pause
  *     success                                                counts                       none
  *     the server has closed it while idle                    runs on a new one            a minute, if it was never reused
- *     a wrong response                                       counts                       a minute
- *     a reset, a 408, or a quarter of the timeout passes     is repeated on a new one     ten minutes if that succeeds, else one
+ *     a reuse fails, or takes a quarter of the timeout       is repeated on a new one     ten minutes if that succeeds, else one
+ *     the body of the first response does not end            is repeated on a new one     the same
+ *     any other failure of the first request                 counts                       a minute
  *
- * The long pause prevents that repetitions hide a server that loses some of its requests.
+ * The long pause prevents that repetitions hide a server that fails some of its requests.
  */
 import { noAnswer } from '../../../events/health/health.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -69,7 +70,8 @@ export function keepConnections(check: Check, open: KeepingCheck, clock: Pick<Cl
     entry.certificateExpiresAt = target.verifyTls ? (result.certificateExpiresAt ?? 0) : Infinity;
     if (connection === undefined) pause(entry, pauseMs.short);
     else hold(entry, connection);
-    return result;
+    // A body without a length ends only with its connection, which this request has asked the server to keep.
+    return result.status !== null && result.error?.startsWith(noAnswer) ? repeat(entry, result, target, signal) : result;
   }
 
   async function onKept(entry: Entry, connection: KeptConnection, target: CheckTarget, signal: AbortSignal): Promise<FullResult> {
@@ -82,9 +84,13 @@ export function keepConnections(check: Check, open: KeepingCheck, clock: Pick<Cl
     entry.reuses += 1;
     entry.reusesLeft -= 1;
     if (result.ok) hold(entry, connection);
-    if (!isUnanswered(result) || signal.aborted) return result;
+    return result.ok ? result : repeat(entry, result, target, signal);
+  }
+
+  async function repeat(entry: Entry, failure: FullResult, target: CheckTarget, signal: AbortSignal): Promise<FullResult> {
+    if (signal.aborted) return failure;
     const repeated = await check(target, signal);
-    if (repeated.ok && !result.isStalled) pause(entry, pauseMs.long);
+    if (repeated.ok && !failure.isStalled) pause(entry, pauseMs.long);
     return repeated;
   }
 
@@ -120,8 +126,4 @@ export function keepConnections(check: Check, open: KeepingCheck, clock: Pick<Cl
 
 function newEntry(reusesMax: number): Entry {
   return { reusesMax, reuses: 0, reusesLeft: reusesMax, expiresAt: 0, certificateExpiresAt: 0, pausedUntil: 0 };
-}
-
-function isUnanswered({ error, status }: FullResult): boolean {
-  return error !== null && (status === null || status === 408 || error.startsWith(noAnswer));
 }
