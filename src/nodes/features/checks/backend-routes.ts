@@ -208,5 +208,5 @@ async function runHealthChecks(context: BackendContext, { service, address, port
 async function waitUntilApplied({ host, engine, clock }: RouteContext): Promise<void> {
   engine.flush();
   const until = clock.now() + apiLimits.foldMsMax;
-  while (engine.waiting.observations > 0 && clock.now() < until) await new Promise<void>(host.time.nextSlice);
+  while (engine.waiting.observations > 0 && clock.now() < until) await host.time.sleep(1);
 }
