@@ -43,8 +43,8 @@ export const wordsOf = (line: string) => [...commandWords(line)];
 export type Installation = ReturnType<typeof createInstallation>;
 
 /** The machines are on and empty, and the web servers work. */
-export function createInstallation(seed: number, slowdown = 1) {
-  const world = createWorld({ seed, slowdown, commandLine: runCommandLine });
+export function createInstallation(seed: number, slowdown = 1, commandLine = runCommandLine) {
+  const world = createWorld({ seed, slowdown, commandLine });
   const entries = Object.entries(addresses).map(([name, address]) => [name, world.addMachine({ name, addresses: [address] })]);
   const hosts = Object.fromEntries(entries) as Record<HostName, Machine>;
   for (const address of webAddresses) world.servers.add({ address, port: 80 });

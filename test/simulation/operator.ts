@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { text as textOf } from 'node:stream/consumers';
 import { DNSSEC_OK, decode, encode, type RecordType } from 'dns-packet';
+import type { runCommandLine } from '../../src/cli/command-line.ts';
 import type { Io } from '../../src/cli/io.ts';
 import { createInstallation, type HostName } from './installation.ts';
 
@@ -21,8 +22,8 @@ export async function exchange({ network, time }: Io, address: string, name: str
 
 export type Operator = ReturnType<typeof createOperator>;
 
-export function createOperator(seed: number) {
-  const installation = createInstallation(seed);
+export function createOperator(seed: number, commandLine?: typeof runCommandLine) {
+  const installation = createInstallation(seed, 1, commandLine);
   const { hosts, eventually, systemctl, write } = installation;
   const unitOf = (host: HostName) => (host.startsWith('ns') ? 'opengslb-overwatch' : 'opengslb-agent');
   const filesOf = (host: HostName) => hosts[host].disk.files;
