@@ -164,6 +164,15 @@ describe('the dashboard', withBrowser, () => {
     await page.close();
   });
 
+  test('claims that nothing is drained only after the drains have arrived', async () => {
+    const { page } = await openPage(browser, 'about:blank');
+    await page.route(/\/drains\b/, () => {});
+    await page.goto(home());
+    const header = page.locator('header', { hasText: 'Drains and shifts' });
+    assert.equal(await header.locator('p').textContent(), 'not loaded yet');
+    await page.close();
+  });
+
   test('runs a what-if over the real period while the timeline is still loading', async () => {
     const { page } = await openPage(browser, 'about:blank');
     await page.route('**/timeline?*', () => {});

@@ -44,8 +44,9 @@ export function TrafficMoves({ regions, service, addresses = [], isOfRegion = fa
   const { source, refresh } = useDashboard();
   const [action, setAction] = useState<Action>();
   const [change, setChange] = useState<string>();
-  const { drains: allDrains = [], addresses: allOfAddresses = [] } = useCurrent('GET /drains', {}, change) ?? {};
-  const allShifts = useCurrent('GET /shifts', {}, change)?.shifts ?? [];
+  const [loadedDrains, loadedShifts] = [useCurrent('GET /drains', {}, change), useCurrent('GET /shifts', {}, change)];
+  const { drains: allDrains = [], addresses: allOfAddresses = [] } = loadedDrains ?? {};
+  const allShifts = loadedShifts?.shifts ?? [];
   const drainOf = (name: string | null, region: string) => allDrains.find((drain) => drain.region === region && drain.service === name);
   const isShown = (region: string) => !isOfRegion || regions.includes(region);
   const drains =
@@ -69,7 +70,7 @@ export function TrafficMoves({ regions, service, addresses = [], isOfRegion = fa
     <section class="card">
       <header class="section">
         <h2>Drains and shifts</h2>
-        {count === 0 && <p>none</p>}
+        {count === 0 && <p>{loadedDrains && loadedShifts ? 'none' : 'not loaded yet'}</p>}
         {!isOfRegion && button(service === undefined ? 'Drain a region' : 'Shift clients', start)}
       </header>
       {change !== undefined && <Confirmations id={change} />}
