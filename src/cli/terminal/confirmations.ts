@@ -22,7 +22,11 @@ const queryEveryMs = 500;
 /** Each response has the whole change, so a node with many names left is asked less often. */
 const slowQueries = { fromNames: 1_000, everyMs: 2_000 } as const;
 
-const pendingText = ({ node, names_left: left }: Confirmation) => (left === undefined ? node : `${node} (names to publish: ${left})`);
+function pendingText({ node, names_left: left, reason }: Confirmation): string {
+  const detail = left === undefined ? reason : `names to publish: ${left}`;
+  return detail === undefined ? node : `${node} (${detail})`;
+}
+
 const isPending = ({ status }: Confirmation) => status === 'missing' || status === 'unknown';
 const isTooOld = ({ cause }: Confirmation) => cause === 'earlier-release';
 const notApplied = (overwatches: readonly Confirmation[]) => overwatches.filter(({ status }) => status !== 'applied');

@@ -68,3 +68,11 @@ for (const [behavior, isDefault, leftAt, expected] of [
     assert(shown.includes(`waiting for a (names to publish: ${leftAt(10)})`), shown);
   });
 }
+
+test('shows why an overwatch has not confirmed, while it waits', async () => {
+  let [now, shown] = [0, ''];
+  const time = { monotonic: () => now, wall: () => now, sleep: async (ms: number) => (now += ms) };
+  const io = { ...machineIo, time, stderr: { isTTY: true, write: (text: string) => (shown += text) } };
+  await waitForAll(io, async () => [{ ...on('a', 'unknown'), reason: 'connection refused' }], { timeoutMs: 10_000, isDefault: true });
+  assert.match(shown, /waiting for a \(connection refused\): \d+ s left/);
+});
