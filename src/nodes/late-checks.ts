@@ -56,7 +56,7 @@ export function followDroppedResults(clock: Pick<Clock, 'now'>): { readonly list
 }
 
 const keepRemedy =
-  '; overwatch.validation.keep_connections makes HTTPS checks cheaper, but hides a closed listener for up to a minute, and a dead member behind a load balancer for longer';
+  '; overwatch.validation.keep_connections makes HTTPS checks cheaper, but hides a closed listener for up to a minute, and a dead member behind a load balancer for longer; it also blocks a server that serves one connection at a time';
 
 function encodeDelay({ cause, delayMs, subject }: Delay, options: LateChecksOptions): z.output<typeof delaySchema> {
   const { setting, configured, maxConcurrent } = options;

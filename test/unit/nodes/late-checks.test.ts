@@ -28,6 +28,6 @@ test('suggests kept connections with their cost, if they would apply', () => {
   const node = { world: { clock: virtualClock(0) }, onChange() {}, metrics() {}, routes() {} };
   const delays = () => [{ cause: 'busy', delayMs: 3_000, subject: '' }];
   const remedyIf = (couldKeep) => reportLateChecks(node, { delays, couldKeepConnections: () => couldKeep }).delays()[0].remedy;
-  assert.match(remedyIf(true), /keep_connections.*hides a closed listener/);
+  assert.match(remedyIf(true), /keep_connections.*hides a closed listener.*blocks a server/);
   assert.doesNotMatch(remedyIf(false), /keep_connections/);
 });
