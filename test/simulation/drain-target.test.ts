@@ -102,7 +102,7 @@ test('ends drains of every form in one change, and names what still holds the ad
   const commands = Array.from(stderr.matchAll(/To end that: opengslb (.*)/g), ([, command]) => command).sort();
   assert.deepEqual(commands, [`overrides clear ${api} ${a}`, `undrain eu --service ${shop}`]);
   await allAnswer([app], `${a} ${b}`);
-  assert.match(await outcome(`undrain ${a}`), /^1 .*ends nothing that keeps 10\.0\.9\.1 out of DNS/s);
+  assert.match(await outcome(`undrain ${a}`), /^1 .*ends nothing that keeps 10\.0\.9\.1 out of DNS.*token of a tool/s);
   for (const command of commands) await run('ns1', command);
   await allAnswer(three, `${a} ${b}`);
 });

@@ -160,8 +160,9 @@ function reportDrain(io: Io, { host, addresses, not_drained: others, without_oth
 }
 
 function reportUndrain(io: Io, { host, ended = [], repeated, obstacles }: HostResult): void {
-  for (const { text, remedy } of obstacles.slice(0, obstaclesShownMax)) warn(io, `${text}. To end that: ${remedy}`);
+  for (const obstacle of obstacles.slice(0, obstaclesShownMax)) warn(io, `${obstacle.text}. To end that: ${obstacle.remedy}`);
   if (obstacles.length > obstaclesShownMax) warn(io, 'there is more; --json lists it');
+  const remedy = 'see the notes above. The token of a tool cannot end the drain of a person';
   if (obstacles.length > 0 && ended.length === 0 && !repeated)
-    throw new CommandFailure(`this command ends nothing that keeps ${plain(host)} out of DNS`, exitCodes.failed, 'see the notes above');
+    throw new CommandFailure(`this command ends nothing that keeps ${plain(host)} out of DNS`, exitCodes.failed, remedy);
 }

@@ -55,7 +55,7 @@ export function eventChangesCommand(io: Io): Command {
 
 /** The changes of a large drain share one time, so no period is short enough for them. */
 export function omittedText(omitted: number, service: string | undefined): string {
-  return `${omitted} earlier changes are not shown; select ${service === undefined ? 'one name with --service, or ' : ''}a shorter period`;
+  return `${omitted} earlier changes are not shown; select ${service === undefined ? 'one name with --name, or ' : ''}a shorter period`;
 }
 
 /** An answer that keeps the last healthy server after its failure does not change, so that a node before 0.5.0 has no entry for it. */

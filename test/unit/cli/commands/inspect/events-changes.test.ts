@@ -13,7 +13,7 @@ test('names an outage that no line shows', () => {
   assert.equal(textAfter(answer('healthy'), answer('unhealthy')), undefined);
 });
 
-test('advises --service for omitted changes, unless it is set', () => {
-  assert.equal(omittedText(9, undefined), '9 earlier changes are not shown; select one name with --service, or a shorter period');
+test('advises --name for omitted changes, unless it is set', () => {
+  assert.equal(omittedText(9, undefined), '9 earlier changes are not shown; select one name with --name, or a shorter period');
   assert.equal(omittedText(9, 'app.example.com'), '9 earlier changes are not shown; select a shorter period');
 });
