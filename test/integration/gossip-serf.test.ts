@@ -161,7 +161,8 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
         async () => (await first.status('mute')) === 'alive' && (await second.status('mute')) === 'alive',
         gossipWaiting,
       );
-      const isSuspected = () => [first, second].some((agent) => agent.log().includes('Suspect mute has failed'));
+      // Serf logs only its own probes. If one of our members probes first, serf may log nothing until that suspicion has expired.
+      const isSuspected = () => [first, second].some((agent) => /Suspect mute has failed|EventMemberFailed: mute/.test(agent.log()));
       for (const blocked = performance.now(); !isSuspected() && performance.now() - blocked < 15_000; ) block(50);
       assert.ok(isSuspected(), first.log());
       await until('it refutes', async () => (await mute.gossip.counters()).swim.refutes > 0, gossipWaiting);

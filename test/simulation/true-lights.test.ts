@@ -86,7 +86,7 @@ test('a peer with a full disk is not called unreachable', async () => {
   await attempt('ns1', `overrides clear ${service} ${addresses.web1}`);
   await world.pass(15_000);
   const { text } = await statusOf('ns1', '--all');
-  assert.match(text, /peer ns3: its log is not writable.*free space/);
+  assert.match(text, /peer ns3: its log is not writable.*disk is full.*\n.*runbooks\/log-not-writable/);
   assert.doesNotMatch(text, /unreachable|opengslb sync/);
   free();
 });
