@@ -27,11 +27,33 @@ for (const disturbance of [
     const [status, explanation] = await follow(sectionsOf(guide, 'One server is ill'));
     assert.match(status, /server-outlier/);
     assert.match(explanation, /192\.0\.2\.10.*returns at/s);
+    // The drain of the guide lasts so long.
+    await world.pass(10_000);
     for (const host of overwatches) await untilAnswered(host, webAddresses, 5_000);
     await world.pass(70_000);
     for (const host of overwatches) assert.deepEqual(await answered(host), webAddresses, host);
   });
 }
+
+it('does not send all clients to a server that has just restarted, when a firewall blocks all checks', async () => {
+  const { world, setUp, attempt, eventually, answered, untilAnswered } = createInstallation(1);
+  await setUp();
+  const repair = world.servers.disturb([web(addresses.web3)], { kind: 'down' });
+  await world.pass(20_000);
+  repair();
+  for (const host of overwatches) await untilAnswered(host);
+  await world.pass(3_000);
+  world.network.cut({ from: overwatches, to: webAddresses });
+  // The servers reach their threshold one after another.
+  const hasHealthy = async (host) => /active: healthy/.test((await attempt(host, `explain ${service}`)).stdout);
+  await world.pass(15_000);
+  for (const host of overwatches) await eventually(async () => assert.equal(await hasHealthy(host), false));
+  await world.pass(500);
+  for (let seconds = 0; seconds < 10; seconds += 1) {
+    for (const host of overwatches) assert.deepEqual(await answered(host), webAddresses, `${host} after ${seconds} s`);
+    await world.pass(1_000);
+  }
+});
 
 it('keeps all servers while they respond late, and removes one that hangs', async () => {
   const { world, setUp, answered, untilAnswered, json, attempt } = createInstallation(1);

@@ -56,6 +56,10 @@ export interface Evidence extends Tally, Harm {
   readonly lastBadAt: number;
   /** The same for the results that count like failures. */
   readonly lastLostAt: number;
+  /** The time of the last success, also of a late one; 0: none. */
+  readonly lastServedAt: number;
+  /** The time of the first failure after that success; 0: none. */
+  readonly failingSince: number;
   /** The positions of the newest bad results. */
   readonly causes: readonly number[];
 }
@@ -72,6 +76,7 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
   const errors = bad.filter(({ isError }) => isError).length;
   const episodes = episodesIn(results);
   const lastBadAt = bad.at(-1)?.at ?? 0;
+  const lastServed = results.findLastIndex(({ outcome }) => outcome !== 'failed');
   const isDead = record.failedRun >= deadAfterFailures;
   const isNew = ({ at }: RecentResult): boolean => at > now - patternFrom.slowMs;
   return {
@@ -90,6 +95,8 @@ export function evidenceIn(record: Pick<ServerRecord, 'results' | 'failedRun' | 
     pattern: patternOf(episodes, outagesIn(record, now), slow),
     lastBadAt,
     lastLostAt: lost.at(-1)?.at ?? 0,
+    lastServedAt: results[lastServed]?.at ?? 0,
+    failingSince: results[lastServed + 1]?.at ?? 0,
     causes: bad.slice(-patternFrom.episodes).map(({ position }) => position),
   };
 }

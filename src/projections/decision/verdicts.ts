@@ -49,13 +49,24 @@ export interface Verdicts extends Omit<ViewVerdicts, 'allowed'> {
 }
 
 export function verdictsOf(pool: Pool): Verdicts {
-  const responding = pool.members.filter(responds);
+  const responding = respondingOf(pool.members);
   const { ejected, staying } = ejectionsOf(pool, responding);
   const used = responding.filter(({ address }) => !ejected.has(address));
   const common = new Set([...equallyTroubled(responding), ...sheddingTogether(used)]);
   const isKept = (member: Member): boolean => common.has(member) || pool.spared.has(member.address);
   const kept = pool.hasManualPrimary ? [] : besideWorking(used.filter(isKept), used, pool).map(({ address }) => address);
   return { ejected: [...ejected], staying, kept, common: [...common] };
+}
+
+/**
+ * A firewall fails all servers at once. A server with an earlier failure is then troubled, and would get the clients of all others until it
+ * is dead. So failed servers count only if one of them has succeeded since the last sibling began to fail.
+ */
+function respondingOf(members: readonly Member[]): readonly Member[] {
+  const responding = members.filter(responds);
+  const lostAt = members.reduce((last, member) => (responds(member) ? last : Math.max(last, member.evidence.failingSince)), 0);
+  const isSilent = ({ isWorking, evidence }: Member): boolean => !isWorking && evidence.failingSince > 0 && evidence.lastServedAt < lostAt;
+  return responding.every(isSilent) ? [] : responding;
 }
 
 function besideWorking(kept: readonly Member[], used: readonly Member[], { groupOf }: Pool): readonly Member[] {
