@@ -12,7 +12,7 @@ import { type SerfAgent, serfEvent, serfLeaveIntent, serfMissing, serfVersions, 
 /** Duration without any suspicion: several probes by each member, and one periodic exchange. */
 const calmMs = 60_000;
 /** With five members: four rounds until the probe, the longest suspicion, which ends early if a member confirms it, and the broadcast. */
-const { probeIntervalMs } = timingPresets.local;
+const { probeIntervalMs, pushPullIntervalMs } = timingPresets.local;
 const failureBoundMs = 4 * probeIntervalMs + probeIntervalMs + suspicionLimits(timingPresets.local, 5).maxMs + 1_000;
 
 describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
@@ -43,15 +43,17 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
     assert.match(await second.ask('join', host.place), /Successfully joined cluster by contacting 1 nodes/);
     // There are two clusters so far, which serf merges.
     assert.match(await first.ask('join', second.place), /Successfully joined/);
+    // A broadcast may miss a member. Only a periodic exchange repairs that, so the wait must include one.
+    const merging = { ...gossipWaiting, withinMs: gossipWaiting.withinMs + pushPullIntervalMs };
     for (const name of members) {
       await until(`both of ours see ${name}`, () => sees(guest, name) === 'alive' && sees(host, name) === 'alive', {
-        ...gossipWaiting,
+        ...merging,
         instead: guest.told,
       });
       await until(
         `both serfs see ${name}`,
         async () => (await first.status(name)) === 'alive' && (await second.status(name)) === 'alive',
-        gossipWaiting,
+        merging,
       );
     }
   });
@@ -154,26 +156,23 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
   it('suspects a stopped member and accepts its refutation', async () => {
     // A member in this thread, which cannot send or receive while the thread is blocked.
     const mute = await startTestMember({ key, name: 'mute', bind: '127.0.0.25:0', thread: false, applicationVersions: serfVersions });
+    // Serf logs only the suspicions of its own probes, so this cluster has no other member that could probe first.
+    const prober = await startSerf('serf-3', '127.0.0.26', key);
+    const isAlive = async () => (await prober.status('mute')) === 'alive';
     try {
-      await mute.gossip.join([first.place]);
-      await until(
-        'both serfs see it',
-        async () => (await first.status('mute')) === 'alive' && (await second.status('mute')) === 'alive',
-        gossipWaiting,
-      );
-      // Serf logs only its own probes. If one of our members probes first, serf may log nothing until that suspicion has expired.
-      const isSuspected = () => [first, second].some((agent) => /Suspect mute has failed|EventMemberFailed: mute/.test(agent.log()));
+      await mute.gossip.join([prober.place]);
+      await until('serf sees it', isAlive, gossipWaiting);
+      const isSuspected = () => prober.log().includes('Suspect mute has failed');
       for (const blocked = performance.now(); !isSuspected() && performance.now() - blocked < 15_000; ) block(50);
-      assert.ok(isSuspected(), first.log());
+      assert.ok(isSuspected(), prober.log());
+      // A stall of one probe interval can fit between two timers of the member.
+      block(probeIntervalMs / 2);
       await until('it refutes', async () => (await mute.gossip.counters()).swim.refutes > 0, gossipWaiting);
-      await until(
-        'all members believe it',
-        async () => {
-          const [views, status] = [[guest, host].map((member) => sees(member, 'mute')), await first.status('mute')];
-          return [...views, status].every((state) => state === 'alive');
-        },
-        gossipWaiting,
-      );
+      // Serf shows a suspect as alive. Without the refutation, it would declare the member dead after three probes, and send no more.
+      const pings = async () => (await mute.gossip.counters()).received.ping;
+      const atRefutation = await pings();
+      await until('serf goes on probing it', async () => (await pings()) > atRefutation + 7, { ...gossipWaiting, instead: prober.log });
+      assert.ok(await isAlive(), prober.log());
       assert.ok((await mute.gossip.counters()).swim.stalls > 0, 'it has detected its stall');
       assert.deepEqual(
         mute.told().filter((told) => /^(suspected|failed)/.test(told)),
@@ -183,6 +182,7 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
     } finally {
       await mute.gossip.leave(5_000);
       await mute.gossip.close();
+      await prober.remove();
     }
   });
 
