@@ -40,7 +40,8 @@ export function checkFallback(answer: Answer, memory: FallbackMemory, witnesses:
   const policy = settingOf(name, (domain) => policyOf(witnesses.truth, domain));
   const isLastHealthy = policy === 'last_healthy';
   const listed = view.possible.filter(({ mayBeListed }) => mayBeListed);
-  const haveAllFailed = listed.length > 0 && listed.every((each) => each.failingMs > each.leavesMs && !mayBeKept(each, []));
+  const mayStillServe = (each: Address): boolean => mayBeKept(each, []) && !isCutOffWithSibling(each, answer, memory);
+  const haveAllFailed = listed.length > 0 && listed.every((each) => each.failingMs > each.leavesMs && !mayStillServe(each));
   // A cluster that only responds with 404 is answered under every policy, because the application may have changed.
   const hasNoneLeft = haveAllFailed && !listed.some(({ mayBeUp, balancer }) => mayBeUp || balancer?.isEmpty);
   const isKnown = memory.servedAt > name.changedAt;
@@ -60,6 +61,13 @@ export function checkFallback(answer: Answer, memory: FallbackMemory, witnesses:
     const reason = `${address.address} is answered${clientText(view)}, although ${witness} has found it dead for ${secondsText(forMs)}, and ${better.address} works`;
     answer.results.check('reported-failure-leaves', forMs > (isAgent ? agentReportsMs : peerReportsMs) && reason);
   }
+}
+
+/** An address that fell silent together with an unsuspected sibling has done no better than that sibling, whatever its earlier failures. */
+function isCutOffWithSibling(own: Address, { name, view }: Answer, { kept }: FallbackMemory): boolean {
+  const cutOff = view.allowed.filter(({ address, mayBeReached, mayBeOut }) => kept.includes(address) && !mayBeReached && !mayBeOut);
+  const hasSibling = cutOff.some(({ family, suspicion }) => family === own.family && suspicion === undefined);
+  return !name.mayBeFrozen && cutOff.includes(own) && hasSibling;
 }
 
 function policyOf({ configuration }: Truth, domain: NonNullable<SeenName['domains'][number]>): string {

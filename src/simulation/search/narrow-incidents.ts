@@ -73,6 +73,16 @@ const agentReportsFailureToBlindOverwatch: StepKind = ({ domain, servers, scenar
   return [{ block: { from, to: ['servers'], only: 'checks' } }, { at: 40 * second, for: 120 * second, down: backend.address }];
 };
 
+/** The firewall is the second episode of one server. With retries, its effect would end before the judge expects any failure. */
+const firewallFollowsARestart: StepKind = ({ configuration, domain, servers: [first, sibling], suspect: from }) => {
+  const { outlier_detection: detects, retry_interval: retry } = configuration.overwatch.validation;
+  if (!detects || retry !== undefined || domain.failback === 'manual' || first === undefined || sibling === undefined) return [];
+  return [
+    { down: first.address, for: 8 * second },
+    { at: 50 * second, for: 40 * second, block: { from, to: ['servers'], only: 'checks' } },
+  ];
+};
+
 /** By then, the first connections have moved a provider. */
 const databasesAreLost: StepKind = (scene) => {
   const steps = scene.scenario.providers.length === 0 ? [] : providerKinds['an overwatch starts without its databases'](scene);
@@ -94,6 +104,7 @@ const incidents: readonly (readonly [chance: number, StepKind])[] = [
   [0.15, primaryFailsBesideOverriddenStandby],
   [0.4, oneOverwatchLosesThePrimary],
   [0.3, agentReportsFailureToBlindOverwatch],
+  [1, firewallFollowsARestart],
 ];
 
 /** Returns the steps of at most one incident, which begins before most other steps. */
