@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../e2e/overwatch-process.ts';
+import { freezeProcess } from './freeze-process.ts';
 import { missing } from './programs.ts';
 import { until } from './until.ts';
 
@@ -93,7 +94,7 @@ async function startMember(
     url: clients,
     start,
     kill,
-    freeze: () => void child.kill('SIGSTOP'),
+    freeze: () => freezeProcess(child),
     thaw: () => void child.kill('SIGCONT'),
     async remove() {
       await kill();

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { publishers } from '../../src/events/settings/publishers.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
+import { freezeProcess } from './freeze-process.ts';
 import { missing, pathWithServers } from './programs.ts';
 import { until } from './until.ts';
 
@@ -153,7 +154,7 @@ export async function startUpdateServer(name: keyof typeof programs, edit = (tex
       const input = [`server 127.0.0.1 ${port}`, `zone ${zone}`, ...commands, 'send', ''].join('\n');
       execFileSync('nsupdate', ['-v', '-y', `${tsig.algorithm}:${tsig.name}:${tsig.secret}`], { input, stdio: 'pipe' });
     },
-    freeze: () => void child.kill('SIGSTOP'),
+    freeze: () => freezeProcess(child),
     thaw: () => void child.kill('SIGCONT'),
     close,
   };

@@ -202,12 +202,9 @@ describe('a nameserver behind a faulty network', { skip: bindSkip, timeout: 60_0
   test('waits for a nameserver that hangs no longer than the lease lasts', async () => {
     server.freeze();
     try {
+      const target = open(server.port);
       const begun = performance.now();
-      const write = open(server.port).write(
-        [creation('app.example.com')],
-        { token: 1, remainingMs: () => 300 - (performance.now() - begun) },
-        signal,
-      );
+      const write = target.write([creation('app.example.com')], { token: 1, remainingMs: () => 300 - (performance.now() - begun) }, signal);
       await assert.rejects(write, { code: 'dns-update-unreachable' });
       assert(performance.now() - begun < 3_000);
       const canceller = new AbortController();
