@@ -69,7 +69,7 @@ export function createGuardedClock(
   let isConfirmed = false;
   /** Since then, neither a step nor another machine has contradicted the system time. */
   let doubtedAt = 0;
-  /** The earliest of the last event before the start and the system times since the last confirmation. */
+  /** The earliest of the last event before the start, the system times since the last confirmation, and forgotten times of other machines. */
   let earliest = earliestOf([lastEventAt, wall()]);
   let catchUpIfSafe = (): void => {};
   let cancel = (): void => {};
@@ -99,7 +99,12 @@ export function createGuardedClock(
   const isClose = (time: number): boolean => Math.abs(time - wall()) <= limits.orderMsMax;
 
   function forgetOthersUntil(until: number): void {
-    for (const [machine, { at }] of others) if (at <= until) others.delete(machine);
+    for (const [machine, { time, at }] of others) {
+      if (at > until) continue;
+      // If both the clock and the log are ahead, only this time keeps signatures from beginning in the future.
+      earliest = earliestOf([earliest ?? 0, time]);
+      others.delete(machine);
+    }
     notify();
   }
 

@@ -120,6 +120,16 @@ test('allows for the time of the last event and the time before a step, until th
   assert.equal(node.trust.earliestTime(), last + 10 * day);
 });
 
+test('still allows for the time of a lost peer after a step of a clock that is ahead', async (context) => {
+  const wrong = last + 2 * hour;
+  const node = started(context, wrong, { lastEventAt: wrong });
+  node.trust.compare(last, 'ns2');
+  node.systemTime -= 90_000;
+  node.clock.now();
+  await node.pass(60_000);
+  assert.equal(node.trust.earliestTime(), last);
+});
+
 test('without a log, covers the time of one peer too, and follows two', (context) => {
   const wrong = last + 3 * year;
   const { clock, trust } = started(context, wrong, { lastEventAt: 0 });
