@@ -6,6 +6,7 @@ import { parse } from 'yaml';
 import { runCommandLine } from '../../src/cli/command-line.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { readScenario } from '../../src/simulation/read-scenario.ts';
+import { reportText } from '../../src/simulation/report-text.ts';
 import { scenarioText, scenario as schema } from '../../src/simulation/scenario.ts';
 import { randomScenario } from '../../src/simulation/search/random-scenario.ts';
 import { firstFailureIn, shrink } from '../../src/simulation/search/shrink.ts';
@@ -25,6 +26,14 @@ describe('kept scenarios break no law', () => {
       assert.deepEqual((await run({ scenario, configuration, seed })).violations, []);
     });
   }
+});
+
+test('a name with the fallback SERVFAIL keeps an address while a dead server returns late', async () => {
+  const { scenario, configuration } = readScenario(`${folder}/dead-server-returns-late.yaml`);
+  const dns = { ...configuration.dns, return_last_healthy: false };
+  const text = reportText(await run({ scenario, configuration: { ...configuration, dns }, seed: 1 }));
+  assert.match(text, /10\.0\.1\.2 -> 10\.0\.1\.1 10\.0\.1\.2/);
+  assert.doesNotMatch(text, /SERVFAIL/);
 });
 
 describe('random scenarios break no law', () => {

@@ -64,7 +64,9 @@ export function verdictsOf(pool: Pool): Verdicts {
  */
 function respondingOf(members: readonly Member[]): readonly Member[] {
   const responding = members.filter(responds);
-  const lostAt = members.reduce((last, member) => (responds(member) ? last : Math.max(last, member.evidence.failingSince)), 0);
+  // A sibling with a late success begins no outage by its next timeout.
+  const lost = members.filter((member) => !responds(member) && (member.evidence.isDead || member.evidence.slow === 0));
+  const lostAt = lost.reduce((last, { evidence }) => Math.max(last, evidence.failingSince), 0);
   const isSilent = ({ isWorking, evidence }: Member): boolean => !isWorking && evidence.failingSince > 0 && evidence.lastServedAt < lostAt;
   return responding.every(isSilent) ? [] : responding;
 }

@@ -68,13 +68,20 @@ function lastUnconfirmedOf(state: State): Readonly<Record<Family, number>> {
 }
 
 /** Whether the check proves that this node can reach the address family. */
-export function hasReply({ ok, status, error, tlsUs, firstByteUs }: DataOf<'validation.recorded'>): boolean {
+export function hasReply(result: DataOf<'validation.recorded'>): boolean {
+  const { ok, status, error } = result;
   if (ok || status !== null) return true;
   if (error === null || isWithoutRoute(error)) return false;
-  const isConnected = tlsUs !== null || firstByteUs !== null;
   const reason = firstReason(error);
-  return isConnected ? !reason.startsWith(noAnswer) : Object.values<string>(connectionRejected).includes(reason);
+  return isConnected(result) ? !reason.startsWith(noAnswer) : Object.values<string>(connectionRejected).includes(reason);
 }
+
+/** Whether the server accepted the connection, and the check then timed out. */
+export function timedOutConnected(result: DataOf<'validation.recorded'>): boolean {
+  return isConnected(result) && result.error !== null && firstReason(result.error).startsWith(noAnswer);
+}
+
+const isConnected = ({ tlsUs, firstByteUs }: DataOf<'validation.recorded'>): boolean => tlsUs !== null || firstByteUs !== null;
 
 export function hasFamily(registry: Registry, service: string, family: Family): boolean {
   for (const { address } of serversOf(registry, service)) if (familyOf(address) === family) return true;

@@ -52,15 +52,16 @@ function resultOf(target: CheckTarget, response: Response): FullResult {
   const { status, error, connectMs = 0 } = response;
   const totalUs = 1_000 * response.afterMs;
   const connectUs = 500 + 1_000 * connectMs;
+  const isConnected = status !== null || error?.endsWith(`(${stageWords.firstByte})`);
   return {
     ok: error === null,
     status: isHttp(target) ? status : null,
     error,
     address: target.address,
     dnsUs: null,
-    connectUs: status === null ? totalUs : connectUs,
+    connectUs: isConnected ? connectUs : totalUs,
     tlsUs: null,
-    firstByteUs: status === null ? null : totalUs - connectUs,
+    firstByteUs: isConnected ? totalUs - connectUs : null,
     transferUs: null,
     totalUs,
     certificateExpiresAt: null,

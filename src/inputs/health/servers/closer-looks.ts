@@ -3,6 +3,7 @@
  * change no status: they are the evidence of `projections/outliers`.
  *
  *     a result of a server that is in use                        starts or extends a look at
+ *     a scheduled timeout of a dead server that has connected    the server, once, unless a sibling is well: it may only be late
  *     any, in the first two minutes of its hold as an outlier    the server and its siblings, which may become ill without it
  *     any scheduled one, later in its hold                       the server, every five seconds
  *     a further failure of a dead server                         nothing
@@ -19,7 +20,8 @@ import type { NewEventOf } from '../../../events/event.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { familyOf } from '../../../projections/answers/address-family.ts';
 import { deadAfterFailures, lookMs, resultsMs } from '../../../projections/decision/evidence.ts';
-import { outlierOf } from '../../../projections/outliers/comparisons.ts';
+import { timedOutConnected } from '../../../projections/health/family-failures.ts';
+import { isKept, outlierOf } from '../../../projections/outliers/comparisons.ts';
 import { detectsOutliers, isInUse, recordOf, type ServerKey } from '../../../projections/outliers/server-records.ts';
 import { serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -102,8 +104,23 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
     cancelTick ??= clock.schedule(nextTickAt(now), tick);
   }
 
+  function lookOnce(server: ServerKey): void {
+    const check = checkOf(server);
+    if (check === undefined || looks.has(check) || isStopped) return;
+    const now = clock.now();
+    looks.set(check, { fastUntil: 0, until: now + paceMs.slow / 2, nextAt: now });
+    cancelTick ??= clock.schedule(nextTickAt(now), tick);
+  }
+
+  /** A server that restarts during an overload passes no scheduled check, and would leave all clients to its overloaded siblings. */
+  function mayHaveReturnedLate(result: ServerCheckResult): boolean {
+    if (!timedOutConnected(result) || !isDead(state, result) || !isWatched(state, result)) return false;
+    return siblingsOf(state, targets(), result).every(({ service, address }) => isKept(state, service, address));
+  }
+
   /** Implements the table above. */
   function react(result: ServerCheckResult, isBad: boolean, isScheduled: boolean): void {
+    if (isScheduled && mayHaveReturnedLate(result)) lookOnce(result);
     const heldSince = outlierOf(state, result.service, result.address)?.since;
     const isNotable = isDead(state, result) ? result.ok : isBad || heldSince !== undefined;
     if (!isNotable || !isWatched(state, result)) return;

@@ -99,6 +99,24 @@ describe('a closer look', () => {
     assert.equal(node.count(a), before + 1);
   });
 
+  for (const [sibling, response, stage, expected] of [
+    ['late', [7_000, true], 'waiting for the answer', 1],
+    ['dead', [1, false], 'waiting for the answer', 1],
+    ['well', [1, true], 'waiting for the answer', 0],
+    ['late', [7_000, true], 'connecting', 0],
+  ]) {
+    it(`is taken ${expected} times at a dead server that times out while ${stage}, beside a ${sibling} sibling`, async () => {
+      const node = looking([a, b], (address) => (address === a ? [1, false] : response));
+      node.scheduled(a, 'failed');
+      await node.wait(45);
+      const before = node.count(a);
+      const firstByteUs = stage === 'connecting' ? null : 5e6;
+      node.scheduled(a, 'failed', 5e6, { status: null, error: `no answer within 5s (${stage})`, firstByteUs });
+      await node.wait(20);
+      assert.equal(node.count(a) - before, expected);
+    });
+  }
+
   it('is not taken at a drained server, without the setting, or without a disk', async () => {
     const nodes = [{}, { validation: { outlier_detection: false } }, { logError: new Error('full') }].map((each) =>
       looking([a, b], well, each),
