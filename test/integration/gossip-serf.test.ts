@@ -12,7 +12,7 @@ import { type SerfAgent, serfEvent, serfLeaveIntent, serfMissing, serfVersions, 
 /** Duration without any suspicion: several probes by each member, and one periodic exchange. */
 const calmMs = 60_000;
 /** With five members: four rounds until the probe, the longest suspicion, which ends early if a member confirms it, and the broadcast. */
-const { probeIntervalMs, pushPullIntervalMs } = timingPresets.local;
+const { probeIntervalMs } = timingPresets.local;
 const failureBoundMs = 4 * probeIntervalMs + probeIntervalMs + suspicionLimits(timingPresets.local, 5).maxMs + 1_000;
 
 describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
@@ -43,17 +43,15 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
     assert.match(await second.ask('join', host.place), /Successfully joined cluster by contacting 1 nodes/);
     // There are two clusters so far, which serf merges.
     assert.match(await first.ask('join', second.place), /Successfully joined/);
-    // A broadcast may miss a member. Only a periodic exchange repairs that, so the wait must include one.
-    const merging = { ...gossipWaiting, withinMs: gossipWaiting.withinMs + pushPullIntervalMs };
     for (const name of members) {
       await until(`both of ours see ${name}`, () => sees(guest, name) === 'alive' && sees(host, name) === 'alive', {
-        ...merging,
+        ...gossipWaiting,
         instead: guest.told,
       });
       await until(
         `both serfs see ${name}`,
         async () => (await first.status(name)) === 'alive' && (await second.status(name)) === 'alive',
-        merging,
+        gossipWaiting,
       );
     }
   });

@@ -18,7 +18,7 @@
 
 import { createMemo } from '../../base/memoize.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
-import { connectionRejected, firstReason, isWithoutRoute, noAnswer } from '../../events/health/health.ts';
+import { connectionRejected, firstReason, isTimeout, isWithoutRoute, noAnswer } from '../../events/health/health.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { type Registry, serversOf } from '../servers/registry.ts';
 import type { MutableState, State } from '../state.ts';
@@ -78,7 +78,7 @@ export function hasReply(result: DataOf<'validation.recorded'>): boolean {
 
 /** Whether the server accepted the connection, and the check then timed out. */
 export function timedOutConnected(result: DataOf<'validation.recorded'>): boolean {
-  return isConnected(result) && result.error !== null && firstReason(result.error).startsWith(noAnswer);
+  return isConnected(result) && result.error !== null && isTimeout(result.error);
 }
 
 const isConnected = ({ tlsUs, firstByteUs }: DataOf<'validation.recorded'>): boolean => tlsUs !== null || firstByteUs !== null;

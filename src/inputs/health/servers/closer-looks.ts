@@ -107,6 +107,8 @@ export function createCloserLooks({ engine, clock, checks, checkOf, targets, ope
   function lookOnce(server: ServerKey): void {
     const check = checkOf(server);
     if (check === undefined || looks.has(check) || isStopped) return;
+    // Many servers can hang for hours, and must not take the open looks that living servers need.
+    if (looks.size + open.size >= openMax / 2) return;
     const now = clock.now();
     looks.set(check, { fastUntil: 0, until: now + paceMs.slow / 2, nextAt: now });
     cancelTick ??= clock.schedule(nextTickAt(now), tick);

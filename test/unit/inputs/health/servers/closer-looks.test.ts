@@ -12,7 +12,7 @@ import { detecting, illInstallation } from '../../../../support/ill-servers.ts';
 const d = '192.0.2.4';
 
 /** `respond` gives the milliseconds and the outcome of a request. A request that takes too long fails at its timeout. */
-function looking(servers, respond, { validation = {}, logError = undefined } = {}) {
+function looking(servers, respond, { validation = {}, logError = undefined, openMax = 256 } = {}) {
   const { state, record, pass } = illInstallation(oneDomain(servers, {}, detecting(validation)));
   const clock = virtualClock(state.at);
   const targets = validationTargets(state, () => new Map())();
@@ -33,7 +33,7 @@ function looking(servers, respond, { validation = {}, logError = undefined } = {
   };
   const checkOf = (server) => shared.backends.get(backendKeyOf(server))?.check;
   const engine = { state, observe, logError };
-  const looks = createCloserLooks({ engine, clock, checks: forAllTypes(check), checkOf, targets: () => targets, openMax: 256 });
+  const looks = createCloserLooks({ engine, clock, checks: forAllTypes(check), checkOf, targets: () => targets, openMax });
   return {
     started,
     events,
@@ -116,6 +116,19 @@ describe('a closer look', () => {
       assert.equal(node.count(a) - before, expected);
     });
   }
+
+  it('leaves half of the open looks to living servers when many dead servers hang', async () => {
+    let responseMs = 1;
+    const node = looking([a, b, c, d], () => [responseMs, false], { openMax: 4 });
+    node.scheduled(a, 'failed');
+    await node.wait(45);
+    const before = node.started.length;
+    responseMs = 60_000;
+    const timedOut = { status: null, error: 'no answer within 5s (waiting for the answer)' };
+    for (const address of [a, b, c, d]) node.scheduled(address, 'failed', 5e6, timedOut);
+    await node.wait(5);
+    assert.equal(node.started.length - before, 2);
+  });
 
   it('is not taken at a drained server, without the setting, or without a disk', async () => {
     const nodes = [{}, { validation: { outlier_detection: false } }, { logError: new Error('full') }].map((each) =>
