@@ -12,7 +12,7 @@ import { readFileSync } from 'node:fs';
 import { loadavg, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { buildCommit, checkout, previousRelease } from '../releases/programs.ts';
+import { buildCommit, checkout, newestRelease } from '../releases/programs.ts';
 import { type Command, ports, prepareNode, zone } from './fleet/configurations.ts';
 import { withProgram } from './fleet/processes.ts';
 
@@ -80,7 +80,7 @@ if (words.some((word) => ![...allKinds, 'previous', String(count)].includes(word
 if (Object.keys(networkInterfaces()).join() !== 'lo')
   fail('it needs its own network namespace. Run "npm run bench -- publication" on Linux.');
 
-const program = words.includes('previous') ? await buildCommit(previousRelease) : checkout;
+const program = words.includes('previous') ? await buildCommit(newestRelease) : checkout;
 
 function prepareOverwatch(folder: string): Command {
   const names = Array.from({ length: count }, (_, index) => `n${index}.${zone}`);

@@ -1,5 +1,5 @@
 /**
- * What-if, `replay` and `explain --at` on the log of 4,000 servers that are checked every 5 s, beside the previous release on the same
+ * What-if, `replay` and `explain --at` on the log of 4,000 servers that are checked every 5 s, beside release 0.2.0 on the same
  * events without blocks. The log is shorter than a day: `BENCH_MINUTES`, default 60. A server fails for a minute in every 29, which is 100
  * changes a day. The figure for a day adds the missing results at the cost of those after the first minute. `BENCH_KEEP`: a folder
  * that keeps the logs for the next run.
@@ -16,7 +16,7 @@ import { stateAt } from '../../src/history/past-state.ts';
 import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { version } from '../../src/platform/version.ts';
-import { buildCommit, checkout, moduleOf, type Program, previousRelease } from '../releases/programs.ts';
+import { buildCommit, checkout, moduleOf, type Program, thirdRelease } from '../releases/programs.ts';
 import { configurationOf, configured } from '../support/given.ts';
 import { jitteredFleet, type Result } from '../support/jittered-results.ts';
 
@@ -139,10 +139,10 @@ try {
   }
   await log.close();
   console.log(`${minutes} minutes, ${log.end.position} events`);
-  const release = await buildCommit(previousRelease);
+  const release = await buildCommit(thirdRelease);
   for (const [name, question] of Object.entries(questions)) {
     const own = await measure(name, question, checkout, blocks);
-    const earlier = await measure(`${name} of ${previousRelease}`, question, release, packed);
+    const earlier = await measure(`${name} of ${thirdRelease}`, question, release, packed);
     // The release lacks that field.
     assert.ok(
       JSON.stringify(own.result, (key, value) => (key === 'uncertainCachedMs' ? undefined : value)) === JSON.stringify(earlier.result),

@@ -45,6 +45,7 @@ export const siteNumbers = {
   fifthRelease: 16,
   everyCommand: 17,
   dsSeen: 18,
+  newestRelease: 19,
 } as const;
 
 export const portOf = (site: number, node: NodeName, listener: Listener): number =>

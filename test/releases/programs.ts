@@ -18,12 +18,14 @@ export interface Program {
 
 export const checkout: Program = { root: fileURLToPath(new URL('../..', import.meta.url)) };
 
+/** The newest dated release of CHANGELOG.md. The rolling upgrade from it always runs. */
+export const newestRelease = 'af05b093';
 /** Its domains have no health check. */
 export const fifthRelease = 'c1e0f511';
 /** It serves neither aliases nor the keys of other signers. */
 export const fourthRelease = '58e8751e';
-/** The commit from which the rolling upgrade starts. */
-export const previousRelease = '03d424bb';
+/** Its logs have no blocks. */
+export const thirdRelease = '03d424bb';
 /** Its peers exchange commands instead of intent. */
 export const secondRelease = '075815ea';
 /** Its agents enroll in another way. */

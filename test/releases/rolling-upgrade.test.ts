@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { app, type NodeName, siteNumbers } from './configurations.ts';
 import { answers, change, isEnrolled, shareNewKey } from './operations.ts';
-import { buildCommit, checkout, type Program, previousRelease } from './programs.ts';
+import { buildCommit, checkout, type Program, thirdRelease } from './programs.ts';
 import { becomes, linesOf, openSite, type Site } from './site.ts';
 import { agents, drainAndResolve, networksOn, only, overwatches, type Resolver, startPair, useCommandLine } from './upgraded-site.ts';
 
@@ -27,7 +27,7 @@ async function assertAgreement(...programs: readonly Program[]): Promise<void> {
 }
 
 before(async () => {
-  old = await buildCommit(previousRelease);
+  old = await buildCommit(thirdRelease);
   site = await openSite(siteNumbers.upgrade);
   await startPair(site, old);
   await change(site, 'overwatch-1', 'POST', '/domains', { name: spare, regions: ['east', 'west'], routing_algorithm: 'failover' });

@@ -13,9 +13,10 @@ import {
   fifthRelease,
   firstRelease,
   fourthRelease,
+  newestRelease,
   type Program,
-  previousRelease,
   secondRelease,
+  thirdRelease,
 } from './programs.ts';
 import { becomes, linesOf, openSite, type Site } from './site.ts';
 import { networksOn } from './upgraded-site.ts';
@@ -71,7 +72,7 @@ async function assertBack(site: Site, old: Program, facts: unknown): Promise<voi
   assert.equal(await site.query(node, { name: 'added.test', type: 'SOA' }), 'REFUSED');
 }
 
-for (const commit of [previousRelease, fourthRelease, fifthRelease])
+for (const commit of [thirdRelease, fourthRelease, fifthRelease, newestRelease])
   test(`${commit} has all its data after a restore by either program`, async (context) => {
     const { old, site, facts } = await runRelease(context, commit);
     await site.run(old, `backup before-upgrade.tar.gz ${ofNode}`);
