@@ -2,6 +2,9 @@
  * Runs in its own network (see `network-namespaces.ts`), started by `packet-loss.test.ts`. Clients in twenty networks use two regions,
  * whose agents measure latency with the default intervals. The bridge drops a fifth of the packets between one region and some of these
  * networks. Prints the observations as one line of JSON.
+ *
+ * The intervals of the reports and the window of the overwatch are constants, so the nodes run on a fast clock. TCP keeps its real
+ * timeouts. Each network therefore has more clients, by the same factor, so that a window contains as many segments as in real time.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -9,13 +12,14 @@ import { writeFileSync } from 'node:fs';
 import { Agent, get } from 'node:http';
 import { join } from 'node:path';
 import type { Machine } from '../../src/demo/agents/machines.ts';
+import { fastClock } from '../support/faked-clock.ts';
 import { until } from '../support/until.ts';
 import { startReceiver } from '../support/webhook-receiver.ts';
 import { buildNetwork, machine } from './network-namespaces.ts';
-import { acknowledgment, api, program, resolve, startOverwatchProcess } from './overwatch-process.ts';
+import { acknowledgment, program, resolve, startOverwatchProcess } from './overwatch-process.ts';
 
 export interface Observation {
-  /** Since the loss began or ended. */
+  /** Since the loss began or ended, on the clock of the nodes. */
   readonly afterMs: number;
   /** Subject and text of each problem about packet loss or failed checks. */
   readonly problems: readonly string[];
@@ -38,8 +42,10 @@ const ownAddress = '10.20.0.10';
 const sites = [machine('eu', '10.20.1.1'), machine('us', '10.20.2.1')] as const;
 const clients = Array.from({ length: 20 }, (_, index) => machine('client', `10.20.${100 + index}.1`));
 const [key, token] = [randomBytes(32).toString('base64'), randomBytes(24).toString('hex')];
-const healthCheck = { type: 'http', path: '/', interval: '5s', timeout: '2s' };
-const limitMs = 180_000;
+const speed = 5;
+/** The servers respond in real time, so these are 5 s and 2 s of it. */
+const healthCheck = { type: 'http', path: '/', interval: `${5 * speed}s`, timeout: `${2 * speed}s` };
+const limitMs = 90_000;
 const watchedCodes = ['packet-loss', 'servers-failed'];
 
 function writeConfiguration(name: string, settings: object): string {
@@ -64,7 +70,7 @@ function startOverwatch(webhookUrl: string) {
     api: { enabled: true, address: '127.0.0.1:8080' },
     metrics: { enabled: true, address: '127.0.0.1:9090' },
   };
-  return startOverwatchProcess(writeConfiguration('overwatch', settings));
+  return startOverwatchProcess(writeConfiguration('overwatch', settings), { env: fastClock(speed) });
 }
 
 /** Starts a web server and its agent. The end of this program ends them. */
@@ -79,14 +85,13 @@ function startSite({ name, address, within }: Machine): void {
   };
   const web = "require('node:http').createServer((_, response) => response.end(Buffer.alloc(4000))).listen(80)";
   const [command = '', ...words] = [...within, process.execPath];
-  for (const args of [
-    ['--eval', web],
-    [program, 'agent', '--config', writeConfiguration(name, { mode: 'agent', agent })],
-  ])
-    spawn(command, [...words, ...args], { stdio: ['ignore', 'ignore', 'inherit'] });
+  const start = (args: readonly string[], env = {}) =>
+    spawn(command, [...words, ...args], { stdio: ['ignore', 'ignore', 'inherit'], env: { ...process.env, ...env } });
+  start(['--eval', web]);
+  start([program, 'agent', '--config', writeConfiguration(name, { mode: 'agent', agent })], fastClock(speed));
 }
 
-/** Half of the clients keep one connection, and the others open one for each request. Each waits a second after a response. */
+/** In half of the networks, a client keeps one connection. The others open one for each request. Each waits a second after a response. */
 function startClient({ address: localAddress }: Machine, index: number, { address: host }: Machine): void {
   const agent = new Agent({ keepAlive: index % 2 === 0, localAddress });
   let requestsLeft = 600;
@@ -98,8 +103,11 @@ function startClient({ address: localAddress }: Machine, index: number, { addres
   request();
 }
 
+/** A node on the fast clock closes an idle connection earlier than it announces, so no connection is used again. */
+const read = (url: string) => fetch(url, { headers: { connection: 'close' } });
+
 async function metricOf(name: string, region: string): Promise<number> {
-  const text = await (await fetch('http://127.0.0.1:9090/metrics')).text();
+  const text = await (await read('http://127.0.0.1:9090/metrics')).text();
   return Number(RegExp(`^opengslb_region_${name}_networks\\{region="${region}"\\} (\\d+)$`, 'm').exec(text)?.[1] ?? 0);
 }
 
@@ -108,9 +116,14 @@ async function observeUntil(what: string, isWanted: (seen: Observation) => boole
   const began = performance.now();
   const observations: Observation[] = [];
   const look = async () => {
-    const { body } = await api<{ problems: { code: string; subject: string; text: string }[] }>(`${apiUrl}/problems`);
+    const body = (await (await read(`${apiUrl}/problems`)).json()) as { problems: { code: string; subject: string; text: string }[] };
     const problems = body.problems.flatMap(({ code, subject, text }) => (watchedCodes.includes(code) ? `${subject}: ${text}` : []));
-    const seen = { afterMs: performance.now() - began, problems, lossy: await metricOf('lossy', 'eu'), answer: await resolve(53) };
+    const seen = {
+      afterMs: (performance.now() - began) * speed,
+      problems,
+      lossy: await metricOf('lossy', 'eu'),
+      answer: await resolve(53),
+    };
     observations.push(seen);
     return isWanted(seen);
   };
@@ -128,7 +141,7 @@ const webhook = await startReceiver({ after: () => {} });
 const { apiUrl } = await startOverwatch(webhook.url);
 for (const site of sites) {
   startSite(site);
-  for (const [index, client] of clients.entries()) startClient(client, index, site);
+  for (const [index, client] of clients.entries()) for (let count = 0; count < speed; count++) startClient(client, index, site);
 }
 const loseIn = (some: readonly Machine[]) => network.cut([sites[0]], some, { family: 4, percent: 20 });
 const isMeasured = async (region: string) => (await metricOf('measured', region)) >= clients.length;

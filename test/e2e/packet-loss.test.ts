@@ -7,14 +7,14 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { typeScriptOptions } from '../support/programs.ts';
+import { missing, typeScriptOptions } from '../support/programs.ts';
 import { inOwnNetwork, whyNoNamespaces } from './network-namespaces.ts';
 import type { LossSeen } from './packet-loss-in-namespaces.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const limitMs = 540_000;
+const limitMs = 300_000;
 
-describe('packet loss of clients', { skip: whyNoNamespaces() }, () => {
+describe('packet loss of clients', { skip: whyNoNamespaces() ?? missing('faketime') }, () => {
   let seen: LossSeen;
   before(async () => {
     await promisify(execFile)(process.execPath, [`${root}scripts/ready.mjs`, '--build'], { cwd: root });
