@@ -143,7 +143,7 @@ export function harmBeside(own: Evidence, others: Tally & Harm): Harm {
 }
 
 /**
- * Whether chance does not explain the difference. For equal numbers of checks, 4 failures beat 0, 9 beat 1, 20 beat 6, and 66 beat 30.
+ * Whether chance does not explain the difference. For equal numbers of checks, 4 failures beat 0, 9 beat 1, 21 beat 6, and 66 beat 30.
  * Few checks of the other side prove nothing.
  */
 export function isClearlyWorse(own: Harm, other: Harm): boolean {

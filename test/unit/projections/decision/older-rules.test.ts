@@ -199,3 +199,8 @@ it('applies all older rules after a checkpoint of the first two releases, which 
 
 it('applies no older rule to a new state, or after its checkpoint', () =>
   assert.deepEqual([rulesAfter(), rulesAfter(given.restated(initialState()))], [noOlderRules, noOlderRules]));
+
+it('restores three rules in the mode of 0.3.0', () => {
+  const rules = olderRulesOf({ version: '0.5.0', configuration: { configuration: { compatibility: '2026-12-29' } } });
+  assert.deepEqual(rules, { ...noOlderRules, replacesDeletedAtOnce: true, answersStandbys: true, keepsShiftToUnready: true });
+});

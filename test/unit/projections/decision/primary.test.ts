@@ -1,8 +1,40 @@
 /** `test/property/primary-histories.test.ts` enumerates longer histories. */
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { describe, it } from 'node:test';
+import type { Contender, Contest, PrimaryMemory } from '../../../../src/projections/decision/contest.ts';
+import { next } from '../../../../src/projections/decision/primary.ts';
+import { absent, ap, contestOf, drained, eu, euB, euC, failing, memory, now, pair, serving, up, us, withRule } from './contests.ts';
 import { setups } from './histories.ts';
 import { judgeHistories } from './primary-invariants.ts';
+import { itFollows } from './rows.ts';
 
 it('keeps the invariants of the primary in every history of up to three events', () =>
   assert.deepEqual(judgeHistories(setups, 3).broken, {}));
+
+describe('a manual primary', () => {
+  const added = { isSelfRegistered: true };
+  const afterDrain = (...contenders: Contender[]) => [memory(ap), [...contenders, drained(ap)]] as const;
+  itFollows(
+    (before: PrimaryMemory, contenders: Contender[], rest?: Partial<Contest>) => next(before, contestOf(contenders, rest)).primaries.A,
+    [
+      ['keeps the role while it is absent, and no standby is healthy', absent(eu), memory(eu), [failing(us)]],
+      ['passes to the servers of agents in the order of their addresses', serving(eu), ...afterDrain(up(euB, added), up(eu, added))],
+      ['passes to a server of the file before one of an agent', serving(euB), ...afterDrain(up(eu, added), up(euB))],
+      ['passes to the servers of the file in their order', serving(euC), ...afterDrain(up(euC), up(euB), up(eu, added))],
+      ['passes to an earlier region first', serving(eu), ...afterDrain(up(eu, added), up(us))],
+      [
+        'passes in the order of arrival in a log of 0.3.0',
+        serving(euB),
+        ...afterDrain(up(euB, added), up(eu, added)),
+        withRule('followsArrival'),
+      ],
+      ['is the answered server of a name that has just become manual', serving(euB), memory(), [up(euB, added), up(eu, added)]],
+      [
+        'is the first by address after the wait for agents',
+        serving(eu),
+        memory(null, null, pair(now - 3_000)),
+        [up(euB, added), up(eu, added)],
+      ],
+    ],
+  );
+});

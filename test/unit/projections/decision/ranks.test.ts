@@ -11,6 +11,7 @@ import {
   standingOf,
 } from '../../../../src/projections/decision/ranks.ts';
 import { combinations } from './combinations.ts';
+import { conditionWith, noReports } from './contests.ts';
 
 const either = [false, true];
 const fallbacks = combinations<Fallback>({ wasHealthyLast: either, returnsFailed: either, staysOut: either }).filter(
@@ -132,3 +133,72 @@ it('changes a rank by a verdict only within its limits', () => {
       }
   assert.deepEqual([...reached].sort(), ['kept', 'outlier']);
 });
+
+const reporting = (reports: Partial<Reports>) => ({ operational: 'failing', reports: { ...noReports, ...reports } }) as const;
+const failure = { source: 'agent web1', position: 1 };
+const [healthyLast, all] = [{ wasHealthyLast: true }, { returnsFailed: true }];
+
+/** The rows of `docs/reference/ranks.md`, whose ranks count from 1: the rule, the rank, the server and its fallback. */
+const documented: readonly (readonly [string, number | undefined, string, Partial<Condition>, Partial<Fallback>?])[] = [
+  ['unproven', undefined, 'is unproven', { identity: 'unproven' }],
+  ['outlier', 2, 'is ejected', { verdict: 'ejected' }],
+  ['healthy', 1, 'works', { weight: 1 }],
+  ['outlier', 2, 'is ejected with the least weight', { verdict: 'ejected', weight: 1 }],
+  ['kept', 1, 'fails, and is kept', { operational: 'failing', verdict: 'kept', weight: 1 }],
+  ['weightless', 4, 'works with weight 0', { weight: 0 }],
+  ['unconfirmed', undefined, 'is stale and unconfirmed', { operational: 'stale', identity: 'unconfirmed' }],
+  ['set-down', undefined, 'is set down', { administrative: 'down' }],
+  ['drained-out', undefined, 'is drained, and stays out', { administrative: 'drained' }, { staysOut: true }],
+  ['unready', 3, 'is unready, and works', { isReady: false, weight: 1 }],
+  ['unready-frozen', 9, 'is unready and fails during a freeze', { isReady: false, held: 'working', operational: 'failing' }],
+  ['draining', 4, 'is drained, and works', { administrative: 'drained' }],
+  ['draining', 4, 'is unready with weight 0 during a freeze', { isReady: false, held: 'working', weight: 0 }],
+  ['draining-stale', 8, 'is drained and stale', { administrative: 'drained', operational: 'stale' }],
+  ['draining-unchecked', 11, 'is drained and unchecked', { administrative: 'drained', operational: 'unchecked' }],
+  ['conflicting', undefined, 'has the name of another application', { operational: 'conflicting' }],
+  ['empty-spare', 8, 'has a new 404 while a peer reaches another', reporting({ responds: 'empty', isOtherReached: true })],
+  ['empty', 6, 'has a new 404', reporting({ responds: 'empty' })],
+  ['passes-inside', 5, 'passes only from inside', reporting({ responds: 'inside' })],
+  ['failed', undefined, 'fails', { operational: 'failing' }],
+  ['failed', undefined, 'is drained and fails during a freeze', { administrative: 'drained', held: 'working', operational: 'failing' }],
+  [
+    'failed',
+    undefined,
+    'passes from inside, but is failed by its agent',
+    { ...reporting({ responds: 'inside' }), operational: 'self-failed' },
+  ],
+  ['self-failed-returned', 12, 'is failed by its agent, and returned', { operational: 'self-failed' }, all],
+  ['healthy-last-reported', 9, 'was healthy last, and is reported', reporting({ failure }), healthyLast],
+  ['healthy-last-spare', 8, 'was healthy last, and has weight 0', { operational: 'failing', weight: 0 }, healthyLast],
+  ['healthy-last-spare', 8, 'was healthy last, and is unready', { operational: 'failing', isReady: false }, healthyLast],
+  ['healthy-last-spare', 8, 'counts as healthy last, and has never passed', reporting({ isUntried: true }), healthyLast],
+  ['healthy-last', 7, 'was healthy last', { operational: 'failing' }, healthyLast],
+  ['failing-returned', 12, 'fails, and is returned', { operational: 'failing' }, all],
+  ['weightless-stale', 8, 'is stale with weight 0', { operational: 'stale', weight: 0 }],
+  ['weightless-unchecked', 11, 'is unchecked with weight 0', { operational: 'unchecked', weight: 0 }],
+  ['unknown', 10, 'is unchecked', { operational: 'unchecked' }],
+  ['unknown', 10, 'is stale, whatever it has responded', { ...reporting({ responds: 'empty' }), operational: 'stale' }],
+];
+
+for (const [rule, rank, what, changes, fallback] of documented) {
+  it(`ranks a server that ${what} by the rule ${rule}`, () => {
+    const standing = standingOf(conditionWith(changes), { ...fallbacks[0], ...fallback });
+    assert.deepEqual([standing.rule, standing.tier && standing.rank + 1], [rule, rank]);
+  });
+}
+
+for (const [what, changes, isSiteOut, rule] of [
+  ['is unchecked at a site that is out', { operational: 'unchecked' }, true, 'unknown'],
+  ['is unconfirmed, and fails', { operational: 'failing', identity: 'unconfirmed' }, false, 'unconfirmed'],
+  ['passes from inside at a site that is out', reporting({ responds: 'inside' }), true, 'passes-inside'],
+  ['is stale at a site that is out', { operational: 'stale' }, true, 'family-withheld'],
+  ['fails without a confirmation', { operational: 'failing' }, false, 'family-unreached'],
+  ['fails with a confirmation', reporting({ isFailureConfirmed: true }), false, 'family-withheld'],
+  ['fails during a drain', { administrative: 'drained', operational: 'failing' }, false, 'family-withheld'],
+  ['is set down at a site that is out', { administrative: 'down' }, true, 'set-down'],
+  ['is stale', { operational: 'stale' }, false, 'unknown'],
+] as const) {
+  it(`ranks a server that ${what} by the rule ${rule} beside the other family`, () => {
+    assert.equal(standingBesideOtherFamily(conditionWith(changes), { ...fallbacks[0], ...all }, isSiteOut).rule, rule);
+  });
+}

@@ -41,6 +41,14 @@ const table = [
   ['a>c', 'a=b', 'stay'],
   ['a=c', 'a>b', 'stay'],
   ['a=c|d', 'a=b', 'stay'],
+  ['a', 'b>a=c', 'follow'],
+  ['a', 'a>b>a=c', 'follow'],
+  ['a>b=d', 'a>b=c', 'follow'],
+  ['a=c', 'd=b', 'stay'],
+  ['a=c', 'd=a>b', 'stay'],
+  ['a=b=a', 'a=c', 'stay'],
+  ['a', 'b=a', 'count'],
+  ['a=b=d', 'a=c=e=f', 'follow'],
 ];
 for (const [own, theirs, reaction] of table) {
   it(`${own} here and ${theirs} on a peer: ${reaction}`, () => {
@@ -51,3 +59,16 @@ for (const [own, theirs, reaction] of table) {
 it('follows no vote from before its primary was registered', () => {
   assert.equal(reactionTo(succession('a=b'), succession('a'), { ...comparison, registeredAt: 5 }), 'stay');
 });
+
+it('follows a vote from the moment at which its primary was registered', () => {
+  assert.equal(reactionTo(succession('a=b'), succession('a'), { ...comparison, registeredAt: 1 }), 'follow');
+});
+
+for (const [behaviour, own, theirs, reaction] of [
+  ['follows a peer that decided alone', 'a', 'a>b', 'follow'],
+  ['stays if the peer has left another primary', 'c', 'a>b', 'stay'],
+]) {
+  it(`${behaviour}, after its own primary has failed by a vote`, () => {
+    assert.equal(reactionTo(succession(theirs), succession(own), { ...comparison, registeredAt: 0, hasPrimaryFailed: true }), reaction);
+  });
+}
