@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
-import { after, before, describe, test } from 'node:test';
+import { after, afterEach, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import type { Overview } from '../../src/history/overview.ts';
@@ -27,8 +27,15 @@ const calm = /^The name answers with healthy servers$|^Health checks are late$/;
 const service = 'app.demo.local';
 const recording = fileURLToPath(new URL('../../replay-fixtures/outage.ndjson', import.meta.url));
 
+let browser: Browser;
+before(async () => {
+  if (withBrowser.skip === undefined) browser = await startBrowser();
+});
+// An open page reloads its data after each event, which would slow down every later test.
+afterEach(() => Promise.all(browser?.contexts().map((context) => context.close()) ?? []));
+after(() => browser?.close());
+
 describe('the dashboard', withBrowser, () => {
-  let browser: Browser;
   let overwatch: RunningOverwatch;
   let port: number;
   let servers: WebServer[];
@@ -49,13 +56,11 @@ describe('the dashboard', withBrowser, () => {
     const folder = await makeFolder({ addresses, port });
     remove = folder.remove;
     overwatch = await startOverwatchProcess(folder.configFile);
-    browser = await startBrowser();
     for (const address of addresses) await untilStatus(address, 'healthy');
     // Early, because the chart of traffic shows it only after some seconds.
     await resolve(overwatch.dnsPort);
   });
   after(async () => {
-    await browser?.close();
     await overwatch?.end('SIGTERM');
     await Promise.all(servers?.map((server) => server.close()) ?? []);
     await remove?.();
@@ -129,7 +134,6 @@ describe('the dashboard', withBrowser, () => {
     await page.locator('.traffic .u-over').click();
     await page.waitForURL((url) => url.hash.includes('at='));
     assert.deepEqual(errors, []);
-    await page.close();
   });
 
   test('names the cause if it cannot read the moment of its URL', async () => {
@@ -138,7 +142,6 @@ describe('the dashboard', withBrowser, () => {
     await page.goto(`${home()}#/?at=now-1s`);
     await page.getByRole('button', { name: 'Go live', disabled: false }).waitFor();
     assert.equal(await page.getByRole('alert').count(), 0);
-    await page.close();
   });
 
   test('returns by the slider from a moment after the loaded period', async () => {
@@ -150,7 +153,6 @@ describe('the dashboard', withBrowser, () => {
     await page.getByRole('button', { name: 'Go live', disabled: false }).waitFor();
     await page.getByRole('slider').press('End');
     await page.waitForURL((url) => !url.hash.includes('at='));
-    await page.close();
   });
 
   test('requests history only after the names and the problems have arrived', async () => {
@@ -161,7 +163,6 @@ describe('the dashboard', withBrowser, () => {
     await page.goto(home());
     await page.getByRole('button', { name: 'Previous change', disabled: false }).waitFor();
     assert.deepEqual([...new Set(order)], ['problems', 'offset', 'history']);
-    await page.close();
   });
 
   test('claims that nothing is drained only after the drains have arrived', async () => {
@@ -170,7 +171,6 @@ describe('the dashboard', withBrowser, () => {
     await page.goto(home());
     const header = page.locator('header', { hasText: 'Drains and shifts' });
     assert.equal(await header.locator('p').textContent(), 'not loaded yet');
-    await page.close();
   });
 
   test('runs a what-if over the real period while the timeline is still loading', async () => {
@@ -182,7 +182,6 @@ describe('the dashboard', withBrowser, () => {
     const { events } = (await api<{ events: { at: number }[] }>(`${overwatch.apiUrl}/events?limit=1`)).body;
     assert.equal(Date.parse((await sent).postDataJSON().from), events[0]?.at);
     await page.getByText('What these figures assume').waitFor();
-    await page.close();
   });
 
   test('lists the changes although the clock of the browser is wrong', async () => {
@@ -322,7 +321,6 @@ describe('the dashboard', withBrowser, () => {
     await shift.waitFor();
     await apply('End', 'released');
     await shift.waitFor({ state: 'detached' });
-    await page.close();
   });
 
   test('switches the primary of a failover service', async () => {
@@ -337,7 +335,6 @@ describe('the dashboard', withBrowser, () => {
     await page.getByText(`${addresses[1]} in demo, chosen by local: replica promoted`).waitFor();
     assert.deepEqual(errors, []);
     assert.equal((await runProgram('domains', 'reset', service, '--api', home())).code, 0);
-    await page.close();
   });
 
   test('marks answers that differ from those that an earlier version recorded', async () => {
@@ -404,7 +401,6 @@ describe('the dashboard', withBrowser, () => {
     await page.goto(`http://127.0.0.1:${node.lines.find(({ msg }) => msg === 'status page listening')?.port}/`);
     await page.getByText('<b>Shop</b>').waitFor();
     assert.deepEqual(errors, []);
-    await page.close();
   });
 });
 
@@ -416,9 +412,7 @@ test('the dashboard asks for a token, keeps it out of URLs, and offers only what
   await writeFile(configFile, (await readFile(configFile, 'utf8')).replace('api: {', `api: { ${tokens},`));
   const token = 'a-token-of-vera-0123456789';
   let overwatch = await startOverwatchProcess(configFile, { env: { VIEWER_TOKEN: token } });
-  const browser = await startBrowser();
   t.after(async () => {
-    await browser.close();
     await overwatch.end('SIGTERM');
     await server.close();
     await remove();
@@ -466,8 +460,6 @@ test('the dashboard shows the other overwatches of the gossip, with their state'
     return overwatch;
   };
   const [first, second] = [await start(0), await start(1)];
-  const browser = await startBrowser();
-  t.after(() => browser.close());
   const { page, errors } = await openPage(browser, new URL('/#/overwatches', first.apiUrl).href);
   await page.getByRole('heading', { name: 'ow-2 is not a peer' }).waitFor();
   await second.end('SIGTERM');
