@@ -49,31 +49,40 @@ export function currentLayouts(): Layouts {
   return { ...eventLayouts(catalogue), ...Object.fromEntries(named.map(([name, schema]) => [name, linesOf(schema)])) };
 }
 
+export const eventVersions = (definitions: readonly EventDefinition[]): readonly EventVersion[] =>
+  [...openCatalogue(definitions).byType.values()].flat();
+
+export const layoutName = ({ type, v }: EventVersion): string => `event ${type} v${v}`;
+
 export function eventLayouts(definitions: readonly EventDefinition[]): Layouts {
-  const order = ({ fields, rows }: EventVersion) =>
-    fields.map((field, index) => (rows[index] === undefined ? field : `${field}[${rows[index].fields.join(' ')}]`)).join(' ');
-  return Object.fromEntries(
-    [...openCatalogue(definitions).byType.values()]
-      .flat()
-      .map((version) => [
-        `event ${version.type} v${version.v}`,
-        [
-          `code ${version.code}`,
-          `order ${order(version)}`,
-          ...(version.earlier === undefined ? [] : [`earlier order ${order(version.earlier)}`]),
-          ...linesOf(version.data),
-        ],
-      ]),
-  );
+  return Object.fromEntries(eventVersions(definitions).map((version) => [layoutName(version), eventLines(version)]));
 }
 
-type Schema = z.core.JSONSchema.JSONSchema;
+/** The log stores the fields of an event and of its rows by position. All other objects are maps with sorted keys, and have no order. */
+export function eventLines(version: EventVersion, schema = jsonSchemaOf(version.data)): readonly string[] {
+  const order = ({ fields, rows }: EventVersion) =>
+    fields.map((field, index) => (rows[index] === undefined ? field : `${field}[${rows[index].fields.join(' ')}]`)).join(' ');
+  const earlier = version.earlier === undefined ? [] : [`earlier order ${order(version.earlier)}`];
+  return [`code ${version.code}`, `order ${order(version)}`, ...earlier, ...schemaLines(schema)];
+}
+
+export type Schema = z.core.JSONSchema.JSONSchema;
+
+/** Settings inside it have a title, because they have layouts of their own. */
+export function jsonSchemaOf(root: z.ZodType): Schema {
+  const override = ({ zodSchema, jsonSchema }: { zodSchema: unknown; jsonSchema: Schema }) => {
+    if (zodSchema !== root && settings.has(zodSchema)) jsonSchema.title = settings.get(zodSchema) as string;
+  };
+  return z.toJSONSchema(root, { io: 'input', unrepresentable: 'any', override });
+}
+
+export const linesOf = (root: z.ZodType): readonly string[] => schemaLines(jsonSchemaOf(root));
 
 /**
  * `PATH is TYPE` and `PATH = VALUE` for what is accepted, `PATH RULE: VALUE` for each restriction. Alternatives share their path, except
  * objects, so that a line stays the same when an alternative is added.
  */
-export function linesOf(root: z.ZodType): readonly string[] {
+function schemaLines(root: Schema): readonly string[] {
   const lines = new Set<string>();
   function add(path: string, schema: Schema): void {
     const { type, properties = {}, required = [], items, additionalProperties, propertyNames, anyOf, oneOf, ...rest } = schema;
@@ -98,10 +107,7 @@ export function linesOf(root: z.ZodType): readonly string[] {
     for (const [step, inner] of Object.entries({ '[]': items, '.*': additionalProperties, '.<key>': propertyNames }))
       if (typeof inner === 'object') add(`${path}${step}`, inner as Schema);
   }
-  const override = ({ zodSchema, jsonSchema }: { zodSchema: unknown; jsonSchema: Schema }) => {
-    if (zodSchema !== root && settings.has(zodSchema)) jsonSchema.title = settings.get(zodSchema) as string;
-  };
-  add('$', z.toJSONSchema(root, { io: 'input', unrepresentable: 'any', override }));
+  add('$', root);
   return [...lines].sort();
 }
 
@@ -124,6 +130,15 @@ export function layoutProblems(release: string, recorded: Layouts, current: Layo
     const changes = [...removed.map((line) => `\n  - ${line}`), ...added.map((line) => `\n  + ${line}`)].slice(0, 10).join('');
     return [`${name} was edited, but release ${release} stored it. ${isSettings ? settingsRemedy : remedy}${changes}`];
   });
+}
+
+/** The same for the first release, of which only codes and orders are recorded. Its order is the earlier one, if a version has two. */
+export function orderProblems(release: string, recorded: Layouts, current: Layouts): readonly string[] {
+  function ordersOf(lines: readonly string[]): readonly string[] {
+    const earlier = lines.find((line) => line.startsWith('earlier order '))?.replace('earlier ', '');
+    return lines.filter((line) => /^(?:code|order) /.test(line)).map((line) => (line.startsWith('order') ? (earlier ?? line) : line));
+  }
+  return layoutProblems(release, recorded, Object.fromEntries(Object.entries(current).map(([name, lines]) => [name, ordersOf(lines)])));
 }
 
 const remedy =

@@ -1,18 +1,132 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { defineEvent } from '../../../src/events/define-event.ts';
-import { currentLayouts, eventLayouts, layoutProblems, linesOf } from '../../releases/layouts.ts';
+import { rowOf } from '../../../src/engine/log/encoding/event-rows.ts';
+import { type DataSchema, defineEvent, type EventDefinition } from '../../../src/events/define-event.ts';
+import { createEncoder } from '../../../src/events/encoded-value.ts';
+import { catalogue } from '../../../src/events/event.ts';
+import type { EventVersion } from '../../../src/events/versions.ts';
+import {
+  currentLayouts,
+  eventLayouts,
+  eventLines,
+  eventVersions,
+  jsonSchemaOf,
+  type Layouts,
+  layoutName,
+  layoutProblems,
+  linesOf,
+  orderProblems,
+  type Schema,
+} from '../../releases/layouts.ts';
+import { releases, releasesFolder } from '../../releases/recorded-releases.ts';
+
+const firstRelease = '5d6005b';
+const guards = releases.map(({ name }) => {
+  const [file, compare] = name === firstRelease ? ['first-orders.json', orderProblems] : [join(name, 'layouts.json'), layoutProblems];
+  return { release: name, compare, layouts: JSON.parse(readFileSync(join(releasesFolder, file), 'utf8')) as Layouts };
+});
+type Guard = (typeof guards)[number];
 
 test('keeps the layouts that each release stored', () => {
-  const folder = new URL('../../releases/', import.meta.url);
-  const fileOf = (release: string) => new URL(`${release}/layouts.json`, folder);
-  const releases = readdirSync(folder).filter((name) => existsSync(fileOf(name)));
-  assert(releases.includes('075815ea'));
   const current = currentLayouts();
-  const problems = releases.flatMap((name) => layoutProblems(name, JSON.parse(readFileSync(fileOf(name), 'utf8')), current));
+  const problems = guards.flatMap(({ release, compare, layouts }) => compare(release, layouts, current));
   assert(problems.length === 0, problems.join('\n'));
+});
+
+const versions = eventVersions(catalogue);
+const guardsOf = (version: EventVersion) => guards.filter(({ layouts }) => layoutName(version) in layouts);
+const released = versions.filter((version) => guardsOf(version).length > 0);
+
+function reports({ release, compare, layouts }: Guard, version: EventVersion, lines: readonly string[]): boolean {
+  const name = layoutName(version);
+  return compare(release, { [name]: layouts[name] ?? [] }, { [name]: lines }).length > 0;
+}
+
+/** The schema with its first two fields swapped, and with its last two. */
+function swapsOf({ shape }: DataSchema): readonly DataSchema[] {
+  const fields = Object.entries(shape);
+  return [...new Set(fields.length < 2 ? [] : [0, fields.length - 2])].map((index) =>
+    z.strictObject(
+      Object.fromEntries([...fields.slice(0, index), ...fields.slice(index, index + 2).reverse(), ...fields.slice(index + 2)]),
+    ),
+  );
+}
+
+/** The version as the catalogue has it after a swap in its data or in its rows. */
+function swappedVersions({ type, v, data }: EventVersion): readonly EventVersion[] {
+  const { earlier, rows, ...definition } = catalogue.find((each) => each.type === type) as EventDefinition;
+  const alone = { ...definition, data, rows, older: [], v: 1, ...(earlier?.v === v && { earlier: { ...earlier, v: 1 } }) };
+  const ofRows = Object.entries(rows).flatMap(([field, row]) => swapsOf(row).map((each) => ({ rows: { ...rows, [field]: each } })));
+  return [...swapsOf(data).map((each) => ({ data: each })), ...ofRows].flatMap((edit) => eventVersions([{ ...alone, ...edit }]));
+}
+
+const withoutOrder = (lines: readonly string[]) => lines.filter((line) => !/^(?:earlier )?order /.test(line));
+
+test('each release reports two swapped fields in each of its event types and versions, and in their rows', () => {
+  const recordedNames = new Set(guards.flatMap(({ layouts }) => Object.keys(layouts).filter((name) => name.startsWith('event '))));
+  assert.deepEqual(released.map(layoutName).sort(), [...recordedNames].sort());
+  const missed = released.flatMap((version) => {
+    const unchanged = withoutOrder(eventLines(version));
+    return swappedVersions(version).flatMap((swapped) => {
+      const lines = eventLines(swapped);
+      // Only the order may be the cause of the report.
+      assert.deepEqual(withoutOrder(lines), unchanged);
+      return guardsOf(version).flatMap((guard) => (reports(guard, version, lines) ? [] : [`${guard.release} ${layoutName(version)}`]));
+    });
+  });
+  assert.deepEqual(missed, []);
+});
+
+/** The objects below a schema, except those of settings. */
+function nestedObjects(schema: Schema, path: string): readonly (readonly [string, Record<string, Schema>])[] {
+  const { properties = {}, items, additionalProperties, anyOf = [], oneOf = [] } = schema;
+  const inner = [...Object.entries(properties), ...[items, additionalProperties, ...anyOf, ...oneOf].map((each) => ['*', each] as const)];
+  return inner.flatMap(([step, each]) => {
+    if (typeof each !== 'object' || (each as Schema).title !== undefined) return [];
+    const { properties: own, $ref } = each as Schema;
+    assert.equal($ref, undefined, `${path}.${step} is recursive, and its layout does not show what it refers to`);
+    const below = nestedObjects(each as Schema, `${path}.${step}`);
+    return own === undefined ? below : [[`${path}.${step}`, own as Record<string, Schema>] as const, ...below];
+  });
+}
+
+test('reports two fields of a nested object that exchange their schemas, in each released event type', () => {
+  const textOf = (schema: unknown) =>
+    JSON.stringify(schema, (key, value) => (key === 'description' || key === 'default' ? undefined : value));
+  // Most sections of the checkpoint are the same in many versions.
+  const tried = new Set<string>();
+  for (const version of released) {
+    const schema = jsonSchemaOf(version.data);
+    const guard = guardsOf(version).find(({ release }) => release !== firstRelease) ?? assert.fail(layoutName(version));
+    for (const [path, fields] of nestedObjects(schema, version.type)) {
+      const [first, ...others] = Object.entries(fields);
+      const second = others.find(([, field]) => textOf(field) !== textOf(first?.[1]));
+      const place = `${path} ${Object.keys(fields)}`;
+      if (first === undefined || second === undefined || tried.has(place)) continue;
+      tried.add(place);
+      Object.assign(fields, { [first[0]]: second[1], [second[0]]: first[1] });
+      assert(reports(guard, version, eventLines(version, schema)), `${layoutName(version)}: ${place}`);
+      Object.assign(fields, Object.fromEntries([first, second]));
+    }
+  }
+  assert(tried.size > 100, `only ${tried.size} objects`);
+});
+
+test('stores only the envelope, the fields of an event and those of its rows by position', () => {
+  const row = z.strictObject({ b: z.int(), a: z.int() });
+  const data = z.strictObject({ nested: row, list: z.array(row) });
+  const [version = assert.fail()] = eventVersions([defineEvent({ ...lamp, data, rows: { list: row } })]);
+  const envelope = {
+    actor: { kind: 'human', name: 'name', address: 'address' },
+    request: { key: 'key', digest: 'digest' },
+    cause: 7,
+  } as const;
+  const stored = rowOf({ ...envelope, data: { list: [{ a: 1, b: 2 }], nested: { a: 3, b: 4 } } }, version);
+  assert.deepEqual(stored, [900, 1, [['human', 'name', 'address'], ['key', 'digest'], 7], { a: 3, b: 4 }, [[2, 1]]]);
+  assert.deepEqual(createEncoder().encode({ a: 3, b: 4 }), createEncoder().encode({ b: 4, a: 3 }));
 });
 
 const lamp = { type: 'lamp.switched', code: 900, meaning: 'A lamp was switched.' };
