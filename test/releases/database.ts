@@ -1,5 +1,6 @@
 /** Dumps, restores and describes the PostgreSQL database of a site. */
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
+import { promisify } from 'node:util';
 import type { PostgresServer } from '../support/postgres-server.ts';
 
 /** Plain SQL, without the lines that only some versions of the tools accept. */
@@ -8,8 +9,8 @@ export function dumpOf({ url }: PostgresServer): string {
   return dump.replace(/^(\\(un)?restrict |SET ).*\n/gm, '');
 }
 
-export function restore({ url }: PostgresServer, file: string): void {
-  execFileSync('psql', ['--quiet', '--no-psqlrc', '--set=ON_ERROR_STOP=1', '--file', file, url], { stdio: ['ignore', 'ignore', 'pipe'] });
+export async function restore({ url }: PostgresServer, file: string): Promise<void> {
+  await promisify(execFile)('psql', ['--quiet', '--no-psqlrc', '--set=ON_ERROR_STOP=1', '--file', file, url]);
 }
 
 /** Columns and constraints of all tables except partitions, one a line. */

@@ -12,7 +12,10 @@ for (const mode of new Set(releases.map(({ compatibility }) => compatibility))) 
   test(`keeps the interface of ${names}${mode === undefined ? '' : ` with OPENGSLB_COMPATIBILITY=${mode}`}`, async (context) => {
     const site = await openSite(siteNumbers.interface);
     context.after(site.close);
-    const found = await servedInterface(site, { ...checkout, env: mode === undefined ? {} : { OPENGSLB_COMPATIBILITY: mode } });
+    // Only the first release needs a mode.
+    const found = await (mode === undefined
+      ? servedInterface(site, checkout)
+      : servedInterface(site, { ...checkout, env: { OPENGSLB_COMPATIBILITY: mode } }, 1));
     for (const release of ofMode) assertKept(release, found);
   });
 }

@@ -14,7 +14,7 @@ export async function change(site: Site, node: NodeName, method: string, path: s
   assert(response.status < 300, `${method} ${path}: ${JSON.stringify(response.body)}`);
 }
 
-async function isHealthy(site: Site, node: NodeName, address: string): Promise<boolean | undefined> {
+export async function isHealthy(site: Site, node: NodeName, address: string): Promise<boolean | undefined> {
   const { servers } = await site.get<{ servers: { address: string; healthy: boolean }[] }>(node, '/health/servers');
   return servers.find((server) => server.address === address)?.healthy;
 }
@@ -90,5 +90,6 @@ export async function agentStatus(site: Site, program: Program, agent: NodeName)
 /** Waits until all overwatches of an agent have accepted it, and have acknowledged its claims. */
 export async function isEnrolled(site: Site, program: Program, agent: NodeName): Promise<void> {
   const pending = async () => (await agentStatus(site, program, agent)).overwatches.filter(({ reached, current }) => !reached || !current);
-  await becomes(pending, []);
+  // Each look starts a program, which would compete with the nodes for a core.
+  await becomes(pending, [], 500);
 }

@@ -36,6 +36,13 @@ export function moduleOf({ root, isSource }: Program, name: string): string {
   return isSource || (root === checkout.root && name !== 'cli/main') ? join(root, 'src', `${name}.ts`) : join(root, 'dist', `${name}.js`);
 }
 
+/** The minor version of a program, such as 3 for 0.3.0, which tells the features that a recording can use. A major version counts 100. */
+export function generationOf({ root }: Program): number {
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  return major * 100 + minor;
+}
+
 /** The full hash of a commit. */
 export function hashOf(commit: string): string {
   const { status, stdout } = spawnSync('git', ['rev-parse', '--verify', `${commit}^{commit}`], { cwd: checkout.root, encoding: 'utf8' });

@@ -49,6 +49,10 @@ async function recordData(site: Site, program: Program, commit: string, folder: 
   }
 }
 
+/** On a busy machine, all three runs have these lines, because they show late checks or appear only after some time. */
+const linesOfSlowRuns =
+  /^opengslb status .*\.(?:delays\[\]|problems\[\]\.(?:code = |since))|\.zone_warnings\[\]\.queries|opengslb_readiness_\w+\{|\{stage\} = announced$/;
+
 /** The lines that three runs have in common. Others depend on timing, and are no promise. */
 async function steadyInterface(program: Program): Promise<Interface> {
   const runs: Interface[] = [];
@@ -58,7 +62,7 @@ async function steadyInterface(program: Program): Promise<Interface> {
   }
   function common(part: Part): readonly string[] {
     const sets = runs.map((run) => new Set(run[part]));
-    return runs[0]?.[part]?.filter((line) => sets.every((lines) => lines.has(line))) ?? [];
+    return runs[0]?.[part]?.filter((line) => !linesOfSlowRuns.test(line) && sets.every((lines) => lines.has(line))) ?? [];
   }
   return { routes: common('routes'), metrics: common('metrics'), outputs: common('outputs') };
 }
@@ -75,9 +79,12 @@ const [name = '', commit = ''] = process.argv.slice(2);
 const program = await buildCommit(commit);
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-recording-'));
 try {
+  const declared = await declaredInterface(program);
   console.error('recording the data');
-  const tables = await inSite(siteNumbers.data, (site) => recordData(site, program, commit, folder));
-  const parts = { ...tables, ...(await declaredInterface(program)), ...(await steadyInterface(program)) };
+  const runs = [inSite(siteNumbers.data, (site) => recordData(site, program, commit, folder)), steadyInterface(program)] as const;
+  // After a failure, the other run must still stop its nodes.
+  await Promise.all(runs.map((run) => run.catch((error) => console.error(error.message))));
+  const parts = { ...declared, ...(await runs[0]), ...(await runs[1]) };
   for (const [part, lines] of Object.entries(parts))
     writeFileSync(join(folder, `${part}.txt`), `${[...new Set(lines)].sort().join('\n')}\n`);
   await recordLayouts(program, folder);

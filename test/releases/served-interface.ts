@@ -4,7 +4,7 @@
  */
 import { app, database, gossipKeys, type NodeName, nearest, tokens } from './configurations.ts';
 import { answers, changeByApi, hasCommand, isEnrolled } from './operations.ts';
-import type { Program } from './programs.ts';
+import { generationOf, type Program } from './programs.ts';
 import type { Interface } from './recorded-releases.ts';
 import { becomes, type Site } from './site.ts';
 
@@ -28,8 +28,8 @@ export async function routesAndMetrics(site: Site, nodes: readonly NodeName[]): 
   return { routes: routes.flat(), metrics: metrics.flat() };
 }
 
-/** Operates a site, and returns everything that its nodes and the command line show. */
-export async function servedInterface(site: Site, program: Program): Promise<Interface> {
+/** Operates a site, and returns everything that its nodes and the command line show. A lower `generation` omits later features. */
+export async function servedInterface(site: Site, program: Program, generation = generationOf(program)): Promise<Interface> {
   await site.setServer(12, false);
   const nodes = await startAllKinds(site, program, await hasCommand(site, program, 'monitor'));
   await answers(site, ['overwatch-1'], app, 1, 2, 3, 101);
@@ -59,7 +59,19 @@ export async function servedInterface(site: Site, program: Program): Promise<Int
   if (!(await hasCommand(site, program, 'undo'))) return { routes, metrics, outputs };
   // These change the site, so they follow everything that earlier releases recorded.
   outputs.push(...(await responseLines(site, nodes, intentRequests)), ...(await outputLines(site, program, intentCommands)));
-  return { routes, metrics: [...metrics, ...(await metricLines(site, 'overwatch-1'))], outputs };
+  const withIntent = [...metrics, ...(await metricLines(site, 'overwatch-1'))];
+  const later = laterUses(site).filter(({ since }) => generation >= since);
+  if (later.length === 0) return { routes, metrics: withIntent, outputs };
+  // An overwatch rejects some of the later changes while the release of a peer is unknown.
+  await site.stop('overwatch-1');
+  site.configure('overwatch-1');
+  await site.start(program, 'overwatch-1');
+  await isEnrolled(site, program, 'agent-1');
+  for (const { commands, paths } of later) {
+    const lines = commands.map((line) => `${line} --context one`);
+    outputs.push(...(await outputLines(site, program, lines)), ...(await responseLines(site, nodes, { 'overwatch-1': reads(...paths) })));
+  }
+  return { routes, metrics: [...withIntent, ...(await metricLines(site, 'overwatch-1'))], outputs };
 }
 
 interface Schema {
@@ -199,6 +211,48 @@ const intentCommands = [
   'backup node.tar.gz --config overwatch-1.yaml',
   'restore node.tar.gz --dry-run --data-dir restored',
 ];
+
+/** What came with 0.3.0 and later releases: commands, and then the routes that show their effects. `since`: see `generationOf`. */
+function laterUses(site: Site) {
+  const closed = site.url('overwatch-1', 'closed');
+  return [
+    {
+      since: 3,
+      commands: [
+        `freeze --service ${database} --for 1h --reason firewall`,
+        'freeze list',
+        'drain 127.0.1.3 --reason kernel --force',
+        `failover ${database} --to east --reason chosen --force --dry-run`,
+        `tokens create limited --role operator --services ${app} --actions overrides`,
+        'tokens list',
+        'zones list',
+      ],
+      paths: ['/freezes', '/drains', '/tokens', '/zones', '/webhooks'],
+    },
+    {
+      since: 4,
+      commands: [
+        `records set front.shop.test ALIAS ${database}`,
+        `tokens trust sre --issuer ${closed} --audience gslb --claim groups=sre --role viewer --kind human`,
+        `tokens block leaver --issuer ${closed}`,
+        'tokens review limited',
+        'dnssec dnskey --zone shop.test',
+      ],
+      paths: ['/tokens', '/records', '/zones/other.test/records'],
+    },
+    {
+      since: 5,
+      commands: [
+        `add http://www.shop.test:${site.webPort}/ east=127.0.1.4 public=true --dry-run`,
+        `names set ${nearest} health_check.type=http health_check.host=${nearest} public=true outlier_detection=false`,
+        'records add note.shop.test TXT again',
+        `webhooks add ${closed}/throw-away --name chat`,
+        'webhooks list',
+      ],
+      paths: ['/domains', '/webhooks', '/identity'],
+    },
+  ];
+}
 
 async function responseLines(site: Site, nodes: readonly NodeName[], byNode: Requests): Promise<readonly string[]> {
   const lines: string[] = [];

@@ -46,7 +46,8 @@ export interface Site {
 /** The backend of the third agent is always down. */
 const hosts = [1, 2, 3, 4, 11, 12, 21, 22, 101, 102];
 
-export async function openSite(site: number): Promise<Site> {
+/** `hasServers` is false for a site that uses the web servers of another one with the same number, or none. */
+export async function openSite(site: number, { hasServers = true } = {}): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-site-'));
   const webPort = webPortOf(site);
   const servers = new Map<number, WebServer>();
@@ -116,7 +117,7 @@ export async function openSite(site: number): Promise<Site> {
   const contexts = { one: context('overwatch-1'), both: context('overwatch-1', 'overwatch-2'), monitor: context('monitor') };
   write('client/opengslb/admin.token', `${tokens.admin}\n`);
   write('client/opengslb/cli.yaml', stringify({ contexts }));
-  for (const host of hosts) await setServer(host, true);
+  for (const host of hasServers ? hosts : []) await setServer(host, true);
 
   return {
     folder,
@@ -166,13 +167,13 @@ export function linesOf(rows: unknown, ...fields: readonly string[]): readonly s
 }
 
 /** Waits until `read` returns the expected value. Fails with the last value after two minutes. */
-export async function becomes<T>(read: () => Promise<T>, expected: T): Promise<void> {
+export async function becomes<T>(read: () => Promise<T>, expected: T, pause = 100): Promise<void> {
   let found: T | undefined;
   const isExpected = async () => {
     found = await read();
     return isDeepStrictEqual(found, expected);
   };
-  await until(`${read} returns ${JSON.stringify(expected)}`, isExpected, { withinMs: 120_000, pause: 100, instead: () => found });
+  await until(`${read} returns ${JSON.stringify(expected)}`, isExpected, { withinMs: 120_000, pause, instead: () => found });
 }
 
 /** An answer with these hosts of 127.0.1.0/24, as `query` returns it. */

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { app, database, gossipKeys, type NodeName, nearest } from './configurations.ts';
 import { makeFleet } from './fleet-data.ts';
 import { answers, change, changeByApi, failOver, hasCommand, isEnrolled } from './operations.ts';
-import type { Program } from './programs.ts';
+import { makePolicy } from './policy-data.ts';
+import { generationOf, type Program } from './programs.ts';
 import type { Recording } from './recorded-releases.ts';
 import { becomes, dayMs, linesOf, type Site } from './site.ts';
 import { makeUptime } from './uptime-data.ts';
@@ -65,8 +66,8 @@ export function eventsIn(text: string): readonly string[] {
   return lines.flatMap(({ position, at, type }) => (type === undefined ? [] : [`${position} ${at} ${type}`]));
 }
 
-export const headOf = async (site: Site, program: Program, log: string): Promise<string | undefined> =>
-  (await site.run(program, `log verify ${log}`)).match(/[0-9a-f]{64}/g)?.at(-1);
+/** The last hash in the output of `log verify`. */
+export const headIn = (output: string): string | undefined => output.match(/[0-9a-f]{64}/g)?.at(-1);
 
 export const identityOf = async (site: Site, program: Program): Promise<string> =>
   (await site.run(program, `dnssec identity --config ${node}.yaml`)).trim();
@@ -75,6 +76,7 @@ export const identityOf = async (site: Site, program: Program): Promise<string> 
 export async function makeData(site: Site, program: Program, postgres: string | undefined): Promise<Omit<Recording, 'commit'>> {
   const agents: readonly NodeName[] = ['agent-1', 'agent-2', 'agent-3'];
   const hasMonitors = postgres !== undefined;
+  const policy = generationOf(program) >= 3 && { policy: await makePolicy(site, program) };
   const ownNodes = (await hasCommand(site, program, 'init')) && {
     fleet: await makeFleet(site, program),
     uptime: await makeUptime(site, program),
@@ -148,6 +150,10 @@ export async function makeData(site: Site, program: Program, postgres: string | 
     'the log has no checkpoint',
   );
   assert(existsSync(snapshots) && readdirSync(snapshots).length > 0, 'the overwatch took no snapshot');
-  const log = { events: events.length, head: await headOf(site, program, node), identity: await identityOf(site, program) };
-  return { stoppedAt, facts: { overwatch: facts, ...log, ...monitor, ...ownNodes } };
+  const log = {
+    events: events.length,
+    head: headIn(await site.run(program, `log verify ${node}`)),
+    identity: await identityOf(site, program),
+  };
+  return { stoppedAt, facts: { overwatch: facts, ...log, ...monitor, ...ownNodes, ...policy } };
 }
