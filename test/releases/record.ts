@@ -50,8 +50,13 @@ async function recordData(site: Site, program: Program, commit: string, folder: 
 }
 
 /** On a busy machine, all three runs have these lines, because they show late checks or appear only after some time. */
-const linesOfSlowRuns =
-  /^opengslb status .*\.(?:delays\[\]|problems\[\]\.(?:code = |since))|\.zone_warnings\[\]\.queries|opengslb_readiness_\w+\{|\{stage\} = announced$/;
+const linesOfSlowRuns = [
+  /^opengslb status .*\.(?:delays\[\]|problems\[\]\.(?:code = |since))/,
+  /\.zone_warnings\[\]\.queries/,
+  /opengslb_readiness_\w+\{/,
+  /\{stage\} = announced$/,
+  /opengslb_dns_quer\w+\{\w+\} = (?:REFUSED|TXT)$/,
+];
 
 /** The lines that three runs have in common. Others depend on timing, and are no promise. */
 async function steadyInterface(program: Program): Promise<Interface> {
@@ -62,7 +67,9 @@ async function steadyInterface(program: Program): Promise<Interface> {
   }
   function common(part: Part): readonly string[] {
     const sets = runs.map((run) => new Set(run[part]));
-    return runs[0]?.[part]?.filter((line) => !linesOfSlowRuns.test(line) && sets.every((lines) => lines.has(line))) ?? [];
+    return (
+      runs[0]?.[part]?.filter((line) => !linesOfSlowRuns.some((slow) => slow.test(line)) && sets.every((lines) => lines.has(line))) ?? []
+    );
   }
   return { routes: common('routes'), metrics: common('metrics'), outputs: common('outputs') };
 }
