@@ -1,0 +1,37 @@
+/** Each dated release of the changelog has a complete recording, and the rolling upgrade starts from the newest release. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { read } from '../house/source.ts';
+import { firstRelease, newestRelease } from '../releases/programs.ts';
+import { releases } from '../releases/recorded-releases.ts';
+
+const headings = read('CHANGELOG.md').match(/^## .*/gm) ?? [];
+const commitOf = (heading: string) => /^## \d+\.\d+\.\d+ of \d{4}-\d\d-\d\d \(([\da-f]{7,40})\)$/.exec(heading)?.[1];
+/** The newest release is the first. */
+const commits = headings.flatMap((heading) => commitOf(heading) ?? []);
+const remedy = 'See "Record a release" in CONTRIBUTING.md.';
+
+test('every version of the changelog but the first has a date and a commit', () => {
+  const versions = headings.filter((heading) => /\d\.\d/.test(heading));
+  const undated = versions.filter((heading, index) => commitOf(heading) === undefined && !(index === 0 && /^## [\d.]+$/.test(heading)));
+  assert.deepEqual(undated, [], 'Write the heading of a release as "## 0.5.0 of 2027-01-02 (af05b093)".');
+});
+
+test('every dated release has a recording, and every recording a dated release', () => {
+  assert.deepEqual(releases.map(({ name }) => name).sort(), [...commits].sort(), `test/releases and CHANGELOG.md differ. ${remedy}`);
+});
+
+test('every recording is of the commit in its name, and has all files', () => {
+  for (const { name, commit, folder } of releases) {
+    assert(commit.startsWith(name), `test/releases/${name} is a recording of ${commit}`);
+    const lines = ['commands', 'settings', 'exports', 'routes', 'metrics', 'outputs'].map((part) => `${part}.txt`);
+    const files = ['data.tar.gz', ...lines, ...(name === firstRelease ? [] : ['layouts.json', 'tables.txt'])];
+    for (const file of files) assert(existsSync(join(folder, file)), `test/releases/${name} has no ${file}. ${remedy}`);
+  }
+});
+
+test('newestRelease is the newest dated release', () => {
+  assert.equal(newestRelease, commits[0], `Set newestRelease in test/releases/programs.ts to ${commits[0]}. ${remedy}`);
+});
