@@ -6,6 +6,7 @@ import type { Steps } from '../base/steps.ts';
 import { groupsBySize, jsonBytes } from '../base/values/json-bytes.ts';
 import type { DataOf, NewEvent } from '../events/event.ts';
 import { checkpointOf } from '../projections/checkpoint.ts';
+import { withoutExpiredRecords } from '../projections/outliers/server-records.ts';
 import type { State } from '../projections/state.ts';
 
 const mebibyte = 1024 * 1024;
@@ -24,7 +25,8 @@ const checkpointLimits: CheckpointLimits = { wholeBytesMax: 60 * mebibyte, obser
 type Part = Pick<DataOf<'log.checkpoint_part'>, 'path' | 'elements'>;
 
 export function* takeCheckpoint(state: State, limits = checkpointLimits): Steps<readonly NewEvent[]> {
-  const whole = checkpointOf(state);
+  // One past failure of a server would otherwise require a version that the command line of 0.4.0 cannot read.
+  const whole = checkpointOf({ ...state, serverRecords: withoutExpiredRecords(state) });
   if (yield* fitsOneEvent(whole, limits)) return [{ type: 'log.checkpoint', data: whole }];
   const parts: Part[] = [];
   const data = (yield* shortened(whole, [], parts, limits.partBytesMax)) as typeof whole;

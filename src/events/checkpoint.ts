@@ -484,6 +484,9 @@ const version12 = {
   comparisons: z.array(comparison).optional(),
 };
 
+/** Whether a release after 0.3.0 has added the section. */
+export const isLaterSection = (name: string): boolean => !(name in version10);
+
 export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,

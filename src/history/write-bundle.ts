@@ -30,7 +30,7 @@ export interface BundleOptions extends PastStateOptions {
   readonly redact: boolean;
   /** The version of this program. */
   readonly version: string;
-  /** Leaves out the parts of the first state that a command line of 0.4.0 would reject. */
+  /** Leaves out what a command line of 0.4.0 would reject: from the first state, and from redacted events, which have no hash chain. */
   readonly isForEarlierClient?: boolean;
 }
 
@@ -62,6 +62,7 @@ export async function* bundleText(randomness: Randomness, source: BundleSource, 
 async function* textInSteps(randomness: Randomness, source: BundleSource, options: BundleOptions): AsyncGenerator<string> {
   const { version, pause } = options;
   const redact: Redact = options.redact ? createRedactor(randomness) : (event) => event;
+  const convert = (event: Envelope) => (options.redact && options.isForEarlierClient ? earlierFormOf(event as Event, '0.4') : event);
   let state = await stateBefore(source, options);
   const begin = state.position;
   const joiner = createCheckpointJoiner({ isBeginning: begin === 0 });
@@ -84,7 +85,7 @@ async function* textInSteps(randomness: Randomness, source: BundleSource, option
     for (let from = 0; from < batch.events.length; from += entriesInStep) {
       // A large configuration takes long to decode, to apply and to write.
       await pause?.();
-      const written = batch.events.slice(from, from + entriesInStep).map(redact);
+      const written = batch.events.slice(from, from + entriesInStep).map((event) => convert(redact(event)));
       for (const event of joiner.add(written.map(upcast))) evolve(state, event);
       await pause?.();
       yield `${written.map(readableLine).join('\n')}\n`;

@@ -5,6 +5,7 @@
  */
 
 import { getOrCreate, groupBy } from '../base/maps.ts';
+import { isLaterSection } from '../events/checkpoint.ts';
 import type { DataOf, EventOf } from '../events/event.ts';
 import { backendKey } from './agents/claims.ts';
 import { evolvePrimaries } from './answers/failover-state.ts';
@@ -353,10 +354,15 @@ function byEndpoint<E extends Pick<Server, 'service' | 'address' | 'port'>>(entr
   );
 }
 
-/** The state as an event. Applying it leaves every answer, deadline and explanation unchanged. */
+/**
+ * The state as an event. Applying it leaves every answer, deadline and explanation unchanged. Empty sections of later releases are
+ * omitted, because they would require a version that an earlier command line cannot read.
+ */
 export function checkpointOf(state: State): Data {
-  const restated = Object.entries(sections).map(([field, { restate }]) => [field, restate(state[field as keyof Restated] as never)]);
-  return { previous: state.checkpoint ?? null, ...Object.fromEntries(restated.filter(([, section]) => section !== undefined)) };
+  const restated = Object.entries(sections)
+    .map(([field, { restate }]) => [field, restate(state[field as keyof Restated] as never)] as const)
+    .filter(([field, section]) => section !== undefined && !(isLaterSection(field) && Array.isArray(section) && section.length === 0));
+  return { previous: state.checkpoint ?? null, ...Object.fromEntries(restated) } as Data;
 }
 
 /**

@@ -2,6 +2,7 @@
  * All commands, and what each must do while releases are mixed. `every-command.test.ts` runs the rows in their order, and
  * `command-table.test.ts` fails if a command has no row. `$NAME` is a variable of `mixed-site.ts`, or the output that a row has saved.
  */
+import { version } from '../../src/platform/version.ts';
 
 export interface Row {
   /** Without `--context`, it goes to the upgraded overwatch. */
@@ -127,6 +128,8 @@ export const needingUpgrade: readonly string[] = [
   'apply opted-out.yaml',
 ];
 
+const ofCheckout = new RegExp(`\\b${version.replaceAll('.', '\\.')}\\b`);
+
 /** The old program runs these against new nodes. The exit code is 0 unless the row has one. */
 export const readings: readonly (readonly [line: string, output: RegExp, exitCode?: number])[] = [
   ['status', /app\.shop/],
@@ -173,12 +176,12 @@ export const readings: readonly (readonly [line: string, output: RegExp, exitCod
   ['notify', /./],
   ['events tail --from 1', /node\.started/],
   ['events changes', /app\.shop/],
-  ['events export', /"version":"0\.5\./],
+  ['events export', ofCheckout],
   // These periods precede the upgrade. Later ones have tests of their own.
   ['bundle --to 50 --output $AGENT.bundle', /state digest/],
   ['bundle --from 30 --to 50 --redact --output $AGENT-redacted.bundle', /state digest/],
   ['context share', /context add/],
-  ['version --context overwatch-3', /0\.5\./],
+  ['version --context overwatch-3', ofCheckout],
   ...['list', 'show open', 'uptime', 'incidents open'].map((words) => [`monitors ${words} ${ofMonitor}`, /./] as const),
 ];
 

@@ -1,11 +1,25 @@
-/** Runs `command-table.ts` beside real nodes of the last release. Each row is a test, so one run reports all rows that fail. */
+/**
+ * Runs `command-table.ts` beside real nodes of 0.4.0, after the upgraded node has recorded a checkpoint. Each row is a test, so one run
+ * reports all rows that fail.
+ */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { RecordType } from 'dns-packet';
 import { until } from '../support/until.ts';
 import { changes, lastChanges, needingUpgrade, type Row, readings } from './command-table.ts';
-import { app, database, siteNumbers } from './configurations.ts';
-import { attempt, install, joinAgent, peer, run, startAgent, upgrade, upgraded, variables } from './mixed-site.ts';
+import { app, database, type NodeName, siteNumbers } from './configurations.ts';
+import {
+  attempt,
+  installYesterday,
+  joinAgent,
+  peer,
+  restartOldNodes,
+  run,
+  startAgent,
+  upgrade,
+  upgraded,
+  variables,
+} from './mixed-site.ts';
 import { answers } from './operations.ts';
 import { buildCommit, checkout, fifthRelease, type Program } from './programs.ts';
 import { openSite, type Site } from './site.ts';
@@ -13,16 +27,20 @@ import { openSite, type Site } from './site.ts';
 let old: Program;
 let site: Site;
 
-async function viewOnPeer(view: string): Promise<string> {
+async function viewOn(node: NodeName, view: string): Promise<string> {
   const [word, name = '', type] = view.split(' ');
-  return word === 'dig' ? `exit 0\n${await site.query(peer, { name, type: type as RecordType })}` : (await attempt(old, view, peer)).text;
+  return word === 'dig' ? `exit 0\n${await site.query(node, { name, type: type as RecordType })}` : (await attempt(old, view, node)).text;
 }
 
-async function waitForView({ view, pattern, appears }: NonNullable<Row['effect']>, moment: 'before' | 'after'): Promise<void> {
+async function waitForView(
+  { view, pattern, appears }: NonNullable<Row['effect']>,
+  moment: 'before' | 'after',
+  node: NodeName = peer,
+): Promise<void> {
   let text = '';
   const isPresent = appears === (moment === 'after');
   const holds = async () => {
-    text = await viewOnPeer(view);
+    text = await viewOn(node, view);
     // A view that fails does not show that something is gone.
     return pattern.test(text) === isPresent && (appears || text.startsWith('exit 0'));
   };
@@ -61,8 +79,9 @@ before(async () => {
   old = await buildCommit(fifthRelease);
   site = await openSite(siteNumbers.everyCommand);
   process.chdir(site.folder);
-  await install(site, old);
+  await installYesterday(site, old);
   await upgrade(site, upgraded, {});
+  await restartOldNodes(site, old);
 });
 
 after(async () => {
@@ -71,6 +90,9 @@ after(async () => {
 });
 
 test('the upgraded overwatch agrees with its old peer', agree);
+
+test('the upgraded overwatch has recorded a checkpoint', () =>
+  waitForView({ view: 'events tail --from 1 --type log.checkpoint', pattern: /log\.checkpoint/, appears: true }, 'after', upgraded));
 
 for (const row of changes) testChange(row);
 
@@ -97,6 +119,11 @@ test('the old program saves bundles of the upgraded node, which replay to their 
   }
 });
 
+test('the old program saves a backup of the upgraded node', async () => {
+  await run(old, `backup by-old-program.tar.gz --config ${upgraded}.yaml`);
+  await run(checkout, 'restore by-old-program.tar.gz --dry-run');
+});
+
 for (const row of lastChanges) testChange(row);
 
 test('the peer is upgraded, and both get the new settings', async () => {
@@ -120,6 +147,11 @@ test('failures add closer looks and a confirmed takeover to the log', async () =
 });
 
 testReadings('a node that has used the new features');
+
+test('the old program saves a redacted bundle of the new events, which replays to its digest', async () => {
+  await run(old, 'bundle --redact --output redacted.bundle');
+  await run(checkout, 'replay redacted.bundle');
+});
 
 test('the old program asks for its upgrade if the hash chain of a bundle contains new settings', async () => {
   assert.match((await attempt(old, 'bundle')).text, /^exit 1.*Use the version of opengslb that wrote the log/s);

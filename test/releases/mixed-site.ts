@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { mock } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { parseDocument } from 'yaml';
 import { mmdbFile } from '../../src/demo/mmdb-file.ts';
@@ -13,7 +14,7 @@ import { app, database, type NodeName } from './configurations.ts';
 import { setupFlags, start } from './fleet-data.ts';
 import { answers } from './operations.ts';
 import { checkout, moduleOf, type Program } from './programs.ts';
-import type { Site } from './site.ts';
+import { dayMs, type Site } from './site.ts';
 
 export const [upgraded, peer] = ['overwatch-3', 'overwatch-4'] as const;
 /** The values of `$NAME` in command lines. */
@@ -93,8 +94,23 @@ function writeAppliedFiles(site: Site): void {
   for (const [name, content] of Object.entries(files)) site.write(`${name}.yaml`, JSON.stringify(content));
 }
 
-export async function install(site: Site, old: Program): Promise<void> {
+/** The next start of each node is a day later, so the node then records a checkpoint. */
+export async function installYesterday(site: Site, old: Program): Promise<void> {
   await startIssuer(site);
+  const { now } = Date;
+  site.setClock(now() - dayMs);
+  const clock = mock.method(Date, 'now', () => now() - dayMs);
+  await install(site, old).finally(() => clock.mock.restore());
+  site.setClock(now());
+  await Promise.all(([peer, 'monitor', 'agent-4'] as const).map((node) => site.stop(node, 'SIGKILL')));
+}
+
+export async function restartOldNodes(site: Site, old: Program): Promise<void> {
+  await Promise.all([start(site, old, peer), site.start(old, 'monitor')]);
+  await startAgent(site, old, 'agent-4');
+}
+
+async function install(site: Site, old: Program): Promise<void> {
   Object.assign(variables, {
     WEB: String(site.webPort),
     PEER_DNS: `127.0.0.1:${site.port(peer, 'dns')}`,

@@ -14,11 +14,12 @@ import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
 import { parseInSteps } from '../../base/parse-in-steps.ts';
 import { hasManyValues } from '../../base/plain-data.ts';
-import type { Steps } from '../../base/steps.ts';
+import { runSteps, type Steps } from '../../base/steps.ts';
 import type { EventDefinition } from '../../events/define-event.ts';
 import { createDecoder, createEncoder, elementsMax, listTooLong, TooLargeError } from '../../events/encoded-value.ts';
 import { actor, catalogue, type Envelope, type Event, idempotencyKey, type NewEvent } from '../../events/event.ts';
 import { createLineReader, type LineReader } from '../../events/ndjson.ts';
+import { oldestVersionFor } from '../../events/oldest-version.ts';
 import { type QuickCheck, quickCheck } from '../../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from '../../events/versions.ts';
 import { eventHead, isWhole, readExtras, readFields, rowOf, versionOfRow } from './encoding/event-rows.ts';
@@ -42,15 +43,15 @@ interface Contents<E> {
   readonly events: readonly E[];
 }
 
+type ValidEvent = Omit<Envelope, 'position' | 'at' | 'node' | 'v'>;
+
 export interface EncodedBatch {
   readonly bytes: Uint8Array;
   readonly batch: Batch;
 }
 
 export interface BatchCodec {
-  /**
-   * Encodes events at the newest versions. An event that does not match its schema is a broken invariant: it asserts.
-   */
+  /** Encodes each event in the oldest version that holds its data. An event that does not match its schema is a broken invariant. */
   encodeBatch(contents: Contents<NewEvent>): Uint8Array;
   /** Encodes events at their original versions: for recomputing the hash of a batch from an export. */
   encodeStored(contents: Contents<Envelope>): Uint8Array;
@@ -105,23 +106,30 @@ function createBatchCodec(versions: Versions): BatchCodec {
   }
 
   function newEventRow(event: NewEvent): unknown[] {
-    const version = versions.byType.get(event.type)?.at(-1);
-    assert(version !== undefined, `${event.type} is not in the catalogue`);
+    const lineage = versions.byType.get(event.type);
+    assert(lineage !== undefined, `${event.type} is not in the catalogue`);
+    const newest = lineage.at(-1) as EventVersion;
+    const valid = event.encoded === undefined ? validated(event, newest) : event;
+    const version = lineage.length === 1 ? newest : runSteps(oldestVersionFor(lineage, valid.data));
+    return event.encoded === undefined ? rowOf(valid, version) : withEncoded(rowOf(event, version), version, event.encoded);
+  }
+
+  function validated(event: NewEvent, version: EventVersion): ValidEvent {
     const { schema, isCanonical } = validators.get(version) ?? addValidator(version);
-    if (event.encoded !== undefined) return withEncoded(rowOf(event, version), version, event.encoded);
-    if (isCanonical?.(event)) return rowOf(event, version);
+    if (isCanonical?.(event)) return event;
     const checked = schema.safeParse(event);
     assert(checked.success, `event ${event.type} does not match its schema: ${checked.error?.message}`);
-    return rowOf(checked.data, version);
+    return checked.data;
   }
 
   /** An invalid event is left to `newEventRow`, which reports the error. */
   function* newEventRowInSteps(event: NewEvent): Steps<unknown[]> {
     yield;
-    const version = versions.byType.get(event.type)?.at(-1);
-    if (version === undefined || !hasManyValues(event)) return newEventRow(event);
-    const checked = yield* parseInSteps((validators.get(version) ?? addValidator(version)).schema, event);
-    return checked === undefined ? newEventRow(event) : rowOf(checked.value, version);
+    const lineage = versions.byType.get(event.type);
+    if (lineage === undefined || !hasManyValues(event)) return newEventRow(event);
+    const newest = lineage.at(-1) as EventVersion;
+    const checked = yield* parseInSteps((validators.get(newest) ?? addValidator(newest)).schema, event);
+    return checked === undefined ? newEventRow(event) : rowOf(checked.value, yield* oldestVersionFor(lineage, checked.value.data));
   }
 
   function eventRow(event: Envelope): unknown[] {
@@ -228,7 +236,7 @@ function withinLimit(bytes: Uint8Array): Uint8Array {
  * Schema of an event that may be appended, at the newest version. Parsed values are canonical, so an event has one
  * encoding.
  */
-function eventSchema(version: EventVersion): z.ZodType<Omit<Envelope, 'position' | 'at' | 'node' | 'v'>> {
+function eventSchema(version: EventVersion): z.ZodType<ValidEvent> {
   return z.strictObject({
     type: z.literal(version.type),
     actor: actor.optional(),

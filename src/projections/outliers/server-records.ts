@@ -130,6 +130,14 @@ function isBlind({ health }: State, { service, address }: Server): boolean {
   return siblings > 0;
 }
 
+/** Without `outlier_detection`, no timer ends a record, so a record can stay long after its removals have stopped counting. */
+export function withoutExpiredRecords({ serverRecords, configuration, at }: State): State['serverRecords'] {
+  const counts = (record: ServerRecord) => record.results.length > 0 || recentRemovals(record, at).length > 0;
+  return new Map(
+    [...serverRecords].filter(([service, records]) => detectsOutliers(configuration, service) || [...records.values()].some(counts)),
+  );
+}
+
 function emptyRecord({ service, address, port }: ServerKey): ServerRecord {
   return { service, address, port, results: [], failedRun: 0, noticedAt: 0, usualUs: null, removals: [] };
 }

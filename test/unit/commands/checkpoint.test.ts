@@ -5,7 +5,7 @@ import { runSteps } from '../../../src/base/steps.ts';
 import { takeCheckpoint } from '../../../src/commands/checkpoint.ts';
 import { decide } from '../../../src/commands/decide.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { a, at, b, configured, oneDomain, order, restated, stateOf } from '../../support/given.ts';
+import { a, at, b, checked, configured, failing, oneDomain, order, restated, stateOf } from '../../support/given.ts';
 
 const state = stateOf(at(10, ...configured(oneDomain([a, b]))));
 const plenty = { wholeBytesMax: 1e6, observedBytesMax: 1e6, partBytesMax: 300 };
@@ -25,3 +25,10 @@ for (const limit of ['wholeBytesMax', 'observedBytesMax']) {
     assert.deepEqual(parts.find(({ data }) => data.path[0] === 'registry').data.elements, [second]);
   });
 }
+
+it('keeps the failure of a server only while it counts towards flapping', () => {
+  const failed = [at(10, ...configured(oneDomain([a, b])), checked(a, 'ok'), checked(b, 'ok')), at(20, ...failing(a))];
+  const recordsAt = (moment) => runSteps(takeCheckpoint(stateOf(...failed, at(moment, checked(b, 'ok')))))[0].data.serverRecords;
+  assert.deepEqual(recordsAt(600_000)?.[0].removals, [20]);
+  assert.equal(recordsAt(600_020), undefined);
+});

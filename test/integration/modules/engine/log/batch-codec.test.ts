@@ -89,7 +89,8 @@ describe('appended events', () => {
 
 describe('bytes of a batch', () => {
   test('match the documented layout, and their hash never changes', () => {
-    const bytes = codec.encodeBatch({ previousHash: noHash, at, events: [stopped, checked, asked] });
+    const events = [stopped, checked, asked].map((event) => ({ ...event, v: event === asked ? 3 : 1 }));
+    const bytes = codec.encodeStored({ previousHash: noHash, at, events });
     assert.deepEqual(decode(bytes), [
       1,
       noHash,
@@ -114,6 +115,12 @@ describe('bytes of a batch', () => {
     ]);
     // Existing logs depend on these bytes: it changes only with the version of an event type.
     assert.equal(createHash('sha256').update(bytes).digest('hex'), 'b5fdcdbb409ca539b47c191b89fbaad2b74e85e81860b9aec997e586e029accc');
+  });
+
+  test('are the same for new events, each in its oldest version', () => {
+    const events = [stopped, checked, asked];
+    const stored = codec.encodeStored({ previousHash: noHash, at, events: events.map((event) => ({ ...event, v: 1 })) });
+    assert.deepEqual(codec.encodeBatch({ previousHash: noHash, at, events }), stored);
   });
 
   test('contain heartbeats by position, without missing fields', () => {

@@ -1,0 +1,34 @@
+/**
+ * Finds the version in which an event is written: the oldest one that holds its data. So the command line of an earlier release can read
+ * the log of an upgraded node until the node records something that this release lacks.
+ */
+import type { z } from 'zod';
+import { parseInSteps } from '../base/parse-in-steps.ts';
+import type { Steps } from '../base/steps.ts';
+import type { EventVersion } from './versions.ts';
+
+type Data = Readonly<Record<string, unknown>>;
+
+/** `lineage`: all versions of the type, oldest first. The data must be valid in the newest version. */
+export function* oldestVersionFor(lineage: readonly EventVersion[], data: unknown): Steps<EventVersion> {
+  let oldest = lineage.at(-1) as EventVersion;
+  // The parts of a large checkpoint have the layout of its version, and their elements are not known here.
+  if (oldest.type === 'log.checkpoint' && (data as Data).parts !== undefined) return oldest;
+  for (const older of lineage.slice(0, -1).reverse()) {
+    if (!(yield* holds(older, oldest, data as Data))) break;
+    oldest = older;
+  }
+  return oldest;
+}
+
+/** The data is valid in the `newer` version, so only the fields whose schemas differ are validated. A checkpoint has megabytes. */
+function* holds(older: EventVersion, newer: EventVersion, data: Data): Steps<boolean> {
+  const { shape } = older.data;
+  if (Object.keys(data).some((field) => data[field] !== undefined && !(field in shape))) return false;
+  for (const field of older.fields) {
+    if (shape[field] === newer.data.shape[field]) continue;
+    if ((yield* parseInSteps(shape[field] as z.ZodType, data[field])) === undefined) return false;
+  }
+  // If the upcast converts the data, the same values have another meaning in the older version.
+  return older.upcast(data) === data;
+}
