@@ -1,11 +1,12 @@
 /** Two overwatches and two agents of a release are upgraded one at a time, and go back one at a time, while a resolver queries both. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { parse } from 'yaml';
 import { app, type NodeName } from './configurations.ts';
 import { answers, change, isEnrolled } from './operations.ts';
 import { buildCommit, checkout, type Program } from './programs.ts';
 import { becomes, linesOf, openSite, type Site } from './site.ts';
-import { agents, drainAndResolve, networksOn, overwatches, type Resolver, startPair } from './upgraded-site.ts';
+import { agents, drainAndResolve, networksOn, only, overwatches, type Resolver, startPair } from './upgraded-site.ts';
 
 interface Release {
   readonly commit: string;
@@ -14,6 +15,8 @@ interface Release {
   readonly changes?: readonly string[];
   /** Command lines that run between the upgrade and the way back. */
   readonly laterChanges?: readonly string[];
+  /** Whether the release lacks the settings of a name that `add` writes. */
+  readonly lacksNameChecks?: boolean;
 }
 
 let old: Program;
@@ -81,7 +84,21 @@ async function upgrade(): Promise<void> {
   await assertNothingLost(checkout);
 }
 
-async function goBack({ laterChanges = [] }: Release): Promise<void> {
+/** The steps of "Prepare for 0.4.0 or earlier" in docs/upgrading.md. */
+async function moveNameChecks(): Promise<void> {
+  const exported = async () => parse(await run(checkout, 'config export --changed'));
+  const file = await exported();
+  const servers = file.regions.flatMap((region) => region.servers ?? []);
+  for (const domain of file.domains) {
+    for (const server of servers.filter(({ service }) => service === domain.name)) server.health_check ??= domain.health_check;
+    for (const setting of ['health_check', 'public', 'outlier_detection']) delete domain[setting];
+  }
+  site.write('names.yaml', JSON.stringify({ regions: file.regions, domains: file.domains }));
+  await run(checkout, 'apply names.yaml --force --reason downgrade --wait');
+  assert.deepEqual((await exported()).domains, file.domains);
+}
+
+async function goBack({ laterChanges = [], lacksNameChecks }: Release): Promise<void> {
   await run(checkout, 'zones add after.test --wait');
   await becomes(async () => (await keyOf('overwatch-1', 'after.test')).length, 88);
   const key = await keyOf('overwatch-1', 'after.test');
@@ -91,11 +108,13 @@ async function goBack({ laterChanges = [] }: Release): Promise<void> {
     await site.query(node, { name: 'www.after.test' }),
   ];
   const later = await laterFacts('overwatch-1');
+  if (lacksNameChecks) await moveNameChecks();
   await replaceAgents(old);
   for (const node of overwatches) {
     await resolver.restart(node, old, () => site.run(checkout, `restore ${node}.tar.gz --config ${node}.yaml --force`));
     await becomes(() => keyOf(node, 'after.test'), key);
     await becomes(() => laterFacts(node), later);
+    assert.doesNotMatch(await site.run(old, `changes ${only(site, node)}`), /suspended/);
     await assertNothingLost(old);
   }
   await resolver.stop();

@@ -80,7 +80,9 @@ for (const commit of [thirdRelease, fourthRelease, fifthRelease, newestRelease])
       await upgradeAndAddZone(site);
       const restore = `restore before-upgrade.tar.gz ${ofNode}`;
       await assert.rejects(site.run(program, restore), /DNSSEC key added\.test.*--force/s);
-      await site.run(program, `${restore} --force`);
+      const { code, stderr } = await site.attempt(program, `${restore} --force`);
+      assert.equal(code, 0, stderr);
+      assert.equal(/names of "opengslb add" with NXDOMAIN/.test(stderr), program === checkout && commit !== newestRelease, stderr);
       await assertBack(site, old, facts);
     }
   });
