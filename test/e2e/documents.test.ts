@@ -80,7 +80,7 @@ describe('every command of the README', () => {
   }
 
   test('works as written', async () => {
-    // test/installation runs the commands of the guide on two hosts.
+    // readme.test.ts and test/installation run the commands of the guide on two hosts.
     const ofGuide = await commandsIn('docs/getting-started.md');
     for (const command of (await commandsIn('README.md')).filter((line) => !ofGuide.includes(line))) {
       assert(command in proofs, `README.md contains \`${command}\`, which no test runs`);
