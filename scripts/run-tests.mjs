@@ -8,11 +8,13 @@
  *     --file-minutes 6      time limit of a process, which a test may keep alive with an open connection. The others go on
  *     --property-times 0.2  tries properties a fifth as often as their files say, unless `OPENGSLB_PROPERTY_TIMES` is set
  *     --seeded              only files that generate their inputs from the seed, which is `OPENGSLB_SEED` or 1
- *     --share 3             leaves out the long files of the other shares: see shares.mjs
+ *     --share 3             only the rotating files of this share, or of `all` shares; `fixed`: only the other files. See shares.mjs
+ *     --start-until SECONDS starts no file after this Unix time, and lists the files that were left out. The order is then random,
+ *                           so that a slow machine does not leave out the same files in each run
  *     --repeat-failed       files that failed run once more, alone, and are listed. Both attempts are printed. Never unit tests,
  *                           tests of modules, properties or simulations
  *     --complete            a skipped test fails the run, unless it needs another kind of machine
- *     --report FILE         appends the times of files, the skipped tests and the repeated files
+ *     --report FILE         appends the times of files, the skipped tests, and the files that were repeated or left out
  *     --registry            tests can reach the npm registry, and must start nodes in a network namespace themselves
  *
  * Texts select the files whose path contains one of them. Files are listed here, because `node --test` accepts no patterns on
@@ -44,6 +46,7 @@ const { values, positionals: filters } = parseArgs({
     'property-times': { type: 'string' },
     seeded: { type: 'boolean', default: false },
     share: { type: 'string' },
+    'start-until': { type: 'string' },
     'repeat-failed': { type: 'boolean', default: false },
     complete: { type: 'boolean', default: false },
     report: { type: 'string' },
@@ -63,7 +66,7 @@ function testFiles(folders) {
   const found = folders.flatMap((folder) => filesBelow(resolve(folder))).filter((path) => path.endsWith('.test.ts'));
   const all = found
     .filter((path) => !values.seeded || isSeeded(path))
-    .filter((path) => values.share === undefined || isInShare(path, Number(values.share)));
+    .filter((path) => values.share === undefined || isInShare(path, values.share));
   if (all.length === 0) fail(`no files *.test.ts in ${folders.join(', ')}`);
   const selected = filters.length === 0 ? all : all.filter((path) => filters.some((text) => nameOf(path).includes(text)));
   if (selected.length === 0) fail(`none of ${all.length} test files contains ${filters.join(' or ')} in its path`);
@@ -76,7 +79,12 @@ const [minutes, fileMinutes] = ['minutes', 'file-minutes'].map((option) => {
 });
 const seed = process.env.OPENGSLB_SEED ?? '1';
 if (!/^\d{1,10}$/.test(seed)) fail(`invalid OPENGSLB_SEED ${seed}. Use a whole number of up to ten digits.`);
-if (values.share !== undefined && !isShare(values.share)) fail(`invalid value ${values.share} for --share. Use 1 to ${shareCount}.`);
+if (![undefined, 'fixed', 'all'].includes(values.share) && !isShare(values.share))
+  fail(`invalid value ${values.share} for --share. Use 1 to ${shareCount}, all or fixed.`);
+const startUntil = values['start-until'];
+if (startUntil !== undefined && !/^\d+$/.test(startUntil))
+  fail(`invalid value ${startUntil} for --start-until. Use a Unix time in seconds.`);
+const isTooLate = () => startUntil !== undefined && Date.now() > Number(startUntil) * 1_000;
 if (values.folders === undefined) fail('missing --folders. List the folders, separated by commas.');
 const files = testFiles(values.folders.split(','));
 const together = values.together
@@ -145,13 +153,15 @@ async function runProcess({ module, paths }, results) {
   return code === 0;
 }
 
-/** Returns the results, with the files of the processes that failed. */
+/** Returns the results, with the files of the processes that failed, and of those that were too late to start. */
 async function runFiles(paths, concurrency) {
-  const results = { ...newResults(paths.map(nameOf)), failed: [] };
+  const results = { ...newResults(paths.map(nameOf)), failed: [], leftOut: [] };
   const run = async (one) => {
-    if (stoppedBy === undefined && !(await runProcess(one, results))) results.failed.push(...one.paths);
+    if (stoppedBy !== undefined) return;
+    if (isTooLate()) results.leftOut.push(...one.paths);
+    else if (!(await runProcess(one, results))) results.failed.push(...one.paths);
   };
-  await runPool(processesOf(paths, together, folder), run, concurrency);
+  await runPool(processesOf(paths, together, folder, startUntil === undefined ? undefined : Math.random), run, concurrency);
   if (stoppedBy === 'timeout') fail(`timeout after ${minutes} minutes; unfinished: ${[...results.unfinished].join(', ')}`);
   if (stoppedBy !== undefined) process.exit(128 + constants.signals[stoppedBy]);
   console.log(countLines(results).join('\n'));
@@ -170,8 +180,12 @@ const repeated = repeats ? first.failed.map(nameOf) : [];
 if (repeated.length > 0) console.log(`\nsecond attempt: ${repeated.join(', ')}`);
 const last = repeated.length > 0 ? await runFiles(first.failed, { least: 1, most: 1 }) : first;
 clearTimeout(limit);
-if (values.report !== undefined) appendFileSync(values.report, `${reportLines(first, repeated).join('\n')}\n`);
-if (last.failed.length > 0) process.exit(1);
+const leftOut = first.leftOut.map(nameOf);
+if (leftOut.length > 0) console.log(`left out, because the time was over: ${leftOut.join(', ')}`);
+if (values.report !== undefined) appendFileSync(values.report, `${reportLines(first, repeated, leftOut).join('\n')}\n`);
+// A file that has failed, and was too late for its second attempt, has not passed.
+if (last.failed.length > 0 || (last !== first && last.leftOut.length > 0)) process.exit(1);
+if (leftOut.length === files.length) process.exit(0);
 const reason = omission(first, values.complete) ?? omission(last, values.complete);
 if (reason !== undefined) fail(reason);
 if (repeated.length > 0) console.log(`flaky: failed at first, passed when run again: ${repeated.join(', ')}`);

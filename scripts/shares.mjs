@@ -1,5 +1,5 @@
 /**
- * Divides the tests of test/long-files.txt into shares of about the same duration, of which `.ci/run` runs one. It needs no package.
+ * Divides the rotating tests of test/long-files.txt into shares of about the same duration, of which `.ci/run` runs one. It needs no package.
  *
  *     node scripts/shares.mjs NUMBER|commit|all      prints the title of the share, then its files and stages
  */
@@ -9,14 +9,17 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { root } from './ready.mjs';
 
-export const shareCount = 20;
+export const shareCount = 5;
+
+/** The kinds of tests that may rotate. All others always run. */
+const rotatingKinds = /^(?:stage:|test\/(?:e2e|installation|releases|integration(?!\/modules\/))\/)/;
 
 function parseLine(line) {
   const [, seconds, name, always] = /^ *(\d+) (\S+)( always)?$/.exec(line) ?? [];
   if (name === undefined) throw new Error(`invalid line in test/long-files.txt: ${line}. Write seconds, a name, and optionally "always".`);
-  // Two files run at once, but a stage runs alone.
-  const runSeconds = name.startsWith('stage:') ? Number(seconds) : seconds / 2;
-  return { name, seconds: Number(seconds), runSeconds, isAlways: always !== undefined };
+  // Two files run at once, but stages and installations run alone.
+  const runSeconds = /^(?:stage:|test\/installation\/)/.test(name) ? Number(seconds) : seconds / 2;
+  return { name, seconds: Number(seconds), runSeconds, rotates: rotatingKinds.test(name) && always === undefined };
 }
 
 /** The longest first. `runSeconds`: what each adds to the duration of a run. */
@@ -37,13 +40,13 @@ function divide(tests) {
   return all;
 }
 
-export const shares = divide(longTests.filter(({ isAlways }) => !isAlways));
+export const shares = divide(longTests.filter(({ rotates }) => rotates));
 
 /** Shares are numbered from 1. */
 export const isShare = (text) => shares.some((_, index) => text === String(index + 1));
 
-/** Whether no other share has this file or stage. */
-export const runsIn = (share, name) => shares.every(({ names }, index) => index + 1 === share || !names.includes(name));
+/** The number of the share that has this file or stage, or `fixed` if it always runs. */
+export const shareOf = (name) => shares.findIndex(({ names }) => names.includes(name)) + 1 || 'fixed';
 
 /** By the number of commits and not by a hash, so that consecutive commits leave out no share. */
 export function shareOfCommit(cwd = root) {

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root } from './ready.mjs';
-import { longTests, runsIn } from './shares.mjs';
+import { longTests, shareOf } from './shares.mjs';
 
 /** The path as reports show it. */
 export const nameOf = (path) => relative(root, path);
@@ -40,12 +40,17 @@ function writeShared(module, paths) {
   return module;
 }
 
-export const isInShare = (path, share) => runsIn(share, withSlashes(path));
+/** `share`: its number as text, `all` for the files of every share, or `fixed` for the files that always run. */
+export function isInShare(path, share) {
+  const own = String(shareOf(withSlashes(path)));
+  return share === 'all' ? own !== 'fixed' : share === own;
+}
 
-/** A long file that started last would leave the other cores idle. */
-function longestFirst(paths) {
-  const long = longTests.flatMap(({ name }) => paths.filter((path) => withSlashes(path) === name));
-  return [...new Set([...long, ...paths])];
+/** A long file that started last would leave the other cores idle. `weight` returns a factor for the seconds of each file. */
+function longestFirst(paths, weight) {
+  const seconds = new Map(longTests.map((each) => [each.name, each.seconds * weight()]));
+  const secondsOf = (path) => seconds.get(withSlashes(path)) ?? 0;
+  return paths.toSorted((a, b) => secondsOf(b) - secondsOf(a));
 }
 
 /** Each process loads and optimizes the same modules again, so few processes are faster than many. */
@@ -70,12 +75,15 @@ function partsOf(paths) {
   return Array.from({ length: count }, (_, index) => paths.slice(index * size, (index + 1) * size));
 }
 
-/** Returns the processes in the order of their start, each with its module and its test files. Generates modules in `folder`. */
-export function processesOf(files, together, folder) {
+/**
+ * Returns the processes in the order of their start, each with its module and its test files. Generates modules in `folder`.
+ * With a random `weight`, every order can occur, and long files still tend to start early.
+ */
+export function processesOf(files, together, folder, weight = () => 1) {
   const parentOf = (path) => together.find((each) => path.startsWith(each + sep) && !needsOwnProcess(path));
   const sharing = together
     .flatMap((parent) => partsOf(files.filter((path) => parentOf(path) === parent)))
     .map((paths, index) => ({ module: writeShared(join(folder, `shared-${index}.mjs`), paths), paths }));
   const alone = files.filter((path) => parentOf(path) === undefined);
-  return [...sharing, ...longestFirst(alone).map((path) => ({ module: path, paths: [path] }))];
+  return [...sharing, ...longestFirst(alone, weight).map((path) => ({ module: path, paths: [path] }))];
 }

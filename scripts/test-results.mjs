@@ -46,10 +46,11 @@ export function omission({ counts, empty, skips }, mustBeComplete) {
 }
 
 /** The lines from which `.ci/run` prints its summary. Each begins with its kind. */
-export function reportLines({ seconds, skips }, repeated) {
+export function reportLines({ seconds, skips }, repeated, leftOut) {
   return [
     ...Array.from(seconds, ([name, time]) => `time ${time.toFixed(0)} s ${name}`),
     ...skips.map((skip) => `skip ${skipText(skip)}`),
     ...repeated.map((name) => `repeat ${name}`),
+    ...leftOut.map((name) => `late ${name}`),
   ];
 }

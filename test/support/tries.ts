@@ -1,6 +1,6 @@
 /**
  * How often a property is tried: as often as its file says, multiplied by `OPENGSLB_PROPERTY_TIMES`. `npm run test:property` sets a fifth,
- * `.ci/run` sets 1, and `npm run torture -- properties` sets more. Only the last draws a new seed, so that a commit always gets the same result.
+ * one share of `.ci/run` sets 1, and `npm run torture -- properties` sets more. Only the last draws a new seed, so that a commit always gets the same result.
  */
 
 /** The seed of the run, for tests with generators of their own. The test runner gives the same one to fast-check. */

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { runsIn } from '../../../scripts/shares.mjs';
+import { shareOf } from '../../../scripts/shares.mjs';
 
 const script = fileURLToPath(new URL('../../../scripts/run-tests.mjs', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'run-tests-'));
@@ -79,8 +79,8 @@ describe('a run fails', { concurrency: true }, () => {
   });
 
   test('when the only selected file belongs to another share', async () => {
-    const name = 'test/integration/dns-fuzz.test.ts';
-    const { code, error } = await run(['--folders', 'test/integration', '--share', runsIn(1, name) ? '2' : '1', name]);
+    const name = 'test/integration/gossip-serf.test.ts';
+    const { code, error } = await run(['--folders', 'test/integration', '--share', shareOf(name) === 1 ? '2' : '1', name]);
     assert.equal(code, 1);
     assert.match(error, /none of \d+ test files contains/);
   });
@@ -300,6 +300,29 @@ describe('a skipped test', { concurrency: true }, () => {
     const report = join(folder, 'skip-report');
     assert.equal((await runOn('skip-machine', skipping('needs IPv6'), '--complete', '--report', report)).code, 0);
     assert.match(readFileSync(report, 'utf8'), /^skip \S*a\.test\.ts: peer: needs IPv6$/m);
+  });
+});
+
+describe('after --start-until', { concurrency: true }, () => {
+  const lateIn = (report: string) => readFileSync(report, 'utf8').match(/^late .*/gm) ?? [];
+  const inSeconds = (seconds: number) => String(Math.ceil(Date.now() / 1_000) + seconds);
+
+  test('no file starts, and the run succeeds with a list of the files', async () => {
+    const report = join(folder, 'late-report');
+    const { code, out } = await runOn('late', { 'a.test.ts': failing, 'b.test.ts': failing }, '--start-until', '1', '--report', report);
+    assert.equal(code, 0);
+    assert.match(out, /^left out, because the time was over: \S*a\.test\.ts, \S*b\.test\.ts$/m);
+    assert.equal(lateIn(report).length, 2);
+  });
+
+  test('a file that has started still ends, and its failure gets no second attempt', async () => {
+    const [report, until] = [join(folder, 'too-late-report'), inSeconds(20)];
+    const failsLate = `${head}test('fails', () => new Promise((_, reject) => setTimeout(reject, ${until}_100 - Date.now())));\n`;
+    const options = ['--start-until', until, '--repeat-failed', '--report', report];
+    const { code, out } = await runOn('too-late/test/integration', { 'a.test.ts': failsLate }, ...options);
+    assert.equal(code, 1);
+    assert.equal(out.match(/^✖ fails$/gm)?.length, 1);
+    assert.deepEqual(lateIn(report), []);
   });
 });
 

@@ -15,6 +15,13 @@ test('starts long files first, the longest one before the others', () => {
   assert.deepEqual(modules, [longest, long, short]);
 });
 
+test('can start a shorter file first, if the weights are random', () => {
+  const [longer, shorter] = longTests.filter(({ name }) => name.startsWith('test/e2e/')).map(({ name }) => join(root, name));
+  let weight = 1;
+  const modules = processesOf([longer, shorter], [], tmpdir(), () => (weight *= 10)).map(({ module }) => module);
+  assert.deepEqual(modules, [shorter, longer]);
+});
+
 test('simulations share a process, unless they are long or watch its resources', (context) => {
   const [simulations, folder] = [join(root, 'test', 'simulation'), mkdtempSync(join(tmpdir(), 'opengslb-shared-'))];
   context.after(() => rmSync(folder, { recursive: true }));

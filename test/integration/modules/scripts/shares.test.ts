@@ -6,15 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { filesBelow, root } from '../../../../scripts/ready.mjs';
-import { longTests, runsIn, shareOfCommit, shares } from '../../../../scripts/shares.mjs';
-import { withSlashes } from '../../../../scripts/test-files.mjs';
+import { longTests, shareOf, shareOfCommit, shares } from '../../../../scripts/shares.mjs';
+import { isInShare, withSlashes } from '../../../../scripts/test-files.mjs';
 
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
 const script = read('.ci/run');
 const files: string[] = filesBelow(join(root, 'test'))
   .map(withSlashes)
   .filter((name) => name.endsWith('.test.ts'));
-const stages = Array.from(script.matchAll(/^ *long_stage ([a-z-]+) /gm), ([, key]) => `stage:${key}`);
+const stages = Array.from(script.matchAll(/^ *stage:([a-z-]+)\) long_stage \1 /gm), ([, key]) => `stage:${key}`);
 const numbers = shares.map((_, index) => index + 1);
 
 test('lists only files and stages that exist, each once, and every long stage', () => {
@@ -29,18 +29,23 @@ test('lists only files and stages that exist, each once, and every long stage', 
   );
 });
 
-test('runs a long file in exactly one share, and any other file in all', () => {
-  const inTurn = longTests.filter(({ isAlways }) => !isAlways).map(({ name }) => name);
-  for (const name of files) {
-    assert.equal(numbers.filter((share) => runsIn(share, name)).length, inTurn.includes(name) ? 1 : numbers.length, name);
-  }
+test('always runs the tests without real processes, the guards of the releases, and the commands of the README', () => {
+  const ofKinds = files.filter((name) => /^test\/(?:lint|unit|contract|property|simulation|integration\/modules)\//.test(name));
+  const guards = files.filter((name) => /^test\/releases\/(?:stored-data|interface|newest-release|old-command-line)\b/.test(name));
+  assert(guards.length >= 4 && files.includes('test/e2e/readme.test.ts'));
   assert.deepEqual(
-    inTurn.filter((name) =>
-      /^test\/(?:lint\/|unit\/|integration\/modules\/|property\/|simulation\/(?:scenarios|search|judge)\.)/.test(name),
-    ),
+    [...ofKinds, ...guards, 'test/e2e/readme.test.ts'].filter((name) => shareOf(name) !== 'fixed'),
     [],
-    'lint, unit tests, tests of modules, properties and the tests of the laws always run',
   );
+});
+
+test('runs each file either in the fixed part or in one of at most five shares', () => {
+  assert(numbers.length <= 5);
+  for (const name of files) {
+    const parts = ['fixed', ...numbers.map(String)].filter((share) => isInShare(join(root, name), share));
+    assert.equal(parts.length, 1, name);
+    assert.equal(isInShare(join(root, name), 'all'), parts[0] !== 'fixed', name);
+  }
 });
 
 test('has every test file in a folder that .ci/run runs', () => {
@@ -56,8 +61,9 @@ test('has every test file in a folder that .ci/run runs', () => {
   );
 });
 
-test('has no share of more than 6 minutes, which the fixed part leaves of 40', () => {
-  for (const { seconds } of shares) assert.ok(seconds <= 360, `a share takes ${seconds} s: increase shareCount in scripts/shares.mjs`);
+test('has no share of more than 25 minutes', () => {
+  for (const { seconds } of shares)
+    assert.ok(seconds <= 1_500, `a share takes ${seconds} s: shorten the longest files of test/long-files.txt`);
 });
 
 test('gives each share to one of as many consecutive commits', (context) => {
