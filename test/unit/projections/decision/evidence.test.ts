@@ -20,6 +20,7 @@ describe('the harm of a delay', () => {
     ['is 0 below 500 ms more than usual', 0, 599_999, 100_000],
     ['begins at 500 ms more than usual', 25, 600_000, 100_000],
     ['is rounded to a whole percent', 26, 610_000, 100_000],
+    ['is less than a failure just below 2 s', 99, 2_080_000, 100_000],
     ['is a whole failure at 2 s', 100, 2_100_000, 100_000],
     ['is never more than a failure', 100, 9_000_000, 100_000],
   ]);
@@ -35,6 +36,7 @@ const read =
 describe('the tally', () => {
   itFollows(read('checks', 'failed', 'slow', 'lost', 'errors', 'harm', 'spanMs'), [
     ['is empty without results', [0, 0, 0, 0, 0, 0, 0], ''],
+    ['counts the least harm', [1, 0, 1, 0, 0, 0.01, 0], 'o'],
     ['counts each kind of result', [8, 3, 3, 4, 1, 5, 7_000], '.xxe.ssl'],
     ['includes a result for two minutes', [1, 1, 0, 1, 0, 1, minutes(2) - 1], 'x', minutes(2) - 1],
     ['omits a result after two minutes', [0, 0, 0, 0, 0, 0, 0], 'x', minutes(2)],

@@ -8,13 +8,14 @@ export const minutes = (count: number) => count * 60_000;
 
 const kinds: Record<string, Pick<RecentResult, 'outcome' | 'harm' | 'isError'>> = {
   '.': { outcome: 'passed', harm: 0 },
+  o: { outcome: 'slow', harm: 1 },
   s: { outcome: 'slow', harm: 50 },
   l: { outcome: 'late', harm: 100 },
   x: { outcome: 'failed', harm: 100 },
   e: { outcome: 'failed', harm: 100, isError: true },
 };
 
-/** Returns a record with one result a second, the last one at `now`: `.` passed, `s` slow, `l` late, `x` failed, `e` got an error. */
+/** Returns a record with one result a second, the last one at `now`. Each character is a key of `kinds`. */
 export function recordOf(text: string, removals: number[] = []) {
   const results = [...text].map((kind, index) => ({ ...kinds[kind], at: now - (text.length - 1 - index) * 1_000, position: index + 1 }));
   return { results, failedRun: /[xe]*$/.exec(text)[0].length, removals };

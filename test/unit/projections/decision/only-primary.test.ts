@@ -47,6 +47,7 @@ describe('while a deleted primary is awaited, DNS returns', () => {
       ['a drained standby by the tiers', undefined, memory(eu), [drained(us, byTiers), failing(ap)]],
       ['nothing instead of a drained standby that the tiers omit', [], memory(eu), [drained(us)]],
       ['no drained standby during a wait', [], waitingFor(eu), [up(us), drained(us6, byTiers)]],
+      ['the server in its place instead of that standby', [euB], waitingFor(eu), [failing(euB, returned), up(us), drained(us6, byTiers)]],
       ['the other family by the tiers if its own has no server', undefined, memory(eu), [up(us6), failing(ap6)]],
       ['nothing if that family is not healthy', [], memory(eu), [failing(us6)]],
       ['nothing of that family during a wait', [], waitingFor(eu), [up(us6)]],

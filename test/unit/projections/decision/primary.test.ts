@@ -3,7 +3,26 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Contender, Contest, PrimaryMemory } from '../../../../src/projections/decision/contest.ts';
 import { next } from '../../../../src/projections/decision/primary.ts';
-import { absent, ap, contestOf, drained, eu, euB, euC, failing, memory, now, pair, serving, up, us, withRule } from './contests.ts';
+import {
+  absent,
+  ap,
+  contestOf,
+  drained,
+  eu,
+  eu6,
+  euB,
+  euC,
+  failing,
+  memory,
+  now,
+  pair,
+  serving,
+  up,
+  us,
+  us6,
+  waiting,
+  withRule,
+} from './contests.ts';
 import { setups } from './histories.ts';
 import { judgeHistories } from './primary-invariants.ts';
 import { itFollows } from './rows.ts';
@@ -13,6 +32,7 @@ it('keeps the invariants of the primary in every history of up to three events',
 
 describe('a manual primary', () => {
   const added = { isSelfRegistered: true };
+  const deleted = { deleted: { address: eu, family: 'A' } } as const;
   const afterDrain = (...contenders: Contender[]) => [memory(ap), [...contenders, drained(ap)]] as const;
   itFollows(
     (before: PrimaryMemory, contenders: Contender[], rest?: Partial<Contest>) => next(before, contestOf(contenders, rest)).primaries.A,
@@ -22,6 +42,20 @@ describe('a manual primary', () => {
       ['passes to a server of the file before one of an agent', serving(euB), ...afterDrain(up(eu, added), up(euB))],
       ['passes to the servers of the file in their order', serving(euC), ...afterDrain(up(euC), up(euB), up(eu, added))],
       ['passes to an earlier region first', serving(eu), ...afterDrain(up(eu, added), up(us))],
+      [
+        'is awaited after its deletion as long as the first IPv4 standby needs',
+        waiting(eu, now, now + 7),
+        memory(eu),
+        [up(ap, { waitMs: 7 }), up(us6)],
+        deleted,
+      ],
+      [
+        'is awaited as long as the standby in the first region needs, with servers of agents',
+        waiting(eu, now, now + 7),
+        memory(eu),
+        [up(ap), up(us6, { ...added, waitMs: 7 })],
+        deleted,
+      ],
       [
         'passes in the order of arrival in a log of 0.3.0',
         serving(euB),
@@ -37,4 +71,9 @@ describe('a manual primary', () => {
       ],
     ],
   );
+});
+
+it('prefers a server of the file to one of an agent with the lowest address', () => {
+  const contest = contestOf([drained(ap), up('::1', { regions: ['eu'], isSelfRegistered: true }), up(eu6)]);
+  assert.deepEqual(next(memory(ap), contest).primaries.AAAA, serving(eu6));
 });

@@ -173,6 +173,10 @@ const documented: readonly (readonly [string, number | undefined, string, Partia
   ['healthy-last-spare', 8, 'was healthy last, and is unready', { operational: 'failing', isReady: false }, healthyLast],
   ['healthy-last-spare', 8, 'counts as healthy last, and has never passed', reporting({ isUntried: true }), healthyLast],
   ['healthy-last', 7, 'was healthy last', { operational: 'failing' }, healthyLast],
+  ['failing-returned', 12, 'is reported, and returned', reporting({ failure }), all],
+  ['failed', undefined, 'fails while a peer reaches another', reporting({ isOtherReached: true })],
+  ['failed', undefined, 'works while a freeze holds it as failing', { held: 'failing' }],
+  ['unready', 3, 'is unready while drained servers stay out', { isReady: false }, { staysOut: true }],
   ['failing-returned', 12, 'fails, and is returned', { operational: 'failing' }, all],
   ['weightless-stale', 8, 'is stale with weight 0', { operational: 'stale', weight: 0 }],
   ['weightless-unchecked', 11, 'is unchecked with weight 0', { operational: 'unchecked', weight: 0 }],
@@ -192,6 +196,7 @@ for (const [what, changes, isSiteOut, rule] of [
   ['is unconfirmed, and fails', { operational: 'failing', identity: 'unconfirmed' }, false, 'unconfirmed'],
   ['passes from inside at a site that is out', reporting({ responds: 'inside' }), true, 'passes-inside'],
   ['is stale at a site that is out', { operational: 'stale' }, true, 'family-withheld'],
+  ['fails without a confirmation at a site that is out', { operational: 'failing' }, true, 'family-withheld'],
   ['fails without a confirmation', { operational: 'failing' }, false, 'family-unreached'],
   ['fails with a confirmation', reporting({ isFailureConfirmed: true }), false, 'family-withheld'],
   ['fails during a drain', { administrative: 'drained', operational: 'failing' }, false, 'family-withheld'],
@@ -202,3 +207,8 @@ for (const [what, changes, isSiteOut, rule] of [
     assert.equal(standingBesideOtherFamily(conditionWith(changes), { ...fallbacks[0], ...all }, isSiteOut).rule, rule);
   });
 }
+
+it('leaves a server that was healthy last in the tier of its status', () => {
+  const tierOf = (operational) => standingOf(conditionWith({ operational }), { ...fallbacks[0], ...healthyLast }).tier;
+  assert.deepEqual(['failing', 'stale'].map(tierOf), ['unhealthy', 'unknown']);
+});
