@@ -1,6 +1,6 @@
 /**
  * `npm run torture -- [--rounds N] [--seed S] [--disk-seconds N]`: runs the tests of test/torture with the built
- * program. Installs and builds first if necessary.
+ * program. Installs and builds first if necessary. `mutants` has its own script, and needs no build.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -21,6 +21,10 @@ function buildTwice() {
 }
 
 install();
+if (process.argv[2] === 'mutants') {
+  const script = join(root, 'scripts', 'mutants.mjs');
+  process.exit(await runNode([script, ...process.argv.slice(3)], { within: ownNetwork().within, cwd: root }).ended);
+}
 build();
 // The tests themselves run without a network.
 const packages = process.argv[2] === 'packages' ? ['--packages', buildTwice()] : [];
