@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import { join } from 'node:path';
@@ -184,12 +184,19 @@ async function assertFirstKept(site: Site, fleet: Fleet): Promise<void> {
 export async function assertFleetKept(site: Site, fleet: Fleet): Promise<void> {
   for (const file of [`${first}.yaml`, `${second}.yaml`, `${agent}.yaml`, 'client/opengslb/cli.yaml'])
     site.write(file, readFileSync(join(site.folder, file), 'utf8').replaceAll(fleet.folder, site.folder));
+  const backupNamesPeers = existsSync(join(site.folder, first, 'credentials', 'membership.json'));
   await assertFirstKept(site, fleet);
+  // A node writes its traffic at the end of each minute, so a backup lacks the minute in which it was made.
+  const trafficUntil = new Date(new Date(fleet.trafficUntil).setUTCSeconds(0, 0)).toISOString();
+  const traffic = await trafficOf(site, trafficUntil);
   await site.stop(first);
   await site.run(checkout, `restore ${backup} --config ${first}.yaml`);
-  await assertFirstKept(site, fleet);
+  // Backups name the peers since 0.3.0. The restored overwatch then denies no name until a peer has confirmed its data.
+  const intent = backupNamesPeers ? { ...fleet.intent, records: ['kept', 'SERVFAIL'] } : fleet.intent;
+  await assertFirstKept(site, { ...fleet, intent, trafficUntil, traffic });
 
   await start(site, checkout, second);
+  await becomes(() => site.query(first, { name: 'removed.fleet.test', type: 'TXT' }), 'NXDOMAIN');
   await becomes(async () => sharedPart(await intentOn(site, second)), sharedPart(fleet.intent));
   const agentStatuses = () => rows(site, second, '/overwatch/agents', 'agents', 'status');
   await site.start(checkout, agent, async () => (await agentStatuses()).includes('healthy'));
