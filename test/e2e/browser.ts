@@ -43,8 +43,10 @@ export async function openPage(browser: Browser, url: string, options: Parameter
 export async function assertAccessible(page: Page, impacts?: 'all'): Promise<void> {
   // axe cannot fetch the style sheet of a file, and its attempt would count as an error of the page.
   const preload = !page.url().startsWith('file:');
-  const { violations } = await page.evaluate<axe.AxeResults>(
-    `${axe.source}; axe.run({ resultTypes: ['violations'], preload: ${preload} })`,
+  // A page keeps axe, because loading it again would add almost half to the time of each run.
+  if (!(await page.evaluate('"axe" in window'))) await page.evaluate(`${axe.source}; undefined`);
+  const violations = await page.evaluate<axe.Result[]>(
+    `axe.run({ resultTypes: ['violations'], preload: ${preload} }).then(({ violations }) => violations)`,
   );
   const serious = violations.filter(({ impact }) => impacts === 'all' || impact === 'serious' || impact === 'critical');
   assert.deepEqual(
