@@ -13,6 +13,7 @@
  *     npm run torture -- power [--rounds 1000] [--seed N]                     power losses in the simulated world
  *     npm run torture -- recovery [--rounds 20] [--seed N]                    overwatches that are wiped, restored, replaced and moved
  *     npm run torture -- mutations [--count N] [--seed N] [--report FILE]     every slip in the examples; fails with --unguarded
+ *     npm run torture -- mutants [WORD...]                                    changed rules, which unit tests must notice: scripts/mutants.mjs
  *     npm run torture -- soak [--seconds 3600] [--seed N]                     memory of simulated nodes whose limits are lowered
  *     npm run torture -- starts [--rounds 1000] [--seed N]                    starts that are ended at random moments
  *     npm run torture -- packages                                             two builds of all packages, and arm64 under emulation
