@@ -74,15 +74,21 @@ describe('the guide to Kubernetes', { skip }, () => {
     );
   }
 
+  async function equip(name: keyof typeof loadBalancers, cluster: Cluster): Promise<void> {
+    await deployWorkloads(cluster, { address: loadBalancers[name], host, text: name });
+    haproxy[name] = await startLoadBalancer(cluster, loadBalancers[name], folder);
+  }
+
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'opengslb-guide-'));
     await becomeRouter();
-    eu = await startCluster(1, '192.0.2.0/24');
-    await deployWorkloads(eu, { address: loadBalancers.eu, host, text: 'eu' });
-    us = await startCluster(2, '198.51.100.0/24');
-    await deployWorkloads(us, { address: loadBalancers.us, host, text: 'us' });
-    haproxy.eu = await startLoadBalancer(eu, loadBalancers.eu, folder);
-    haproxy.us = await startLoadBalancer(us, loadBalancers.us, folder);
+    const starts = [
+      startCluster(1, '192.0.2.0/24').then((cluster) => equip('eu', (eu = cluster))),
+      startCluster(2, '198.51.100.0/24').then((cluster) => equip('us', (us = cluster))),
+    ];
+    // A cluster that is still starting when the other one fails would not be closed.
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
     symlinkSync(resolve('config'), join(folder, 'config'));
     writeFileSync(join(folder, 'kubeconfig'), kubeconfigOf({ eu, us }), { mode: 0o600 });
     writeFileSync(join(folder, 'gslb.yaml'), policy);
