@@ -309,9 +309,10 @@ describe('after --start-until', { concurrency: true }, () => {
 
   test('no file starts, and the run succeeds with a list of the files', async () => {
     const report = join(folder, 'late-report');
-    const { code, out } = await runOn('late', { 'a.test.ts': failing, 'b.test.ts': failing }, '--start-until', '1', '--report', report);
+    const { code, out } = await runOn('late', { 'a.test.ts': passing, 'b.test.ts': passing }, '--start-until', '1', '--report', report);
     assert.equal(code, 0);
     assert.match(out, /^left out, because the time was over: \S*a\.test\.ts, \S*b\.test\.ts$/m);
+    assert.match(out, /^# tests 0$/m);
     assert.equal(lateIn(report).length, 2);
   });
 
