@@ -8,6 +8,7 @@
  *     nothing new                              the same data, at the version of 0.3.0 if that can hold it
  */
 import { fourthRelease } from '../base/compatibility/mode.ts';
+import type { Steps } from '../base/steps.ts';
 import { catalogue, type Envelope, type Event, type EventType } from './event.ts';
 
 export type ExportingRelease = '0.3' | '0.4';
@@ -37,13 +38,33 @@ const afterFifth = [
 const afterFourth = /\.(?:metrics\.detail|guards\.protect_people|dns\.(?:alias_networks|nsid)|overwatch\.\w+\.providers)$/;
 const laterSettings = { '0.3': [...afterFifth, afterFourth], '0.4': afterFifth };
 
+const isLater = (path: string, value: unknown, later: readonly RegExp[]): boolean =>
+  path.endsWith('.compatibility') ? value === fourthRelease : later.some((setting) => setting.test(path));
+
+/** Whether the data has a setting that is unknown to the release whose newest version of the type is `v`. */
+export function* hasLaterSettings(type: string, v: number, data: Readonly<Record<string, unknown>>): Steps<boolean> {
+  const release = (['0.4', '0.3'] as const).find((each) => lastVersions[type as EventType]?.[each] === v);
+  if (release === undefined) return false;
+  const { configuration, runtimeChanges } = data;
+  return yield* hasSetting(type === 'log.checkpoint' ? { configuration, runtimeChanges } : data, type, laterSettings[release]);
+}
+
+function* hasSetting(value: unknown, path: string, later: readonly RegExp[]): Steps<boolean> {
+  if (typeof value !== 'object' || value === null) return false;
+  for (const [key, inner] of Object.entries(value)) {
+    const innerPath = Array.isArray(value) ? path : `${path}.${key}`;
+    if (innerPath === path) yield;
+    else if (inner !== undefined && isLater(innerPath, inner, later)) return true;
+    if (yield* hasSetting(inner, innerPath, later)) return true;
+  }
+  return false;
+}
+
 /** Returns a deep copy. */
 function withoutSettings(value: unknown, path: string, later: readonly RegExp[]): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map((element) => withoutSettings(element, path, later));
-  const known = Object.entries(value).filter(([key, inner]) =>
-    key === 'compatibility' ? inner !== fourthRelease : !later.some((setting) => setting.test(`${path}.${key}`)),
-  );
+  const known = Object.entries(value).filter(([key, inner]) => !isLater(`${path}.${key}`, inner, later));
   return Object.fromEntries(known.map(([key, inner]) => [key, withoutSettings(inner, `${path}.${key}`, later)]));
 }
 

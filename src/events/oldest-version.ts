@@ -5,6 +5,7 @@
 import type { z } from 'zod';
 import { parseInSteps } from '../base/parse-in-steps.ts';
 import type { Steps } from '../base/steps.ts';
+import { hasLaterSettings } from './earlier-form.ts';
 import type { EventVersion } from './versions.ts';
 
 type Data = Readonly<Record<string, unknown>>;
@@ -29,6 +30,8 @@ function* holds(older: EventVersion, newer: EventVersion, data: Data): Steps<boo
     if (shape[field] === newer.data.shape[field]) continue;
     if ((yield* parseInSteps(shape[field] as z.ZodType, data[field])) === undefined) return false;
   }
+  // A new setting gets no new version. An earlier release would open the log, and fail when it writes that setting to its own checkpoint.
+  if (yield* hasLaterSettings(older.type, older.v, data)) return false;
   // If the upcast converts the data, the same values have another meaning in the older version.
   return older.upcast(data) === data;
 }
