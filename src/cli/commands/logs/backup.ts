@@ -178,8 +178,8 @@ function warnOfLostRevocations(io: Io, { at }: BackupContents): void {
 /** The peers pass these names on, and the earlier release suspends each name that has an unknown setting. */
 function warnOfLaterNames(io: Io, backup: BackupContents): void {
   if (!isOlderThan(backup.version, '0.5')) return;
-  const risk = `if you go back to ${plain(backup.version)}, that release answers the names of "opengslb add" with NXDOMAIN`;
-  warn(io, `${risk}: before you start that release, follow "Go back" in "opengslb manual upgrading"`);
+  const risk = `${plain(backup.version)} answers the names of "opengslb add" with NXDOMAIN, unless you have prepared them`;
+  warn(io, `${risk}: before you start that release, read "Go back" in "opengslb manual upgrading"`);
 }
 
 function contentsText(file: string, { node, events, files, position, at, hash, missingChanges }: BackupContents): string {
