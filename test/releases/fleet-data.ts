@@ -3,6 +3,7 @@
  * overwatch misses the last removals, so the stored tombstones must win when it returns.
  */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -180,20 +181,24 @@ async function assertFirstKept(site: Site, fleet: Fleet): Promise<void> {
   await becomes(() => intentOn(site, first), fleet.intent);
 }
 
+/** A node writes its traffic at the end of each minute. The only query that `west` answered is in no backup of the same minute. */
+function trafficInBackup(site: Site, { traffic, trafficUntil }: Fleet): object {
+  const minute = new Date(Date.parse(trafficUntil) - 2 * trafficStepMs).toISOString().slice(0, 16).replace(':', '-');
+  const entries = execFileSync('tar', ['-tzf', join(site.folder, backup)], { encoding: 'utf8' });
+  return entries.includes(`traffic/v1/${minute}.minute`) ? traffic : { ...traffic, west: 0 };
+}
+
 /** With this checkout, in a site with the recorded data. */
 export async function assertFleetKept(site: Site, fleet: Fleet): Promise<void> {
   for (const file of [`${first}.yaml`, `${second}.yaml`, `${agent}.yaml`, 'client/opengslb/cli.yaml'])
     site.write(file, readFileSync(join(site.folder, file), 'utf8').replaceAll(fleet.folder, site.folder));
   const backupNamesPeers = existsSync(join(site.folder, first, 'credentials', 'membership.json'));
   await assertFirstKept(site, fleet);
-  // A node writes its traffic at the end of each minute, so a backup lacks the minute in which it was made.
-  const trafficUntil = new Date(new Date(fleet.trafficUntil).setUTCSeconds(0, 0)).toISOString();
-  const traffic = await trafficOf(site, trafficUntil);
   await site.stop(first);
   await site.run(checkout, `restore ${backup} --config ${first}.yaml`);
   // Backups name the peers since 0.3.0. The restored overwatch then denies no name until a peer has confirmed its data.
   const intent = backupNamesPeers ? { ...fleet.intent, records: ['kept', 'SERVFAIL'] } : fleet.intent;
-  await assertFirstKept(site, { ...fleet, intent, trafficUntil, traffic });
+  await assertFirstKept(site, { ...fleet, intent, traffic: trafficInBackup(site, fleet) });
 
   await start(site, checkout, second);
   await becomes(() => site.query(first, { name: 'removed.fleet.test', type: 'TXT' }), 'NXDOMAIN');
