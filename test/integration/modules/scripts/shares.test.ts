@@ -31,8 +31,10 @@ test('lists only files and stages that exist, each once, and every long stage', 
 
 test('always runs the tests without real processes, the guards of the releases, and the commands of the README', () => {
   const ofKinds = files.filter((name) => /^test\/(?:lint|unit|contract|property|simulation|integration\/modules)\//.test(name));
-  const guards = files.filter((name) => /^test\/releases\/(?:stored-data|stored-files|interface|newest-release|old-command-line)\b/.test(name));
-  assert(guards.length === 5 && files.includes('test/e2e/readme.test.ts'));
+  const guards = files.filter((name) =>
+    /^test\/releases\/(?:stored-data|stored-files|sources|interface|newest-release|old-command-line)\b/.test(name),
+  );
+  assert(guards.length === 6 && files.includes('test/e2e/readme.test.ts'));
   assert.deepEqual(
     [...ofKinds, ...guards, 'test/e2e/readme.test.ts'].filter((name) => shareOf(name) !== 'fixed'),
     [],
