@@ -176,7 +176,8 @@ async function writeToStore(name: string, change: (record: StoredRecord) => Stor
   const { store } = await openLevelStore(options);
   const [records, ends]: [StoredRecord[], LogEnd[]] = [[], []];
   for (const { first, last, at, hash, events } of written) {
-    records.push(change({ first, bytes: codec.encodeStored({ previousHash: ends.at(-1)?.hash ?? noHash, at, events }) }));
+    const appended = events.map(({ type, data }) => ({ type, data }) as NewEvent);
+    records.push(change({ first, bytes: codec.encodeBatch({ previousHash: ends.at(-1)?.hash ?? noHash, at, events: appended }) }));
     ends.push({ position: last, at, hash });
     await store.write(records.at(-1) as StoredRecord, ends.at(-1) as LogEnd, records.length === 5);
   }
