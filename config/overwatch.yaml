@@ -42,6 +42,8 @@ overwatch:
     confirm_takeovers: true
     # Clients leave a server that fails in part, while another one is clearly better.
     outlier_detection: true
+    # The checks of peers count for a server on the host of this overwatch.
+    outside_checks: true
     # Nodes in other datacenters that repeat failed checks: a server that only this node cannot reach stays in DNS.
     # vantage_points:
     #   - { name: va, url: "https://monitor.va.example.com:8443", token: "${PROBE_TOKEN}" }

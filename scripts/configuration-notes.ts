@@ -81,6 +81,7 @@ export const ownSettings: readonly string[] = [
   'overwatch.validation.keep_connections',
   'overwatch.validation.confirm_takeovers',
   'overwatch.validation.outlier_detection',
+  'overwatch.validation.outside_checks',
   'domains[].outlier_detection',
   'domains[].health_check',
   'domains[].public',

@@ -31,7 +31,8 @@ import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
 import { freezeStarted, serviceHolds } from './freezes/freezes.ts';
 import { pendingCheck, validationRecorded, voteRecorded } from './health/health.ts';
-import { comparison, serverRecord } from './health/outliers.ts';
+import { comparison, firstComparison, serverRecord } from './health/outliers.ts';
+import { hostReportKind } from './health/own-host.ts';
 import { intentChange } from './intent/intent.ts';
 import { keyParts } from './keys/keys.ts';
 import { leaseGained, monitorChecked, monitorDefined, monitorPaused } from './monitors/monitors.ts';
@@ -481,6 +482,17 @@ const version12 = {
   aliasTargets: z.array(restatedAliasTarget.extend({ peer: lookupPeer })).optional(),
   takeovers: z.array(viewTakeovers).optional(),
   serverRecords: z.array(serverRecord).optional(),
+  comparisons: z.array(firstComparison).optional(),
+};
+
+const version13 = {
+  ...version12,
+  health: z.array(
+    version12.health.element.extend({
+      /** With `kind`, the report is about a host, and not about a load balancer. */
+      outside: version12.health.element.shape.outside.unwrap().extend({ kind: hostReportKind.optional() }).optional(),
+    }),
+  ),
   comparisons: z.array(comparison).optional(),
 };
 
@@ -491,11 +503,13 @@ export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,
   meaning: 'The complete state at this time. Replay can start here, so older events can be deleted.',
-  data: z.strictObject(version12),
-  older: [version1, version2, version3, version4, version5, version6, version7, version8, version9, version10, version11].map((fields) => ({
-    data: z.strictObject(fields),
-    upcast: (data: never) => data,
-  })),
+  data: z.strictObject(version13),
+  older: [version1, version2, version3, version4, version5, version6, version7, version8, version9, version10, version11, version12].map(
+    (fields) => ({
+      data: z.strictObject(fields),
+      upcast: (data: never) => data,
+    }),
+  ),
   earlier: firstCheckpoint,
 });
 

@@ -36,6 +36,7 @@ import type { Actor, IdempotencyKey } from './envelope-parts.ts';
 import { freezeEnded, freezeStarted } from './freezes/freezes.ts';
 import { balancerReported, checkForced, checkTried, peersReported, validationRecorded, voteRecorded } from './health/health.ts';
 import { lookRecorded } from './health/outliers.ts';
+import { outliersAdopted, outsideReported, uplinkJudged } from './health/own-host.ts';
 import { intentChanged, intentCompacted, intentMerged } from './intent/intent.ts';
 import { gossipKeyRotated } from './keys/gossip-keys.ts';
 import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys/keys.ts';
@@ -118,6 +119,9 @@ export const catalogue = [
   { ...peersReported, affects: 'service', isSecurityEvent: false },
   { ...balancerReported, affects: 'service', isSecurityEvent: false },
   { ...lookRecorded, affects: 'service', isSecurityEvent: false },
+  { ...outsideReported, affects: 'service', isSecurityEvent: false },
+  { ...outliersAdopted, affects: 'service', isSecurityEvent: false },
+  { ...uplinkJudged, affects: 'service', isSecurityEvent: false },
   { ...checkTried, affects: 'service', isSecurityEvent: false },
   { ...checkForced, affects: 'services', isSecurityEvent: false },
   { ...overrideSet, affects: 'service', isSecurityEvent: true },

@@ -10,13 +10,18 @@ import type { EventVersion } from './versions.ts';
 
 type Data = Readonly<Record<string, unknown>>;
 
+/**
+ * The parts of a large checkpoint have the layout of its version, and their elements are not known here. All that later versions add
+ * comes with a setting, which the checkpoint itself shows.
+ */
+const oldestWithParts = 12;
+
 /** `lineage`: all versions of the type, oldest first. The data must be valid in the newest version. */
 export function* oldestVersionFor(lineage: readonly EventVersion[], data: unknown): Steps<EventVersion> {
   let oldest = lineage.at(-1) as EventVersion;
-  // The parts of a large checkpoint have the layout of its version, and their elements are not known here.
-  if (oldest.type === 'log.checkpoint' && (data as Data).parts !== undefined) return oldest;
+  const hasParts = oldest.type === 'log.checkpoint' && (data as Data).parts !== undefined;
   for (const older of lineage.slice(0, -1).reverse()) {
-    if (!(yield* holds(older, oldest, data as Data))) break;
+    if ((hasParts && older.v < oldestWithParts) || !(yield* holds(older, oldest, data as Data))) break;
     oldest = older;
   }
   return oldest;

@@ -11,7 +11,7 @@ import { createCheckpointJoiner } from '../engine/log/joined-checkpoints.ts';
 import type { Batch, EventLog, StoredBatch } from '../engine/log/log.ts';
 import { createRedactor } from '../engine/log/redact.ts';
 import { logCheckpoint } from '../events/checkpoint.ts';
-import { earlierFormOf } from '../events/earlier-form.ts';
+import { type ExportingRelease, earlierFormOf } from '../events/earlier-form.ts';
 import type { Envelope, Event, EventOf } from '../events/event.ts';
 import { batchLine, eventToLine, readStoredLine, upcast } from '../events/ndjson.ts';
 import type { Randomness } from '../platform/host/randomness.ts';
@@ -31,7 +31,7 @@ export interface BundleOptions extends PastStateOptions {
   /** The version of this program. */
   readonly version: string;
   /** Leaves out what a command line of 0.4.0 would reject: from the first state, and from redacted events, which have no hash chain. */
-  readonly isForEarlierClient?: boolean;
+  readonly earlierRelease?: ExportingRelease | undefined;
 }
 
 /** Only a log contains the events as they were written. From other sources, bundles are redacted. */
@@ -60,9 +60,9 @@ export async function* bundleText(randomness: Randomness, source: BundleSource, 
 }
 
 async function* textInSteps(randomness: Randomness, source: BundleSource, options: BundleOptions): AsyncGenerator<string> {
-  const { version, pause } = options;
+  const { version, pause, earlierRelease } = options;
   const redact: Redact = options.redact ? createRedactor(randomness) : (event) => event;
-  const convert = (event: Envelope) => (options.redact && options.isForEarlierClient ? earlierFormOf(event as Event, '0.4') : event);
+  const convert = (event: Envelope) => (options.redact && earlierRelease ? earlierFormOf(event as Event, earlierRelease) : event);
   let state = await stateBefore(source, options);
   const begin = state.position;
   const joiner = createCheckpointJoiner({ isBeginning: begin === 0 });
@@ -78,7 +78,7 @@ async function* textInSteps(randomness: Randomness, source: BundleSource, option
       if (begin > 0) {
         const read = yield* stateText(state, first.node, redact, options);
         // An unchanged checkpoint leads to the same state.
-        if (options.redact || options.isForEarlierClient) evolve((state = initialState()), read);
+        if (options.redact || earlierRelease) evolve((state = initialState()), read);
       }
     }
     // A configuration and all its servers are one batch.
@@ -172,7 +172,7 @@ function* stateText(state: State, node: string, redact: Redact, options: BundleO
   const write = (name: string, value: unknown) => (redact({ ...envelope, data: { [name]: value } }).data as Record<string, unknown>)[name];
   const head = redact({ ...envelope, data: {} });
   const whole = { ...envelope, data: checkpointOf(state) };
-  const { v, data } = options.isForEarlierClient ? earlierFormOf(whole as Event, '0.4') : whole;
+  const { v, data } = options.earlierRelease ? earlierFormOf(whole as Event, options.earlierRelease) : whole;
   yield eventToLine({ ...head, v }).slice(0, -'}}'.length);
   for (const [index, [name, section]] of Object.entries(data as object).entries()) {
     yield `${index === 0 ? '' : ','}"${name}":`;

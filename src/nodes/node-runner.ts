@@ -138,7 +138,7 @@ async function openNode(
   };
   const { max_downtime: downtime } = configuration.log;
   const downtimeMsMax = downtime === undefined ? undefined : durationMs(downtime);
-  const tryChecks = createTrialChecks(host.time, secrets, host.probes.checks);
+  const tryChecks = createTrialChecks(host, secrets, host.probes.checks);
   const { engine, world, listeners, snapshots, recentQueries, atRest } = await recoverEngine(host, log, {
     ...parts,
     downtimeMsMax,

@@ -46,12 +46,14 @@ import { evolveFreezes } from './freezes/freezes.ts';
 import { holdAfterCheck, updateHolds } from './freezes/update-holds.ts';
 import { evolveCheckResult, evolveCheckVotes } from './health/evolve-checks.ts';
 import { evolveBalancerReport } from './health/outside-checks.ts';
+import { evolveOutsideReport } from './health/own-host.ts';
 import { evolveForced, evolveTried } from './health/pending-checks.ts';
 import { evolveCompacted, evolveIntent } from './intent/evolve-intent.ts';
 import { evolveKeys, setKeyDeadlines } from './keys/key-rotation.ts';
 import { evolveMonitors } from './monitors/monitors.ts';
 import { evolveLeases } from './node/leases.ts';
 import { compareServers, requestComparison } from './outliers/compare-servers.ts';
+import { evolveAdoptedOutliers, evolveUplink } from './outliers/evolve-comparisons.ts';
 import { evolveRecord } from './outliers/server-records.ts';
 import { evolveOverrides } from './overrides/overrides.ts';
 import { evolveDnsNames } from './servers/dns-names.ts';
@@ -141,6 +143,9 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   'vote.recorded': evolveCheckVotes,
   'peers.reported': evolvePeerReports,
   'balancer.reported': evolveBalancerReport,
+  'outside.reported': evolveOutsideReport,
+  'outliers.adopted': evolveAdoptedOutliers,
+  'uplink.judged': evolveUplink,
   'check.tried'(state, event) {
     evolveTried(state.pendingChecks, event);
     return none;

@@ -208,6 +208,17 @@ const response = fc
   )
   .map(([required, optional]) => ({ ...required, ...optional }));
 const few = <T>(of: fc.Arbitrary<T>) => fc.array(of, { maxLength: 3 });
+const checkCounts = { checks: fc.nat(), failed: fc.nat(), slow: fc.nat() };
+const adoptedOutlier = record({
+  address,
+  since: fc.nat(),
+  until: fc.nat(),
+  relapses: fc.nat(),
+  pattern: fc.constantFrom('failures', 'removals', 'slowness'),
+  spanMs: fc.nat(),
+  own: record(checkCounts),
+  others: record({ ...checkCounts, servers: fc.nat() }),
+});
 const registeredServer = fc
   .tuple(
     record({ ...backend, source: fc.constantFrom('static' as const, 'agent' as const, 'api' as const), ...attributes }),
@@ -505,6 +516,13 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'peers.reported': record({
     service: backend.service,
     addresses: few(record({ address: backend.address, passes: few(sentence(100)), fails: few(sentence(100)) })),
+  }),
+  'outside.reported': record({ ...backend, kind: fc.constantFrom('outside', 'start', 'cut-off'), peers: few(sentence(100)) }),
+  'outliers.adopted': record({ service: backend.service, peer: agentName, outliers: few(adoptedOutlier) }),
+  'uplink.judged': record({
+    service: backend.service,
+    addresses: few(backend.address),
+    witnesses: few(record({ address: backend.address, sent: fc.nat(), lost: fc.nat() })),
   }),
   'balancer.reported': record({ ...backend, fails: few(sentence(100)) }),
   'look.recorded': fc.tuple(measured, fc.boolean(), fc.option(microseconds)).map(([data, late, usualUs]) => ({ ...data, late, usualUs })),

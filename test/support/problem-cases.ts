@@ -324,6 +324,18 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: `confirm_takeovers: one bad network path can split the clients of ${app}`,
     row: 'Peers do not confirm takeovers',
   },
+  'own-host-unreachable': {
+    facts: { unreachedBehindNat: [{ publicAddress: '203.0.113.1', localAddress: '10.0.0.1', port: 443 }] },
+    line: 'server 203.0.113.1:443: peers reach it, but this overwatch is behind its NAT, and the check fails at 10.0.0.1:443 too',
+    row: 'NAT keeps this overwatch from checking its own host',
+  },
+  'own-host-unchecked': {
+    state: () => healthyWith({ ...oneDomain(servers), overwatch: database({}).overwatch }),
+    facts: { ownAddresses: [a] },
+    severity: 'notice',
+    line: `outside_checks: the check of ${a} stays on this host`,
+    row: 'This overwatch trusts the check of its own host',
+  },
   'node-copied': {
     facts: { identityProblem: 'a copy runs at 127.0.0.2' },
     severity: 'critical',

@@ -110,3 +110,9 @@ function translateOpenapi(text: string): string {
   }
   return JSON.stringify(document);
 }
+
+/** The release whose events the command line can read. Undefined: it reads those of this node. */
+export function earlierReleaseOf(request: FastifyRequest): '0.4' | '0.5' | undefined {
+  if (isEarlierClient(request)) return '0.4';
+  return request.headers['user-agent']?.startsWith('opengslb/0.5.') ? '0.5' : undefined;
+}

@@ -33,7 +33,7 @@ export function shareReach(state: State, channel: Peers): () => Promise<readonly
 }
 
 /** By the newest check: after a common outage, the status of a peer may be a few checks behind. */
-function isReached({ health }: State, family: Family): boolean {
+export function isReached({ health }: State, family: Family): boolean {
   for (const servers of health.values()) {
     for (const { status, last } of servers.values()) if (status === 'healthy' && last.ok && familyOf(last.address) === family) return true;
   }

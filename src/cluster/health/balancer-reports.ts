@@ -18,6 +18,7 @@ import type { Clock } from '../../platform/clock.ts';
 import { resultKinds } from '../../projections/health/check-results.ts';
 import { failsOutside } from '../../projections/health/health.ts';
 import { type BalancerResult, balancerResultsOf, forEachChecked } from '../../projections/health/outside-checks.ts';
+import { hostReportOf } from '../../projections/health/own-host.ts';
 import type { Facts } from '../../projections/problems/facts.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Exchange } from '../peers/exchange.ts';
@@ -96,7 +97,7 @@ export function createBalancerReports({ engine, clock, channel, exchange, bypass
     balancers = new Map();
     forEachChecked(state, (health, endpoint) => {
       const { service, address, port } = health.last;
-      if (!addresses.has(address) && !failsOutside(health)) return;
+      if (hostReportOf(health) !== undefined || (!addresses.has(address) && !failsOutside(health))) return;
       const known = () => before.get(endpoint) ?? { address, fails: undefined, decidedAt: now, checkedAt: now };
       const { fails } = getOrCreate(balancers, endpoint, known);
       if (fails !== undefined && failsOutside(health) !== fails.length > 0)

@@ -1,10 +1,12 @@
 /** What the peers of a joining overwatch answer, and the names in which it differs from all of them. */
 import { z } from 'zod';
+import { groupBy } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { answerDifference, availableAddresses } from '../../projections/answers/answer-differences.ts';
+import { type PeerHold, requestOutliers } from '../health/peer-outliers.ts';
 import type { Exchange } from '../peers/exchange.ts';
 import { isUnsupported, type Operation, PeerError, type Peers } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
@@ -79,7 +81,8 @@ async function compareWith(
       .request(answers, null, responseMsMax)
       .catch((error) => (isUnsupported(error) ? undefined : Promise.reject(error)));
     if (theirs === undefined) return { differences: await emptyAnswers(time, state, view), isExact: false };
-    return { differences: await runInSlices(time, differencesFrom(state, view.name, theirs)), isExact: true };
+    const holds = await requestOutliers(view.peer, state.at, responseMsMax);
+    return { differences: await runInSlices(time, differencesFrom(state, view.name, theirs, holds)), isExact: true };
   } catch (error) {
     if (!(error instanceof PeerError)) throw error;
     return undefined;
@@ -96,10 +99,17 @@ function* answersOf(state: Configured): Steps<AnswerList> {
   return list;
 }
 
-function* differencesFrom(state: Configured, peer: string, theirs: AnswerList): Steps<Differences> {
+function* differencesFrom(state: Configured, peer: string, theirs: AnswerList, holds: readonly PeerHold[]): Steps<Differences> {
+  const held = groupBy(holds, ({ service }) => [service]);
   const differences = new Map<string, string>();
   for (const [service, addresses] of theirs) {
-    const difference = answerDifference(state, service, peer, addresses);
+    const difference = answerDifference(
+      state,
+      service,
+      peer,
+      addresses,
+      held.get(service)?.map(({ address }) => address),
+    );
     if (difference !== undefined) differences.set(service, difference);
     yield;
   }

@@ -39,6 +39,8 @@ export interface DelegationChecker {
   check(zone: string, move?: MoveOptions): Promise<DelegationCheck>;
   lastCheck(zone: string): Pick<DelegationCheck, 'at' | 'findings'> | undefined;
   isRepeated(zone: OwnZone): boolean;
+  /** The addresses and ports at which a parent last responded, with the zone that was checked. */
+  lastParent(): { readonly zone: string; readonly endpoints: readonly string[] } | undefined;
   /** Of the zones whose check is repeated. */
   facts(): readonly DelegationFacts[];
   /** Begins a round now, or after the running one. */
@@ -81,6 +83,7 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
   const lastChecks = new Map<string, LastCheck>();
   const running = new Map<string, Promise<DelegationCheck>>();
   const stopping = new AbortController();
+  let lastParent: ReturnType<DelegationChecker['lastParent']>;
   const parents = (): ConfiguredParents => state.configuration?.configuration.overwatch.dnssec.parents;
   const interval = (): string | undefined => state.configuration?.configuration.overwatch.delegation?.check_interval;
   const isServed = (name: string): boolean => state.configuration?.zones.has(name) === true;
@@ -106,6 +109,8 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
   async function checkNow(zone: OwnZone): Promise<DelegationCheck> {
     const result = await compare(zone);
     if (stopping.signal.aborted) return result;
+    const endpoints = result.observation.parent.views.map(({ from }) => from);
+    if (endpoints.length > 0) lastParent = { zone: zone.name, endpoints };
     if (isRepeated(zone) && pointsHere(zone, result.observation)) await delegated.set(zone.name, true);
     const before = lastChecks.get(zone.name)?.facts;
     const facts = isRepeated(zone) ? factsOf(result, delegated.names.has(zone.name), before) : undefined;
@@ -165,6 +170,7 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
     },
     lastCheck: (name) => lastChecks.get(name),
     isRepeated,
+    lastParent: () => lastParent,
     facts: currentFacts,
     restart: () => void run(),
     stop() {

@@ -32,6 +32,7 @@ export interface QueryOptions {
   readonly signal?: AbortSignal | undefined;
   /** Timeout of each attempt. */
   readonly answerMs?: number;
+  readonly attempts?: number;
   /** Without UDP. */
   readonly overTcp?: boolean;
   /** For a resolver. Default: the server must be authoritative. */
@@ -39,7 +40,13 @@ export interface QueryOptions {
 }
 
 export async function queryServer(host: Host, server: ServerAddress, question: Question, options: QueryOptions = {}): Promise<QueryResult> {
-  const { signal, answerMs = resolutionLimits.answerMs, overTcp = false, withRecursion = false } = options;
+  const {
+    signal,
+    answerMs = resolutionLimits.answerMs,
+    attempts = resolutionLimits.attempts,
+    overTcp = false,
+    withRecursion = false,
+  } = options;
   const where = endpointText(server.address, server.port);
   const send = async (protocol: 'udp' | 'tcp', query: Buffer): Promise<QueryResult> => {
     if (signal?.aborted) throw timeoutError();
@@ -61,7 +68,7 @@ export async function queryServer(host: Host, server: ServerAddress, question: Q
       const result = overUdp === undefined || isTruncated(overUdp) ? await send('tcp', query) : overUdp;
       return isTruncated(result) ? { failure: `${where}: truncated response over TCP` } : result;
     } catch (error) {
-      if (attempt >= resolutionLimits.attempts || signal?.aborted) return { failure: `${where}: ${(error as Error).message}` };
+      if (attempt >= attempts || signal?.aborted) return { failure: `${where}: ${(error as Error).message}` };
     }
   }
 }

@@ -55,7 +55,7 @@ export type ServerRecord = Readonly<z.output<typeof serverRecord>>;
 const tally = z.strictObject({ checks: count, failed: count, slow: count });
 export type Tally = Readonly<z.output<typeof tally>>;
 
-const outlier = z.strictObject({
+export const outlier = z.strictObject({
   address,
   /** When its hold began, and when that ends if all further checks pass. */
   since: timestamp,
@@ -69,7 +69,14 @@ const outlier = z.strictObject({
   others: tally.extend({ servers: count }),
   causes: z.array(position),
 });
-export type Outlier = Readonly<z.output<typeof outlier>>;
+
+const outlierWithSource = outlier.extend({
+  /** The peer from which this overwatch has taken the hold. */
+  peer: z.string().optional(),
+  /** Set if the address is that of the own host, whose uplink loses packets. `own` then has the results of another server. */
+  uplink: z.literal(true).optional(),
+});
+export type Outlier = Readonly<z.output<typeof outlierWithSource>>;
 
 const formerOutlier = z.strictObject({
   address,
@@ -107,7 +114,13 @@ const commonCause = z.strictObject({
 });
 export type CommonCause = Readonly<z.output<typeof commonCause>>;
 
-export const comparison = z.strictObject({
+/** The addresses of the own host, and the numbers of queries to each witness that have shown that its uplink loses packets. */
+export const lossyUplink = z.strictObject({
+  addresses: z.array(address),
+  witnesses: z.array(z.strictObject({ address, sent: count, lost: count })),
+});
+
+export const firstComparison = z.strictObject({
   service: serviceName,
   outliers: z.array(outlier),
   former: z.array(formerOutlier),
@@ -119,4 +132,6 @@ export const comparison = z.strictObject({
   /** When the servers are compared again; null: after the next change. */
   dueAt: timestamp.nullable(),
 });
+
+export const comparison = firstComparison.extend({ outliers: z.array(outlierWithSource), uplink: lossyUplink.optional() });
 export type Comparison = Readonly<z.output<typeof comparison>>;

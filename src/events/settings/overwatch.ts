@@ -186,6 +186,11 @@ export const overwatch = z.strictObject({
        * are all ill stay in the answers. A domain can opt out. Default false; `init` writes true.
        */
       outlier_detection: z.boolean().optional(),
+      /**
+       * Whether an overwatch that [shares its host with a server](reference/own-host.md) lets the checks of its peers count for that server,
+       * because its own check passes neither firewall nor uplink. Default false; `init` writes true.
+       */
+      outside_checks: z.boolean().optional(),
       /** Timeout of a check, at most `check_interval`. Default `5s`, or the interval of the check if that is shorter. */
       check_timeout: duration(10).optional(),
       /** Failures until a healthy server is unhealthy; they accumulate until `success_threshold` successes in a row. Default `3`. */

@@ -62,7 +62,7 @@ export function firstOverwatch(
     ...(hasCurrentSettings && serverNetworks === undefined && { public_servers: true }),
     validation: hasFewerSettings
       ? fasterDetection
-      : { ...initialValidation, ...(hasCurrentSettings && { confirm_takeovers: true, outlier_detection: true }) },
+      : { ...initialValidation, ...(hasCurrentSettings && { confirm_takeovers: true, outlier_detection: true, outside_checks: true }) },
     ...(hasCurrentSettings && { latency_learning: { providers: true } }),
     gossip: { encryption_key: `${credentialsReference}gossip.key}` },
     dnssec: { bootstrap: true },

@@ -31,6 +31,7 @@ import { setupGeography, setupLatencyGroups } from '../features/geography/setup.
 import { setupLeases } from '../features/leases/setup.ts';
 import { unreadyReasons } from '../features/node/routes.ts';
 import { setupNotifications } from '../features/notifications/setup.ts';
+import { setupOwnHost } from '../features/own-host/setup.ts';
 import { setupPacketLoss } from '../features/packet-loss/setup.ts';
 import { setupClusterReports, setupPeerReports } from '../features/peer-reports/setup.ts';
 import { setupPeers } from '../features/peers/setup.ts';
@@ -86,7 +87,8 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     await peers.hasPeerTime;
     const answers = await setupAnswers(node, { countries, dnssec, recovery, incomplete: peers.joining.incomplete, workers });
     setupAudit(node, views);
-    const checks = setupChecks(node, views);
+    const ownHost = setupOwnHost(node, peers, delegation.lastParent);
+    const checks = setupChecks(node, views, ownHost.behindNat);
     const { agents, facts: agentFacts } = await setupAgents(node, peers, isUnconfirmed);
     const gossip = agents?.gossip;
     const connections = setupConnections(node, agents);
@@ -120,7 +122,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     recovery.start({ fetchKeys, answersLike, adoptPrimaries, isChecked: checks.isReady, isPublished });
     await peers.open({ isPublished, namesLeft: answers.publisher.namesLeft, servesKeys: dnssec.servesKeys });
     await takeClusterReports();
-    await takeTakeovers();
+    await Promise.all([takeTakeovers(), ownHost.takeReports()]);
     const { port: dnsPort, closeDuring } = await setupDns(node, answers, workers, updates);
     const stuckPeers = setupPulse(node, peers, answers.readers, dnsPort);
     const publishers = setupPublishers(node, {
@@ -152,6 +154,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
       ...drift.facts,
       ...primaryFacts,
       ...reportFacts,
+      ...ownHost.facts,
       ...notifications.facts,
       ...loadFacts,
       ...publishers.facts,

@@ -31,6 +31,7 @@ export interface GroupedCandidate extends RoutingCandidate {
 interface GroupedServer {
   readonly server: Server;
   readonly effectiveStatus: EffectiveStatus;
+  readonly rule: string;
 }
 
 export interface FamilyGroup<C extends GroupedCandidate = GroupedCandidate> extends RoutedService {
@@ -56,7 +57,7 @@ export function familyGroupsOf<C extends GroupedCandidate>(
 ): readonly FamilyGroup<C>[] {
   const { configuration, regions } = active;
   const groupOf = (first: readonly C[], second: readonly C[] = []): FamilyGroup<C> =>
-    withLeftRegions({
+    withCutOffHosts({
       domain,
       candidates: withFullWeightOfNames(first).concat(withFullWeightOfNames(second)),
       regions,
@@ -77,6 +78,13 @@ function withLastCapacity(state: State, domain: Domain, candidates: readonly Rou
   if (domain.overflow !== 'proportional' || !canOverflow(domain) || olderRulesOf(state).endsOverflowWhenBlind) return candidates;
   if (candidates.some(({ tierRank }) => tierRank < ranks.healthyLast)) return candidates;
   return candidates.map((each) => (each.tierRank === ranks.healthyLast ? { ...each, tierRank: ranks.healthy } : each));
+}
+
+/** A client that has both addresses finds the host that works, so one answer has them all, whatever the algorithm. */
+function withCutOffHosts<C extends GroupedCandidate>(group: FamilyGroup<C>): FamilyGroup<C> {
+  if (!group.candidates.some(({ answers, servers }) => answers && servers[0].rule === 'cut-off')) return withLeftRegions(group);
+  const domain: RoutedService['domain'] = { ...group.domain, routing_algorithm: 'round-robin', answers: 'all', overflow: undefined };
+  return { ...group, domain, regions: new Map(), health: new Map() };
 }
 
 /** Marks the effect of `min_healthy_share` in the candidates, for the failover state and for explanations. */

@@ -38,6 +38,8 @@ export interface Reports {
   readonly isUntried: boolean;
   /** Whether a failure is certainly that of the server, and not that of its address family. */
   readonly isFailureConfirmed: boolean;
+  /** Set for a broken server on the own host, and for one on a silent host that clients may still reach. */
+  readonly isCutOff?: true;
 }
 
 /** What the comparison with its siblings has found: `verdicts.ts`. */

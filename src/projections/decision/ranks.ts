@@ -3,6 +3,7 @@
  * shrinks when all servers are drained or all checks fail. Users see the coarser tier, and the identifier of the row that has decided.
  *
  * A report of an agent or a peer can only make a rank worse. So reports never remove the last address, and never add an address.
+ * Only the silence of a peer can add an address, beside one that is certainly broken.
  */
 import type { tiers } from '../../base/values/vocabulary.ts';
 import { type Condition, isFailure, mayBeKept, type Summary, summaryOf } from './condition.ts';
@@ -100,6 +101,7 @@ const rows: readonly Row[] = [
   ['empty-spare', 'unhealthy', 'spare', (facts) => isEmpty(facts) && facts.server.reports.isOtherReached],
   ['empty', 'unhealthy', 'empty', isEmpty],
   ['passes-inside', 'unhealthy', 'passesInside', ({ evidence, server }) => evidence === 'failing' && server.reports.responds === 'inside'],
+  ['cut-off', 'unhealthy', 'healthyLast', (facts) => hasFailed(facts) && !facts.isDraining && facts.server.reports.isCutOff === true],
   ['failed', undefined, 'none', (facts) => hasFailed(facts) && !facts.fallback.returnsFailed && !facts.fallback.wasHealthyLast],
   ['self-failed-returned', 'unhealthy', 'failed', ({ evidence }) => evidence === 'self-failed'],
   ...healthyLastRows,

@@ -85,6 +85,7 @@ const treatments: Treatments<Configuration> = {
       wait_for_first_check: 'compared',
       confirm_takeovers: 'compared',
       outlier_detection: 'compared',
+      outside_checks: 'compared',
       vantage_points: 'of-node',
     },
     latency_learning: 'compared',

@@ -127,6 +127,19 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   },
   'balancer.reported': ({ data: { address, port, fails } }) =>
     `load balancer ${endpointText(address, port)} ${fails.length > 0 ? `fails from ${fails.join(', ')}` : 'is no longer reported as failing'}`,
+  'outside.reported'({ data: { address, port, kind, peers } }) {
+    const [server, names] = [endpointText(address, port), peers.join(', ')];
+    if (kind === 'cut-off')
+      return `${server} ${peers.length > 0 ? `is answered while ${names} may be cut off` : 'is no longer answered for a silent peer'}`;
+    return `${server} ${peers.length > 0 ? `fails from ${names}` : 'is no longer reported as failing'}`;
+  },
+  'outliers.adopted': ({ data: { peer, outliers } }) =>
+    `holds of outliers taken from ${peer}: ${outliers.map(({ address }) => address).join(', ')}`,
+  'uplink.judged'({ data: { addresses, witnesses } }) {
+    if (addresses.length === 0) return 'no witness shows any more that the host of this overwatch loses packets';
+    const losses = witnesses.map(({ address, sent, lost }) => `${lost} of ${sent} queries to ${address}`);
+    return `the host of this overwatch loses packets: ${losses.join(', ')}`;
+  },
   'check.tried': ({ data: { address, port, error } }) =>
     `new check of ${endpointText(address, port)} ${error === null ? 'passed, and replaces the old one' : `failed, so the old one counts: ${error}`}`,
   'check.forced': ({ data: { region } }, by) => `new checks in ${region} forced${by}`,

@@ -53,17 +53,22 @@ export function comparedOf(state: State, service: string, { address, servers }: 
   return { verdict, reason: undefined, outlier, evidence: { own, spanMs, causes: [...causes] }, text };
 }
 
-function keptBecause({ common, former, recoveringUntil }: Comparison, address: string, now: number): string {
+function keptBecause({ common, former, recoveringUntil, uplink }: Comparison, address: string, now: number): string {
+  if (uplink !== undefined && !uplink.addresses.includes(address)) return 'the host of this overwatch loses packets';
   if (former.some((each) => each.address === address && each.sparedUntil > now)) return stayTexts.spared;
   return common === null && (recoveringUntil ?? 0) > now ? 'the name is recovering from an overload' : stayTexts['nothing-better'];
 }
 
 /** Such as `an outlier: failed 9 of 41 checks in 2 minutes, the other server 0 of 40; returns at TIME if its checks pass`. */
-export function outlierText(state: State, comparison: Comparison, { address, own, spanMs, others, until }: Outlier): string {
+export function outlierText(state: State, comparison: Comparison, outlier: Outlier): string {
+  const { address, own, spanMs, others, until, peer, uplink } = outlier;
   const [, , third] = serversOf(state.registry, comparison.service);
   const siblings =
     others.servers === 1 ? `the ${third === undefined ? '' : 'best '}other server` : `the ${others.servers} best other servers`;
-  const evidence = `an outlier: ${resultsText(own)} in ${spanText(spanMs)}, ${siblings} ${shareText(others)}`;
+  const results = `${resultsText(own)} in ${spanText(spanMs)}`;
+  const evidence = uplink
+    ? `an outlier: its host, which is that of this overwatch, loses packets to witnesses, and from there another server ${results}`
+    : `an outlier${peer === undefined ? '' : ` for ${peer}`}: ${results}, ${siblings} ${shareText(others)}`;
   const stay = stayOf(comparison, address);
   const clients = stay?.allowed === undefined ? '' : ` for clients that may use only ${stay.allowed.join(', ')}`;
   if (stay !== undefined) return `${evidence}; not ejected${clients}, because ${stayTexts[stay.reason]}`;

@@ -5,6 +5,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { DataOf, EventOf, Vote } from '../../events/event.ts';
+import type { HostReportKind } from '../../events/health/own-host.ts';
 import type { Family } from '../answers/address-family.ts';
 import { cachedEndpointText, endpointText } from '../servers/endpoint.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from './hysteresis.ts';
@@ -30,12 +31,14 @@ export interface MutableBackendHealth extends SteadyStatus {
   votedChecks?: readonly VotedCheck[];
   /** Present while a server of a cluster that passed with another status than 404 fails, or responds with 404; see `not-found.ts`. */
   notFound?: NotFoundWatch;
-  /** Omitted: peers have never reported a failure of its load balancer; see `outside-checks.ts`. */
+  /** Omitted: peers have never reported on its load balancer or its host; see `outside-checks.ts` and `own-host.ts`. */
   outside?: OutsideReport | undefined;
 }
 
-/** The last `balancer.reported`. Replaced, never changed. */
+/** The last `balancer.reported` or `outside.reported`. Replaced, never changed. */
 export interface OutsideReport {
+  /** Omitted: the report is about a load balancer. */
+  readonly kind?: HostReportKind | undefined;
   /** The names of the peers; empty: the failure has ended. */
   readonly fails: string[];
   readonly at: number;
@@ -159,7 +162,7 @@ export function healthOf<B extends BackendHealth>(
 }
 
 export function failsOutside({ outside }: BackendHealth): boolean {
-  return outside !== undefined && outside.fails.length > 0;
+  return outside !== undefined && outside.fails.length > 0 && outside.kind !== 'cut-off';
 }
 
 /** Removes the health of a server that was removed. */

@@ -80,7 +80,8 @@ export function outsideFailureOf(state: State, { service, address, port }: Serve
 /** Also after the end of the failure, because a freeze may still hold the status that it caused. */
 export function passesOnlyInside(state: State, { service, address, port }: Server): boolean {
   const health = healthOf(state.health, service, address, port);
-  return health?.status === 'healthy' && health.outside !== undefined;
+  if (health?.status !== 'healthy' || health.outside === undefined) return false;
+  return health.outside.kind === undefined || failsOutside(health) || state.holds.has(service);
 }
 
 export function evolveBalancerReport(state: MutableState, { data, at, position }: EventOf<'balancer.reported'>): readonly string[] {

@@ -6,7 +6,7 @@
  */
 
 import { isSame } from '../../base/plain-data.ts';
-import type { CommonCause, Comparison, ServerRecord, ViewVerdicts } from '../../events/health/outliers.ts';
+import type { CommonCause, Comparison, Outlier, ServerRecord, ViewVerdicts } from '../../events/health/outliers.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { families, familyOf } from '../answers/address-family.ts';
 import { candidatesWithin } from '../answers/answers.ts';
@@ -21,6 +21,7 @@ import { effectiveStatusOf } from '../servers/effective-status.ts';
 import { serverOf, serversOf } from '../servers/registry.ts';
 import { administrativeOf } from '../servers/status.ts';
 import type { MutableState, State } from '../state.ts';
+import { seenFromOutside } from './lossy-uplink.ts';
 import { memberOf, poolSettingsOf } from './pools.ts';
 import { detectsOutliers, forgetRecord, storeRecord } from './server-records.ts';
 
@@ -59,16 +60,16 @@ export function compareServers(state: MutableState, service: string): boolean {
 }
 
 function store(state: MutableState, service: string, result: Result, dueAt: number | null): boolean {
-  const { outliers, former, views, common, recoveringUntil } = result;
+  const { outliers, former, views, common, recoveringUntil, uplink } = result;
   const before = state.comparisons.get(service)?.views ?? [];
   if (dueAt === null && isEmpty(result)) state.comparisons.delete(service);
-  else state.comparisons.set(service, { service, outliers, former, views, common, recoveringUntil, dueAt });
+  else state.comparisons.set(service, { service, outliers, former, views, common, recoveringUntil, dueAt, ...(uplink && { uplink }) });
   setDeadline(state.deadlines, 'comparison-due', service, dueAt);
   return before !== views && !isSame(before, views);
 }
 
-function isEmpty({ outliers, former, views, common, recoveringUntil }: Result): boolean {
-  return common === null && recoveringUntil === null && outliers.length + former.length + views.length === 0;
+function isEmpty({ outliers, former, views, common, recoveringUntil, uplink }: Result): boolean {
+  return common === null && uplink === undefined && recoveringUntil === null && outliers.length + former.length + views.length === 0;
 }
 
 const recordsOf = ({ serverRecords }: State, service: string): ServerRecord[] => [...(serverRecords.get(service)?.values() ?? [])];
@@ -152,27 +153,34 @@ function compare(state: State, service: string, before: Result): Result {
   const active = state.configuration as ActiveConfiguration;
   const domain = active.domains.get(service) as Domain;
   const firstAt = recordsOf(state, service).reduce((first, { results }) => Math.min(first, results[0]?.at ?? first), state.at);
-  const membersOf = (candidates: readonly Candidate[]) => candidates.flatMap((each) => memberOf(state, each, state.at - firstAt) ?? []);
-  const all = membersOf(candidatesWithin(state, service, undefined));
+  const { uplink } = before;
+  const membersOf = (candidates: readonly Candidate[]) =>
+    seenFromOutside(
+      candidates.flatMap((each) => memberOf(state, each, state.at - firstAt) ?? []),
+      uplink?.addresses,
+    );
+  const { members: all, excused } = membersOf(candidatesWithin(state, service, undefined));
+  const heldBefore = before.outliers.filter(({ address }) => !excused.includes(address));
   const isRecovering = (before.recoveringUntil ?? 0) > state.at;
   const earlier = isRecovering ? before.recoveringUntil : null;
   const holds = families.map((family) => {
     const own = <T extends { readonly address: string }>(list: readonly T[]) => list.filter(({ address }) => familyOf(address) === family);
-    return nextHolds({ outliers: own(before.outliers), former: own(before.former) }, own(all), isRecovering, state.at);
+    return nextHolds({ outliers: own(heldBefore), former: own(before.former) }, own(all), isRecovering, state.at);
   });
-  const [outliers, former] = [holds.flatMap((each) => each.outliers), holds.flatMap((each) => each.former)];
+  const withCause = (outlier: Outlier): Outlier => (uplink?.addresses.includes(outlier.address) ? { ...outlier, uplink: true } : outlier);
+  const [outliers, former] = [holds.flatMap((each) => each.outliers).map(withCause), holds.flatMap((each) => each.former)];
   const held = new Map(outliers.map((each) => [each.address, each]));
-  const spared = sparedOf({ outliers, former }, all, isRecovering, state.at);
+  const spared = new Set([...sparedOf({ outliers, former }, all, isRecovering, state.at), ...excused]);
   const restricted = clientViewsOf(active, domain).flatMap(({ allowed }) => (allowed === undefined ? [] : [allowed]));
   const decided = [undefined, ...restricted].map((allowed) => {
-    const members = allowed === undefined ? all : membersOf(candidatesWithin(state, service, allowed));
+    const members = allowed === undefined ? all : membersOf(candidatesWithin(state, service, allowed)).members;
     return decideView(state, domain, allowed, members, { held, spared });
   });
   const views = decided.map(({ view }) => view).filter(({ ejected, staying, kept }) => ejected.length + staying.length + kept.length > 0);
   const common = decided.flatMap((each) => each.common).find(isReported);
   const isOverloaded = common?.every(({ evidence }) => evidence.isSlow) === true;
   const recoveringUntil = isOverloaded ? state.at + resultsMs : earlier;
-  return { outliers, former, views, common: commonCauseOf(before.common, common, state.at), recoveringUntil };
+  return { outliers, former, views, common: commonCauseOf(before.common, common, state.at), recoveringUntil, uplink };
 }
 
 /** `common`: for each address family. */

@@ -138,7 +138,7 @@ export function withoutExpiredRecords({ serverRecords, configuration, at }: Stat
   );
 }
 
-function emptyRecord({ service, address, port }: ServerKey): ServerRecord {
+export function emptyRecord({ service, address, port }: ServerKey): ServerRecord {
   return { service, address, port, results: [], failedRun: 0, noticedAt: 0, usualUs: null, removals: [] };
 }
 

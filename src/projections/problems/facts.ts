@@ -77,6 +77,10 @@ export interface Facts {
   readonly waitingNames: readonly { readonly cluster: string; readonly name: string; readonly object: string; readonly since: number }[];
   /** Load balancers that the checks of this node bypass, and that no peer has checked since then. */
   readonly uncheckedBalancers: readonly { readonly cluster: string; readonly endpoint: string; readonly since: number }[];
+  /** The addresses of the host of this overwatch. */
+  readonly ownAddresses: readonly string[];
+  /** Behind NAT: the ports of the public address that peers reach, and the checks of this node at neither address. */
+  readonly unreachedBehindNat: readonly { readonly publicAddress: string; readonly localAddress: string; readonly port: number }[];
   /** Signed zones that are not answered. `error` is undefined while a zone waits for the key of a peer. */
   readonly zonesWithoutKey: readonly { readonly zone: string; readonly error: string | undefined }[];
   /** Zones whose repeated check of the delegation found something. */

@@ -15,6 +15,7 @@ import { dependencyRules } from './dependency-rules.ts';
 import { expiryRules } from './expiry-rules.ts';
 import type { DiskFacts, Facts, Fault } from './facts.ts';
 import { faultRules, nodeRules } from './node-rules.ts';
+import { ownHostRules } from './own-host-rules.ts';
 import { flappingRules, partialFailureRules } from './partial-failure-rules.ts';
 import { peerRules } from './peer-rules.ts';
 import { proxyRules } from './proxy-rules.ts';
@@ -27,6 +28,7 @@ import { takeoverRules } from './takeover-rules.ts';
 /** The faults come last, when the other rules have run. */
 const table = {
   ...nodeRules,
+  ...ownHostRules,
   ...partialFailureRules,
   ...serviceRules,
   ...flappingRules,

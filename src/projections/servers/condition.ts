@@ -12,6 +12,7 @@ import { isFailureConfirmed, tenthsOf } from '../freezes/freezes.ts';
 import { lastSuccessOf } from '../health/last-success.ts';
 import { failsOnlyByNotFound } from '../health/not-found.ts';
 import { passesOnlyInside } from '../health/outside-checks.ts';
+import { isCutOff } from '../health/own-host.ts';
 import { failureReportOf, peersReachOther } from '../health/reports.ts';
 import type { State } from '../state.ts';
 import type { Server } from './registry.ts';
@@ -69,6 +70,7 @@ function reportsOf(state: State, server: Server): Reports {
     // The new addresses of a DNS name are the same server.
     isUntried: server.dnsName === undefined && !olderRulesOf(state).trustsUntried && lastSuccessOf(state, server) === null,
     isFailureConfirmed: isFailureConfirmed(state, server),
+    ...(isCutOff(state, server) && { isCutOff: true }),
   };
 }
 

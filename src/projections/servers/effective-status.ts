@@ -15,7 +15,7 @@
  *     5     registration    another application has the same derived name         unhealthy: `contested-names.ts`
  *     5     agent-claim     its agent's check has a command, and fails            unhealthy
  *     5     liveness        an unconfirmed container that is not unhealthy        stale: `container-servers.ts`
- *     5     validation      healthy, but its load balancer fails from outside     unhealthy: `outside-checks.ts`
+ *     5     validation      healthy, but fails from outside                       unhealthy: `outside-checks.ts`, `own-host.ts`
  *     5     validation      any status, and its agent is not stale, or it has none  healthy / unhealthy
  *     5     validation      unhealthy, and its agent is stale                     unhealthy
  *     5     validation      the latest check succeeded, and its agent is stale    healthy
@@ -45,6 +45,7 @@ import { cordonText } from '../agents/cordons.ts';
 import { holdOn } from '../freezes/freezes.ts';
 import { isValidationEnabled, thresholdsOf, waitsForFirstCheck } from '../health/check-settings.ts';
 import { type BackendHealth, failsOutside, healthOf, type OutsideReport } from '../health/health.ts';
+import { hostReportOf } from '../health/own-host.ts';
 import { pendingCheckOf } from '../health/pending-checks.ts';
 import { isPassing, votesText, withVotedChecks } from '../health/votes.ts';
 import { type Entry, entriesOf, isShared, wholeEntry } from '../intent/intent.ts';
@@ -257,8 +258,15 @@ function ownResultsOf(state: State, server: Server, health: BackendHealth): read
   return mayContainOther ? decidedBy.toSpliced(-2, 1) : decidedBy;
 }
 
-function byOutsideChecks({ fails, at, position }: OutsideReport): EffectiveStatus {
-  const reason = `its load balancer fails from ${fails.join(', ')}; the checks of this overwatch bypass it`;
+function outsideReasonOf({ kind, fails }: OutsideReport): string {
+  const peers = fails.join(', ');
+  if (kind === undefined) return `its load balancer fails from ${peers}; the checks of this overwatch bypass it`;
+  if (kind === 'start') return `fails from ${peers}, and this overwatch has only just started`;
+  return `fails from ${peers}, and passes only on its own host: a firewall may block it`;
+}
+
+function byOutsideChecks(report: OutsideReport): EffectiveStatus {
+  const [{ at, position }, reason] = [report, outsideReasonOf(report)];
   return { status: 'unhealthy', decidedBy: 'validation', since: at, reason, causes: [position] };
 }
 
@@ -268,10 +276,15 @@ function byValidation(state: State, server: Server, health: BackendHealth): Effe
     status: health.status,
     decidedBy: 'validation',
     since: health.since,
-    reason: `${reasonOf(health)}${changeNote(state, server, health)}`,
+    reason: `${reasonOf(health)}${changeNote(state, server, health)}${cutOffNote(health)}`,
     causes: health.outside?.at === health.since ? [...causes, health.outside.position].sort((a, b) => a - b) : causes,
     ...(health.repeated !== undefined && { votes: health.repeated.votes }),
   };
+}
+
+function cutOffNote(health: BackendHealth): string {
+  const report = hostReportOf(health);
+  return report?.kind === 'cut-off' ? `; answered, because ${report.fails.join(', ')} may only be cut off from this overwatch` : '';
 }
 
 /** What a change that has not taken full effect adds to the reason. */

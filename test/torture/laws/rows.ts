@@ -23,6 +23,7 @@ const leftOut = Object.values({
     'rank passes-inside',
     'servers/takeover-evidence.ts failureOf: if (outside',
   ],
+  'needs an overwatch on the host of a server': ['rank cut-off'],
   'needs a server with a DNS name': ['decision/election.ts electOne: if (awaitsAddress'],
   'needs a name of a cluster whose standbys have only IPv6': ['decision/only-primary.ts answeredWhileDeleted: if (!isWaiting && ofFamily'],
   'needs a name of a cluster that outlives its configured wildcard': ['answers/wildcard-answer.ts servingWildcardOf: return undefined'],

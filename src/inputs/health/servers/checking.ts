@@ -58,6 +58,8 @@ export interface CheckingParts {
   /** Called after each assignment, with one target for each check that runs. */
   readonly assigned?: (scheduled: readonly ScheduledCheck[]) => void;
   readonly probes: Probes;
+  /** Omitted: the host is not behind NAT. */
+  readonly behindNat?: { wrap(check: Check): Check; publicAddress(): string | undefined };
 }
 
 /** A thread takes about 10 MiB, which fewer plain checks do not repay. */
@@ -79,7 +81,8 @@ export function prepareChecks(
     record: ([first, ...others]) => first && engine.observe(first, ...others),
   });
   const threads = probes.threadedChecks({ tlsContexts, logger });
-  const certificates = rememberCertificates(resumingSessions(threads.check, tlsContexts, world.clock), world.clock);
+  const check = parts.behindNat?.wrap(threads.check) ?? threads.check;
+  const certificates = rememberCertificates(resumingSessions(check, tlsContexts, world.clock), world.clock);
   const checks = forAllTypes(certificates.check);
   const kept = keepConnections(certificates.check, certificates.watch(threads.keepingCheck), world.clock);
   const checker = createHealthChecker({
@@ -123,7 +126,7 @@ export function prepareChecks(
       scheduled = targets();
       if (scheduled.length >= serversForThread) threads.movePlainChecks();
       checker.setChecks(scheduled);
-      assignKept(engine.state);
+      assignKept(engine.state, parts.behindNat?.publicAddress());
       parts.assigned?.(checker.distinctChecks());
     },
     stop() {
@@ -138,23 +141,26 @@ export function prepareChecks(
   };
 }
 
-/** Returns a function that selects the checks that keep their connection. They never take a file that another check may need. */
+/**
+ * Returns a function that selects the checks that keep their connection. They never take a file that another check may need.
+ * A check of `natAddress` may have to use the local address, so it keeps no connection.
+ */
 function keptAssigner(
   kept: KeptConnections,
   checker: HealthChecker,
   openFilesMax: number,
   { maxConcurrent, logger }: Pick<CheckingParts, 'maxConcurrent' | 'logger'>,
-): (state: State) => void {
+): (state: State, natAddress: string | undefined) => void {
   const files = checksWithin(openFilesMax);
   let hasWarned = false;
-  return ({ configuration, claims }) => {
+  return ({ configuration, claims }, natAddress) => {
     if (configuration?.configuration.overwatch.validation.keep_connections !== true) return void kept.assign([], 0, new Set());
     const scheduled = checker.distinctChecks();
     const { count } = loadOfScheduled(scheduled);
     const proven = scheduled.flatMap((each) => (each.changedBy === undefined && checker.checkOf(each)) || []);
     // An agent would count the connection as a client, so that no drain became idle (ADR 58).
     const ofAgents = [...claims.values()].flatMap(({ backends }) => Array.from(backends.values(), ({ address }) => address));
-    const checks = kept.assign(proven, count <= files ? count : files - maxConcurrent, new Set(ofAgents));
+    const checks = kept.assign(proven, count <= files ? count : files - maxConcurrent, new Set(ofAgents.concat(natAddress ?? [])));
     const remedy = `${fileLimitRemedy}, to at least ${openFilesFor(count)}`;
     if (checks > 0 && !hasWarned) logger.warn({ checks, remedy }, 'too few open files to keep connections');
     hasWarned = checks > 0;

@@ -6,15 +6,16 @@
 import { durationText } from '../../../base/values/duration.ts';
 import type { TryChecks } from '../../../engine/tried-commands.ts';
 import { noAnswer } from '../../../events/health/health.ts';
-import type { Time } from '../../../platform/host/time.ts';
+import type { Host } from '../../../platform/host/host.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { ActiveSecrets } from '../../configuration/reload/reload.ts';
 import { replacePathSecrets } from '../../configuration/secrets.ts';
 import type { CheckResult, CheckTarget } from '../check.ts';
-import type { Checks } from '../checks/check-kinds.ts';
+import { type Checks, forAllTypes } from '../checks/check-kinds.ts';
 import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
 import { discardedMax, slotOutcomeOf } from '../health-checker.ts';
 import { createSlots, type Ticket } from '../scheduling/concurrency.ts';
+import { checkBehindNat, natOf } from './own-address.ts';
 import { targetBuilder } from './scheduled-checks.ts';
 
 const limits = {
@@ -36,7 +37,11 @@ interface TrialCheck {
 }
 
 /** `newChecks` is called for each trial, which therefore reads the current TLS files. */
-export function createTrialChecks(time: Time, secrets: ActiveSecrets, newChecks: () => Checks): TryChecks {
+export function createTrialChecks(
+  { time, network }: Pick<Host, 'time' | 'network'>,
+  secrets: ActiveSecrets,
+  newChecks: () => Checks,
+): TryChecks {
   const slots = createSlots<TrialCheck>(limits.concurrentMax, ({ target }) => endpointText(target.address, target.port), 1);
 
   function dispatch(): void {
@@ -44,7 +49,15 @@ export function createTrialChecks(time: Time, secrets: ActiveSecrets, newChecks:
   }
 
   return async (configuration, sample, signal) => {
-    const checks = newChecks();
+    const [byType, nat] = [newChecks(), natOf(network, configuration.configuration)];
+    // No peer knows the new server yet, so the local address counts without one.
+    const checks = forAllTypes(
+      checkBehindNat(
+        (target, stop) => byType[target.type](target, stop),
+        () => nat,
+        () => true,
+      ).check,
+    );
     const build = targetBuilder(configuration, secrets.current);
     const results = new Map<string, string | null>();
     let open = sample.length;

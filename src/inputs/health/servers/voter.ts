@@ -23,6 +23,7 @@ import { type CheckTarget, type Measured, resultOf } from '../check.ts';
 import type { Checks } from '../checks/check-kinds.ts';
 import { ranWithoutResources, runCheck } from '../checks/combined-check.ts';
 import type { ScheduledCheck } from '../shared-checks.ts';
+import { ownAddressesOf } from './own-address.ts';
 
 const concurrentMax = 256;
 
@@ -71,7 +72,7 @@ export function createVoter(network: Host['network'], { state, checks, targets, 
   return {
     async vote(servers) {
       if (isStopped) return [];
-      const [known, own] = [byServer(targets()), ownAddresses(network, state)];
+      const [known, own] = [byServer(targets()), ownAddressesOf(network, state.configuration?.configuration)];
       return Promise.all(servers.map((server) => findingOf(server, known, own)));
     },
     stop() {
@@ -88,10 +89,4 @@ function lastFailure(state: State, health: BackendHealth | undefined): Finding {
 
 function failure(error: string | null, hasSight: boolean): Finding {
   return hasSight ? { ok: false, error } : { ok: null, error: abstentions.blind };
-}
-
-/** Behind NAT, no interface has the public address. */
-function ownAddresses(network: Host['network'], { configuration }: State): ReadonlySet<string> {
-  const external = Object.values(network.interfaces()).flatMap((entries = []) => entries.filter(({ internal }) => !internal));
-  return new Set(external.map(({ address }) => address).concat(configuration?.configuration.overwatch.nameserver_address ?? []));
 }

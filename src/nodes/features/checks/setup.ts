@@ -3,7 +3,13 @@
 import type { Check } from '../../../inputs/health/check.ts';
 import { singleTargetsOf } from '../../../inputs/health/checks/combined-check.ts';
 import { createCapacityWarning, loadOfScheduled } from '../../../inputs/health/scheduling/capacity.ts';
-import { afterServersChanged, type Checking, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
+import {
+  afterServersChanged,
+  type Checking,
+  type CheckingParts,
+  createHealthReadiness,
+  prepareChecks,
+} from '../../../inputs/health/servers/checking.ts';
 import { standbyChecks } from '../../../inputs/health/servers/standby-checks.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
 import { reusesMaxOf } from '../../../projections/health/check-settings.ts';
@@ -25,7 +31,7 @@ export interface ServerChecks extends Pick<Checking, 'checks' | 'targets'> {
   readonly facts: FactSources<'delays' | 'vantagePoints' | 'serverCertificates'>;
 }
 
-export function setupChecks(node: Node, views: KeptViews): ServerChecks {
+export function setupChecks(node: Node, views: KeptViews, behindNat: NonNullable<CheckingParts['behindNat']>): ServerChecks {
   const { engine, world, logger, secrets } = node;
   const configured = node.configuration.overwatch.validation.max_concurrent;
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, node.host.system.openFilesLimit(), logger);
@@ -33,6 +39,7 @@ export function setupChecks(node: Node, views: KeptViews): ServerChecks {
   const { checker, looks, vantagePoints, targets, assign, stop, reloadFiles, discardedResults, check, checks, certificates } =
     prepareChecks(node.host, node, {
       probes: node.host.probes,
+      behindNat,
       maxConcurrent,
       secrets,
       logger,

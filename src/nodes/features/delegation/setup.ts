@@ -1,6 +1,6 @@
 /** Checks the delegation of the zones, and guards it against a new configuration. Set up before the first configuration is applied. */
 import { join } from 'node:path';
-import { openDelegationChecker } from '../../../dns/delegation/checker.ts';
+import { type DelegationChecker, openDelegationChecker } from '../../../dns/delegation/checker.ts';
 import { type Consequence, consequencesOf, type Withdrawals, withdrawalsOf } from '../../../dns/delegation/withdrawals.ts';
 import { peerSettings } from '../../../projections/intent/peers.ts';
 import type { FactSources } from '../../fact-sources.ts';
@@ -11,7 +11,7 @@ import { delegationRoutes } from './routes.ts';
 export async function setupDelegation(
   node: Node,
   recovery: Pick<Recovery, 'status' | 'onChange'>,
-): Promise<{ readonly facts: FactSources<'delegations'> }> {
+): Promise<{ readonly facts: FactSources<'delegations'>; readonly lastParent: DelegationChecker['lastParent'] }> {
   const { engine, world, logger } = node;
   const { state } = engine;
   const { overwatch } = node.configuration;
@@ -54,5 +54,5 @@ export async function setupDelegation(
   node.onReload((isApplied) => (isApplied ? applied() : undefined));
 
   node.routes((api, context) => delegationRoutes(api, context, checker));
-  return { facts: { delegations: checker.facts } };
+  return { facts: { delegations: checker.facts }, lastParent: checker.lastParent };
 }

@@ -211,13 +211,15 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
 
 /** `join` of an earlier release would reject the other settings. */
 function settingsKnownTo({ canReplace, version }: Extract<JoinRequest, { role: 'overwatch' }>, file: Configuration): Configuration {
-  if (isAtLeast(version, '0.5')) return file;
+  if (isAtLeast(version, '0.6')) return file;
+  const validation = { ...file.overwatch.validation, outside_checks: undefined };
+  if (isAtLeast(version, '0.5')) return { ...file, overwatch: { ...file.overwatch, validation } };
   return {
     ...file,
     overwatch: {
       ...file.overwatch,
       public_servers: undefined,
-      validation: { ...file.overwatch.validation, confirm_takeovers: undefined, outlier_detection: undefined },
+      validation: { ...validation, confirm_takeovers: undefined, outlier_detection: undefined },
     },
     ...(!canReplace && { dns: { ...file.dns, return_drained: undefined } }),
     ...(hasOldFailover(file.compatibility) && { compatibility: undefined }),

@@ -103,7 +103,7 @@ it('keeps the invariants of the ranks in every condition, and reaches every rule
         reached.add(alone.rule).add(beside.rule);
       }
     }
-  assert.deepEqual([...reached, 'kept', 'outlier'].sort(), [...rankRules].sort());
+  assert.deepEqual([...reached, 'kept', 'outlier', 'cut-off'].sort(), [...rankRules].sort());
 });
 
 function brokenByVerdict(server: Condition, before: Standing, after: Standing): string | undefined {
@@ -159,6 +159,9 @@ const documented: readonly (readonly [string, number | undefined, string, Partia
   ['empty-spare', 8, 'has a new 404 while a peer reaches another', reporting({ responds: 'empty', isOtherReached: true })],
   ['empty', 6, 'has a new 404', reporting({ responds: 'empty' })],
   ['passes-inside', 5, 'passes only from inside', reporting({ responds: 'inside' })],
+  ['cut-off', 7, 'fails beside a silent host', reporting({ isCutOff: true })],
+  ['failed', undefined, 'is drained, and fails beside a silent host', { ...reporting({ isCutOff: true }), administrative: 'drained' }],
+  ['unknown', 10, 'is stale beside a silent host', { ...reporting({ isCutOff: true }), operational: 'stale' }],
   ['failed', undefined, 'fails', { operational: 'failing' }],
   ['failed', undefined, 'is drained and fails during a freeze', { administrative: 'drained', held: 'working', operational: 'failing' }],
   [

@@ -106,6 +106,16 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     'checks of peers: 192.0.2.1 fails from ns2, ns3; 1 of 2 addresses pass',
   ],
   [{ type: 'check.forced', data: { region: 'eu', services: [app] } }, 'new checks in eu forced'],
+  [{ type: 'outside.reported', data: { service: app, address: a, port: 80, kind: 'outside', peers: ['ns2'] } }, `${a}:80 fails from ns2`],
+  [
+    { type: 'outside.reported', data: { service: app, address: a, port: 80, kind: 'cut-off', peers: ['ns2'] } },
+    `${a}:80 is answered while ns2 may be cut off`,
+  ],
+  [{ type: 'outliers.adopted', data: { service: app, peer: 'ns2', outliers: [{ address: a }] } }, `holds of outliers taken from ns2: ${a}`],
+  [
+    { type: 'uplink.judged', data: { service: app, addresses: [a], witnesses: [{ address: '192.0.2.53', sent: 12, lost: 5 }] } },
+    'the host of this overwatch loses packets: 5 of 12 queries to 192.0.2.53',
+  ],
   [{ type: 'balancer.reported', data: { service: app, address: a, port: 80, fails: ['ns2'] } }, `load balancer ${a}:80 fails from ns2`],
   [
     {

@@ -1,0 +1,178 @@
+/**
+ * With `outside_checks`, asks peers about the servers on the own host, and at the start about all servers. It records each change of a
+ * report (`projections/health/host-reports.ts`) as `outside.reported`. After its start, an overwatch without such servers sends nothing.
+ */
+import { groupBy } from '../../base/maps.ts';
+import type { Engine, Listener } from '../../engine/engine.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { backendKey } from '../../projections/agents/claims.ts';
+import { resultKindOf } from '../../projections/health/check-results.ts';
+import { type BackendHealth, failsOutside } from '../../projections/health/health.ts';
+import {
+  cutOffReportsOf,
+  failureReportFor,
+  type HostReport,
+  isBroken,
+  type SilentPeer,
+  startMs,
+} from '../../projections/health/host-reports.ts';
+import { forEachChecked } from '../../projections/health/outside-checks.ts';
+import { hasOutsideChecks, hostReportOf, takesReports } from '../../projections/health/own-host.ts';
+import { membersOf } from '../../projections/intent/peers.ts';
+import { outlierOf } from '../../projections/outliers/comparisons.ts';
+import { detectsOutliers } from '../../projections/outliers/server-records.ts';
+import { serverOf } from '../../projections/servers/registry.ts';
+import type { Exchange } from '../peers/exchange.ts';
+import { exchangeLimits } from '../peers/intent-protocol.ts';
+import type { Peer } from '../peers/operation.ts';
+import type { PeerView } from '../peers/peer-links.ts';
+import type { OutsideResults } from './outside-results.ts';
+import { requestOutliers } from './peer-outliers.ts';
+
+/** A peer shows its first failed check seconds before its threshold, so the slow pace delays no report. */
+const paceMs = { quiet: 3_000, alert: 1_000, afterChange: 50 } as const;
+
+export interface HostReportParts {
+  readonly engine: Pick<Engine, 'state' | 'observe' | 'sync'>;
+  readonly clock: Clock;
+  readonly exchange: Pick<Exchange, 'views'>;
+  readonly results: OutsideResults;
+  readonly ownAddresses: () => ReadonlySet<string>;
+}
+
+export interface HostReports {
+  readonly listener: Listener;
+  /** The addresses of the host of a peer, as far as they are known. */
+  hostOf(peer: Peer): readonly string[];
+  /** Resolves when the first response of each connected peer is applied, to whether that has caused an event. */
+  start(): Promise<boolean>;
+  stop(): void;
+}
+
+export function createHostReports({ engine, clock, exchange, results, ownAddresses }: HostReportParts): HostReports {
+  const { state } = engine;
+  const renewedAt = new Map<string, number>();
+  const adopted = new Set<string>();
+  /** The names in which a server has a report, or one on the own host fails. Any change there may begin or end a report. */
+  let watched = new Set<string>();
+  let startedAt = 0;
+  let cancelRound: (() => void) | undefined;
+  let cancelUpdate: (() => void) | undefined;
+  let isStopped = false;
+
+  const isStarting = (): boolean => clock.now() < startedAt + startMs;
+
+  function hostOf(peer: Peer): readonly string[] {
+    const { address } = membersOf(state).find(({ fingerprint }) => fingerprint === peer.fingerprint) ?? {};
+    return [...results.addressesOf(peer), address ?? [], new URL(peer.url).hostname.replace(/^\[|\]$/g, '')].flat();
+  }
+
+  function silentHosts(): ReadonlyMap<string, SilentPeer> {
+    const entries = exchange.views().flatMap(({ peer, name, connection, syncedAt }) => {
+      const { isRefusing, silentMs } = peer.contact();
+      const silent = { name, heardAt: syncedAt === null ? undefined : clock.now() - silentMs };
+      return connection === 'unreachable' && !isRefusing ? hostOf(peer).map((address) => [address, silent] as const) : [];
+    });
+    return new Map(entries);
+  }
+
+  function cutOffReports(checked: readonly BackendHealth[], own: ReadonlySet<string>): ReadonlyMap<string, HostReport> {
+    const broken = checked.filter((health) => own.has(health.last.address) && isBroken(health));
+    const silent = broken.length === 0 ? new Map() : silentHosts();
+    const services = silent.size === 0 ? [] : [...new Set(broken.map(({ last }) => last.service))];
+    const reports = services.flatMap((service) => (takesReports(state, service) ? cutOffReportsOf(state, service, silent, own) : []));
+    return new Map(reports.map(([server, report]) => [backendKey(server), report]));
+  }
+
+  function failureReport({ last }: BackendHealth, own: ReadonlySet<string>): HostReport | undefined {
+    const [key, findings] = [backendKey(last), results.findingsOf(last)];
+    const failedAt = findings.flatMap(({ result, checkedAt }) => (result === 'failing' ? checkedAt : []));
+    const server = takesReports(state, last.service) ? serverOf(state.registry, last.service, last.address, last.port) : undefined;
+    const newestAt = Math.max(renewedAt.get(key) ?? startedAt, ...failedAt);
+    const report = server && failureReportFor(state, server, findings, newestAt, { now: clock.now(), startedAt, own });
+    if (report === undefined) renewedAt.delete(key);
+    else renewedAt.set(key, newestAt);
+    return report;
+  }
+
+  /** Records the reports that have changed. Returns the checked servers of the own host. */
+  function update(): readonly BackendHealth[] {
+    const own = hasOutsideChecks(state.configuration) ? ownAddresses() : new Set<string>();
+    const asksAll = own.size > 0 && isStarting();
+    const checked: BackendHealth[] = [];
+    forEachChecked(state, (health) => {
+      const hasFinding = asksAll && health.lastAt < startedAt && results.findingsOf(health.last).length > 0;
+      if (hasFinding || own.has(health.last.address) || hostReportOf(health) !== undefined) checked.push(health);
+    });
+    const cutOff = cutOffReports(checked, own);
+    const silent = [...cutOff.keys()].filter((key) => !checked.some(({ last }) => backendKey(last) === key));
+    if (silent.length > 0) forEachChecked(state, (health) => void (silent.includes(backendKey(health.last)) && checked.push(health)));
+    watched = new Set();
+    for (const health of checked) {
+      const { service, address, port } = health.last;
+      const before = hostReportOf(health);
+      // `balancer-reports.ts` has reported the server.
+      if (before === undefined && failsOutside(health)) continue;
+      const report = cutOff.get(backendKey(health.last)) ?? failureReport(health, own);
+      if (report !== undefined || resultKindOf(health) !== 'passing') watched.add(service);
+      const { kind, peers } = report ?? { kind: before?.kind, peers: [] };
+      if (kind !== undefined && report?.kind !== before?.kind)
+        engine.observe({ type: 'outside.reported', data: { service, address, port, kind, peers: [...peers] } });
+    }
+    return checked.filter(({ last }) => own.has(last.address));
+  }
+
+  /** A peer on a lossy uplink may hold the own host by mistake, so such a hold is never taken. */
+  async function adoptOutliers({ peer, name }: PeerView): Promise<void> {
+    const holds = await requestOutliers(peer, clock.now(), exchangeLimits.compareMsMax);
+    const isNew = ({ service, address, isAdopted }: (typeof holds)[number]): boolean => {
+      if (isAdopted || ownAddresses().has(address) || adopted.has(`${service} ${address}`)) return false;
+      return takesReports(state, service) && detectsOutliers(state.configuration, service) && !outlierOf(state, service, address);
+    };
+    for (const [service, ofService] of groupBy(isStopped ? [] : holds.filter(isNew), ({ service }) => [service])) {
+      const outliers = ofService.map(({ service: _name, isAdopted: _own, ...outlier }) => outlier);
+      for (const { address } of outliers) adopted.add(`${service} ${address}`);
+      engine.observe({ type: 'outliers.adopted', data: { service, peer: name, outliers } });
+    }
+  }
+
+  async function round(): Promise<void> {
+    const isEnabled = hasOutsideChecks(state.configuration);
+    const local = isEnabled || isStarting() || watched.size > 0 ? update() : [];
+    const addresses = [...new Set(local.map(({ last }) => last.address))];
+    const isDoubted = ({ last }: BackendHealth): boolean => results.findingsOf(last).some(({ result }) => result !== 'passing');
+    const isAlert = isStarting() || watched.size > 0 || local.some(isDoubted);
+    cancelRound = clock.schedule(clock.now() + (isAlert ? paceMs.alert : paceMs.quiet), () => void round());
+    if (!isEnabled || (addresses.length === 0 && !isStarting())) return;
+    const connected = exchange.views().filter(({ connection }) => connection === 'connected');
+    await Promise.all(
+      connected.map(async (view) => {
+        await Promise.all([results.ask(view, addresses, isStarting()), isStarting() && adoptOutliers(view)]);
+        if (!isStopped && (isStarting() || local.some(isDoubted) || watched.size > 0)) update();
+      }),
+    );
+  }
+
+  return {
+    listener({ services }) {
+      if (cancelUpdate !== undefined || isStopped || watched.size === 0 || !services.some((service) => watched.has(service))) return;
+      cancelUpdate = clock.schedule(clock.now() + paceMs.afterChange, () => {
+        cancelUpdate = undefined;
+        update();
+      });
+    },
+    hostOf,
+    async start() {
+      startedAt = clock.now();
+      await round();
+      const hasRecorded = renewedAt.size + adopted.size > 0;
+      if (hasRecorded) await engine.sync();
+      return hasRecorded;
+    },
+    stop() {
+      isStopped = true;
+      cancelRound?.();
+      cancelUpdate?.();
+    },
+  };
+}

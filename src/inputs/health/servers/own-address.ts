@@ -1,0 +1,67 @@
+/**
+ * The addresses of the host of an overwatch, and the check of that host behind NAT. Many routers do not forward a connection from inside
+ * to the public address (no *hairpinning*, RFC 4787 section 6). With `outside_checks`, a check of that address also tries the local one:
+ *
+ *     at the public address    at the local address                     the result, and later checks
+ *     passes                   any                                      those of the public address, until the next start
+ *     fails                    passes, and the public one seems to work those of the local address, until the next start
+ *     fails                    any other                                that of the public address, and both are tried again
+ */
+import { isIP } from 'node:net';
+import type { Configuration } from '../../../events/settings/configuration.ts';
+import type { Network } from '../../../platform/host/network.ts';
+import { parseListenAddress, reachableListenAddresses } from '../../../platform/listen.ts';
+import type { Check, CheckTarget } from '../check.ts';
+
+/** Behind NAT, no interface has the public address. Loopback is left out, because several overwatches can share one machine. */
+export function ownAddressesOf(network: Network, configuration: Configuration | undefined): ReadonlySet<string> {
+  const external = Object.values(network.interfaces()).flatMap((entries = []) => entries.filter(({ internal }) => !internal));
+  return new Set(external.map(({ address }) => address).concat(configuration?.overwatch.nameserver_address ?? []));
+}
+
+export interface Nat {
+  readonly publicAddress: string;
+  /** The address on which the overwatch serves DNS. */
+  readonly localAddress: string;
+}
+
+/** Undefined: the host is not behind NAT, or the setting is off. */
+export function natOf(network: Network, { overwatch, dns }: Configuration): Nat | undefined {
+  const { nameserver_address: publicAddress, validation } = overwatch;
+  if (publicAddress === undefined || validation.outside_checks !== true) return undefined;
+  const listening = reachableListenAddresses(network, dns.listen_address).flatMap((text) => parseListenAddress(text)?.host ?? []);
+  const isLocal = listening.includes(publicAddress) || ownAddressesOf(network, undefined).has(publicAddress);
+  const localAddress = isLocal ? undefined : listening.find((address) => isIP(address) === isIP(publicAddress));
+  return localAddress === undefined ? undefined : { publicAddress, localAddress };
+}
+
+export interface CheckBehindNat {
+  readonly check: Check;
+  /** Whether checks of this port of the public address have passed at neither address since the start. */
+  isUnreached(port: number): boolean;
+}
+
+/** Implements the table above. `seemsToWork`: whether clients probably reach this port of the public address. */
+export function checkBehindNat(check: Check, nat: () => Nat | undefined, seemsToWork: (port: number) => boolean): CheckBehindNat {
+  const ways = new Map<number, 'public' | 'local'>();
+
+  async function atEither(target: CheckTarget, local: CheckTarget, signal: AbortSignal): ReturnType<Check> {
+    const atLocal = check(local, signal);
+    const [ofPublic, ofLocal] = await Promise.all([check(target, signal), atLocal]);
+    if (ofPublic.ok) ways.set(target.port, 'public');
+    if (ofPublic.ok || !ofLocal.ok || !seemsToWork(target.port)) return ofPublic;
+    ways.set(target.port, 'local');
+    return ofLocal;
+  }
+
+  return {
+    check(target, signal) {
+      const { publicAddress, localAddress } = nat() ?? {};
+      if (localAddress === undefined || target.address !== publicAddress || ways.get(target.port) === 'public')
+        return check(target, signal);
+      const local = { ...target, address: localAddress };
+      return ways.has(target.port) ? check(local, signal) : atEither(target, local, signal);
+    },
+    isUnreached: (port) => !ways.has(port),
+  };
+}

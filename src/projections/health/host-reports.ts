@@ -1,0 +1,182 @@
+/**
+ * Decides which report a server has (`events/health/own-host.ts`). A peer *counts* if it has responded lately, any server of the address
+ * family passes there, and this server has passed there at some time. An *alternative* is a healthy server of the family on another host.
+ *
+ *     report    begins when                                                      ends when
+ *     outside   the server is on the own host and passes here, it fails for      it passes for a peer, or no peer has shown a
+ *               all peers that count, and an alternative has passed here         failed check for two minutes
+ *               since then, and has no trouble
+ *     start     it fails for all peers that count, before its first check here   a check passes here, or the thresholds are reached
+ *     cut-off   the own host is answered, and refuses connections or responds    one of these conditions ends
+ *               with 5xx; another host fell silent together with its overwatch
+ *
+ * The first two reports need an alternative for as long as they last, and the stated `capacity` must allow them. So two overwatches that
+ * reach only their own hosts answer those. Trouble that the own check sees too is left to outlier detection, which protects small standbys.
+ */
+
+import { connectionRejected, firstReason } from '../../events/health/health.ts';
+import type { HostReportKind } from '../../events/health/own-host.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { type Family, familyOf } from '../answers/address-family.ts';
+import { answerOf, candidatesWithin, isFailing } from '../answers/answers.ts';
+import { type Candidate, isLeaving } from '../answers/candidate-tiers.ts';
+import { returnsLastHealthy } from '../answers/fallback.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { evidenceIn, lookMs } from '../decision/evidence.ts';
+import { isSelected } from '../explain/candidates.ts';
+import { isKept, outlierOf } from '../outliers/comparisons.ts';
+import { memberOf, poolSettingsOf } from '../outliers/pools.ts';
+import { recordOf, type ServerKey } from '../outliers/server-records.ts';
+import type { Server } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+import { type CheckResult, resultKindOf } from './check-results.ts';
+import { checkIntervalMsOf } from './check-settings.ts';
+import { hasReply } from './family-failures.ts';
+import { type BackendHealth, failsOutside, healthOf } from './health.ts';
+import { hostReportOf } from './own-host.ts';
+
+/** A report ends so long after the last failed check that a peer has shown, or after two check intervals if those are longer. */
+const renewalMsMax = 120_000;
+/** After a start, the first checks of all servers and the next check of a peer fit into this time. */
+export const startMs = 10_000;
+/** A server and an overwatch fell silent together if their last responses are at most so far apart, beyond the check interval. */
+const togetherMs = 30_000;
+
+export interface HostReport {
+  readonly kind: HostReportKind;
+  readonly peers: readonly string[];
+}
+
+/** The result of a peer that counts, with the times of this overwatch. */
+export interface PeerFinding extends Pick<CheckResult, 'result'> {
+  readonly peer: string;
+  readonly checkedAt: number;
+  readonly passedAt: number;
+}
+
+export interface Surroundings {
+  readonly now: number;
+  readonly startedAt: number;
+  /** The addresses of the host of this overwatch. */
+  readonly own: ReadonlySet<string>;
+}
+
+/**
+ * The first two rows. `renewedAt`: when the newest failed check began that peers have shown for the present report.
+ * Undefined: the server has neither report.
+ */
+export function failureReportFor(
+  state: State,
+  server: Server,
+  findings: readonly PeerFinding[],
+  renewedAt: number,
+  around: Surroundings,
+): HostReport | undefined {
+  const { now, startedAt, own } = around;
+  const health = healthOf(state.health, server.service, server.address, server.port);
+  if (health === undefined || findings.some(({ result }) => result === 'passing')) return undefined;
+  const report = failsOutside(health) ? hostReportOf(health) : undefined;
+  const isRecent = (at: number): boolean => now - at < Math.max(renewalMsMax, 2 * checkIntervalMsOf(state, server));
+  const failsForAll = findings.length > 0 && findings.every(({ result, checkedAt }) => result === 'failing' && isRecent(checkedAt));
+  const lasts = report !== undefined && isRecent(renewedAt);
+  const mayBegin = failsForAll && health.status === 'healthy' && !state.holds.has(server.service);
+  const alternatives = lasts || mayBegin ? alternativesTo(state, server, own) : [];
+  if (alternatives.length === 0) return undefined;
+  const peers = lasts ? report.fails : findings.map(({ peer }) => peer);
+  if (own.has(server.address)) {
+    if (lasts && report.kind === 'outside') return { kind: 'outside', peers };
+    if (mayBegin && failsOnlyOutside(state, server, health, findings, alternatives, around)) return { kind: 'outside', peers };
+  }
+  // The report about the own host must not lapse before the checks of the alternatives can confirm it.
+  const awaitsCheck = (health.lastOkAt ?? 0) < startedAt || (lasts && own.has(server.address) && now < startedAt + startMs);
+  const isStarting = lasts || (health.lastAt < startedAt && !isKept(state, server.service, server.address));
+  return awaitsCheck && isStarting && health.status === 'healthy' ? { kind: 'start', peers } : undefined;
+}
+
+function alternativesTo(state: State, { service, address }: Server, own: ReadonlySet<string>): readonly Candidate[] {
+  const ofFamily = candidatesWithin(state, service, undefined).filter(({ family }) => family === familyOf(address));
+  const members = ofFamily.flatMap((candidate) => memberOf(state, candidate, 0) ?? []);
+  const active = state.configuration as ActiveConfiguration;
+  const { hasCapacityWithout } = poolSettingsOf(active, active.domains.get(service) as Domain, members);
+  const leaving = members.filter((member) => member.address === address);
+  if (leaving.length > 0 && !hasCapacityWithout(leaving)) return [];
+  const isElsewhere = (other: string): boolean => other !== address && !(own.has(address) && own.has(other));
+  return ofFamily.filter((each) => each.tier === 'healthy' && isElsewhere(each.address) && !isFailing(each) && !isLeaving(each));
+}
+
+function failsOnlyOutside(
+  state: State,
+  server: Server,
+  health: BackendHealth,
+  findings: readonly PeerFinding[],
+  alternatives: readonly Candidate[],
+  { now, startedAt }: Surroundings,
+): boolean {
+  // Peers notice the end of an ordinary outage some seconds later than this overwatch may.
+  const passesSince = Math.max(health.since, health.lastFailedAt ?? 0);
+  if (!health.last.ok || health.lastAt < startedAt || findings.some(({ checkedAt }) => checkedAt <= passesSince)) return false;
+  if (isTroubled(state, server) || isKept(state, server.service, server.address)) return false;
+  const failsSince = Math.max(...findings.map(({ passedAt }) => passedAt)) + checkIntervalMsOf(state, server);
+  // A bad path between the two hosts fails the checks in both directions, and proves nothing about either host.
+  const isWell = ({ server: other }: Candidate['servers'][number]): boolean => {
+    const { lastOkAt = null, lastFailedAt = null } = healthOf(state.health, other.service, other.address, other.port) ?? {};
+    const isHeld = outlierOf(state, other.service, other.address) !== undefined;
+    return (lastOkAt ?? 0) > failsSince && (lastFailedAt ?? 0) < now - lookMs && !isHeld && !isTroubled(state, other);
+  };
+  return alternatives.some(({ servers }) => servers.every(isWell));
+}
+
+function isTroubled(state: State, server: ServerKey): boolean {
+  const record = recordOf(state, server);
+  return record !== undefined && evidenceIn(record, state.at).isTroubled;
+}
+
+/** An overwatch that neither responds nor refuses connections. */
+export interface SilentPeer {
+  readonly name: string;
+  /** Undefined: it has not responded since the start of this overwatch. */
+  readonly heardAt: number | undefined;
+}
+
+/** Whether the application has certainly failed. A 404 or a bad certificate may only be a wrong check. */
+export function isBroken(health: BackendHealth | undefined): boolean {
+  if (health === undefined || resultKindOf(health) !== 'failing') return false;
+  const { status, error } = health.last;
+  return status === null ? firstReason(error ?? '') === connectionRejected.ECONNREFUSED : status >= 500 && status <= 599;
+}
+
+/** The last row: the servers of a name that are answered together, each with its report. `silent`: by the addresses of their hosts. */
+export function cutOffReportsOf(
+  state: State,
+  service: string,
+  silent: ReadonlyMap<string, SilentPeer>,
+  own: ReadonlySet<string>,
+): readonly (readonly [Server, HostReport])[] {
+  const [domain, answer] = [state.configuration?.domains.get(service), answerOf(state, service)];
+  if (domain === undefined || answer === undefined || !returnsLastHealthy(state, domain)) return [];
+  const healthOfServer = ({ address, port }: Server) => healthOf(state.health, service, address, port);
+  const hasReport = ({ servers }: Candidate): boolean => servers.some(({ condition }) => condition.reports.isCutOff);
+  const stopped = new Set(state.failoverStates.get(service)?.stopped?.map(({ address }) => address));
+  const usable = answer.candidates.filter(
+    (each) => each.fullWeight && !stopped.has(each.address) && (hasReport(each) || !state.holds.has(service)),
+  );
+  const fellSilent = (candidate: Candidate): boolean => {
+    const [peer, { server }] = [silent.get(candidate.address), candidate.servers[0]];
+    const health = healthOfServer(server);
+    if (peer === undefined || health?.status !== 'unhealthy' || health.lastOkAt === null || hasReply(health.last)) return false;
+    return Math.abs(health.lastOkAt - (peer.heardAt ?? health.lastOkAt)) <= togetherMs + checkIntervalMsOf(state, server);
+  };
+  const inFamily = (family: Family): readonly (readonly [Server, HostReport])[] => {
+    const ofFamily = usable.filter((each) => each.family === family);
+    const broken = ofFamily.filter((each) => own.has(each.address) && isBroken(healthOfServer(each.servers[0].server)));
+    const answered = broken.filter((each) => isSelected(each, answer));
+    const others = ofFamily.filter(fellSilent);
+    if (answered.length === 0 || others.length === 0) return [];
+    const report: HostReport = {
+      kind: 'cut-off',
+      peers: [...new Set(others.map(({ address }) => (silent.get(address) as SilentPeer).name))],
+    };
+    return [...answered, ...others].flatMap(({ servers }) => servers.map(({ server }) => [server, report] as const));
+  };
+  return [...inFamily('A'), ...inFamily('AAAA')];
+}

@@ -1,0 +1,74 @@
+/**
+ * The check of a server on the host of its overwatch passes neither firewall nor uplink, so its success proves little. With
+ * `outside_checks`, peers say what their checks find. This file has what a peer sends, and the effect of a report.
+ * `host-reports.ts` decides when a report begins and ends.
+ */
+
+import type { EventOf } from '../../events/event.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { isKept } from '../outliers/comparisons.ts';
+import type { ServerKey } from '../outliers/server-records.ts';
+import type { MutableState, State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
+import { type CheckResult, resultKindOf } from './check-results.ts';
+import { isValidationEnabled } from './check-settings.ts';
+import { type BackendHealth, failsOutside, healthOf, type OutsideReport } from './health.ts';
+import { forEachChecked } from './outside-checks.ts';
+
+export function hasOutsideChecks(active: ActiveConfiguration | undefined): boolean {
+  return active?.configuration.overwatch.validation.outside_checks === true && isValidationEnabled(active);
+}
+
+/** Names with `failback: manual` have their votes instead (`peer-votes.ts`). */
+export function takesReports({ configuration }: State, service: string): boolean {
+  return hasOutsideChecks(configuration) && !hasOnePrimary(configuration?.domains.get(service));
+}
+
+/** Times are ages, because the clocks of peers may differ. */
+export interface OutsideResult extends ServerKey, Pick<CheckResult, 'result'> {
+  /** The time since the newest check began, and since the last success. */
+  readonly checkAgeMs: number;
+  readonly passedAgeMs: number;
+}
+
+/**
+ * The results for the servers at these addresses, and with `withFailures` for all servers that fail. A server that has never passed is
+ * left out, because a standing firewall rule may keep only this overwatch away. A kept server passes, because it still gets clients.
+ */
+export function outsideResultsOf(state: State, addresses: ReadonlySet<string>, withFailures: boolean, now: number): OutsideResult[] {
+  const results: OutsideResult[] = [];
+  forEachChecked(state, (health) => {
+    const { last, lastAt, lastOkAt } = health;
+    const { service, address, port } = last;
+    if (lastOkAt === null || !(addresses.has(address) || (withFailures && resultKindOf(health) === 'failing'))) return;
+    const result = isKept(state, service, address) ? 'passing' : resultKindOf(health);
+    results.push({ service, address, port, result, checkAgeMs: now - lastAt + last.totalUs / 1_000, passedAgeMs: now - lastOkAt });
+  });
+  return results;
+}
+
+/** Undefined: the server has no report at present, or only one about a load balancer. */
+export function hostReportOf({ outside }: BackendHealth): OutsideReport | undefined {
+  return outside?.kind !== undefined && outside.fails.length > 0 ? outside : undefined;
+}
+
+export function isCutOff({ health }: State, { service, address, port }: ServerKey): boolean {
+  const own = healthOf(health, service, address, port);
+  return own !== undefined && hostReportOf(own)?.kind === 'cut-off';
+}
+
+export function evolveOutsideReport(state: MutableState, { data, at, position }: EventOf<'outside.reported'>): readonly string[] {
+  const { service, address, port, kind, peers } = data;
+  const health = healthOf(state.health, service, address, port);
+  // A what-if may replay the event without the setting.
+  if (health === undefined || (peers.length > 0 ? !takesReports(state, service) : hostReportOf(health) === undefined)) return [];
+  if (peers.length === 0 && failsOutside(health) && health.status === 'healthy') {
+    // The server has had no clients, so its slow start and its failback delay begin now.
+    health.since = at;
+    health.decidedBy = [health.lastOkPosition, position].filter((each) => each > 0);
+  }
+  // A freeze may still hold the status that the report has caused.
+  if (peers.length > 0 || state.holds.has(service)) health.outside = { fails: peers, at, position, kind };
+  else delete health.outside;
+  return [service];
+}
