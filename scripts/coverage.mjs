@@ -17,7 +17,7 @@ const tests = [
   ...['authority', 'compiled', 'protocol', 'publication', 'server', 'zones'].map((name) => `/dns/${name}/`),
   '/projections/',
   'test/unit/commands/primaries/',
-  'test/unit/commands/agents/cluster-changes.test.ts',
+  'test/unit/commands/kubernetes/cluster-changes.test.ts',
   ...['dns-packets', 'dns-table', 'dns-table-places', 'failover', 'routing'].map((name) => `test/property/${name}.test.ts`),
 ];
 

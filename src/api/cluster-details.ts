@@ -2,10 +2,10 @@
 import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import type { Steps } from '../base/steps.ts';
-import { rejectedNamesOf } from '../commands/agents/unserved-names.ts';
 import type { Configured } from '../commands/intent/intent-values.ts';
-import { clusterNameOf, objectText, serversOfCluster } from '../projections/agents/cluster-names.ts';
-import { clusterTermsOf, invitedClusters } from '../projections/agents/cluster-terms.ts';
+import { rejectedNamesOf } from '../commands/kubernetes/unserved-names.ts';
+import { clusterNameOf, objectText, serversOfCluster } from '../projections/kubernetes/cluster-names.ts';
+import { clusterTermsOf, invitedClusters } from '../projections/kubernetes/cluster-terms.ts';
 import { missingClusterRemedy } from '../projections/problems/cluster-rules.ts';
 import type { State } from '../projections/state.ts';
 import type { agentDetailsSchema, invitedClusterSchema } from './operations/agents/agents.ts';

@@ -13,7 +13,6 @@ import { address, network } from '../base/values/addresses.ts';
 import { agentName, serviceName, sha256, timestamp } from '../base/values/scalars.ts';
 import { keyStages } from '../base/values/vocabulary.ts';
 import { agentPinned, mark } from './agents/agents.ts';
-import { clusterName, clusterReported, clusterUid, firstClusterName, reportProgress } from './agents/clusters.ts';
 import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
 import { geoDatabaseFields, mappingFields } from './clients/geo.ts';
 import { latencyGroup } from './clients/latency.ts';
@@ -35,6 +34,7 @@ import { comparison, firstComparison, serverRecord } from './health/outliers.ts'
 import { hostReportKind } from './health/own-host.ts';
 import { intentChange } from './intent/intent.ts';
 import { keyParts } from './keys/keys.ts';
+import { clusterName, clusterReported, clusterUid, firstClusterName, reportProgress } from './kubernetes/clusters.ts';
 import { leaseGained, monitorChecked, monitorDefined, monitorPaused } from './monitors/monitors.ts';
 import { overrideSet } from './overrides/overrides.ts';
 import { dnsNameFields, lookupPeer } from './servers/dns-names.ts';

@@ -14,7 +14,6 @@ import {
   agentRotated,
   agentUncordoned,
 } from './agents/agents.ts';
-import { clusterBound, clusterReported } from './agents/clusters.ts';
 import { containerRestarted, drainEnded, drainStarted, heartbeatReceived, labelsChanged } from './agents/heartbeats.ts';
 import { logCheckpoint, logCheckpointPart } from './checkpoint.ts';
 import { geoDatabaseLoaded, geoMappingRemoved, geoMappingSet } from './clients/geo.ts';
@@ -40,6 +39,7 @@ import { outliersAdopted, outsideReported, uplinkJudged } from './health/own-hos
 import { intentChanged, intentCompacted, intentMerged } from './intent/intent.ts';
 import { gossipKeyRotated } from './keys/gossip-keys.ts';
 import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys/keys.ts';
+import { clusterBound, clusterReported } from './kubernetes/clusters.ts';
 import {
   leaseGained,
   leaseLost,

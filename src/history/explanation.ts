@@ -10,8 +10,6 @@ import { answerSetFor } from '../dns/authority/client-answer-set.ts';
 import { identityOfAll } from '../dns/geography/databases.ts';
 import type { Geography } from '../dns/geography/geography.ts';
 import type { Domain } from '../events/settings/domains.ts';
-import { clusterNameOf, isSpareLoadBalancer } from '../projections/agents/cluster-names.ts';
-import { unlistedClustersOf } from '../projections/agents/cluster-terms.ts';
 import { type Family, families } from '../projections/answers/address-family.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import type { Candidate } from '../projections/answers/candidate-tiers.ts';
@@ -32,6 +30,8 @@ import { clientLatencyOf, explorationText } from '../projections/explain/client-
 import { type Compared, comparedOf } from '../projections/explain/outliers.ts';
 import { explainStages } from '../projections/explain/routing-stages.ts';
 import { overruledClaimOf } from '../projections/explain/statuses.ts';
+import { clusterNameOf, isSpareLoadBalancer } from '../projections/kubernetes/cluster-names.ts';
+import { unlistedClustersOf } from '../projections/kubernetes/cluster-terms.ts';
 import { type AnswerSet, type AnswerVariant, contentsOf, variantAt } from '../projections/routing/answer-variants.ts';
 import { variantForClient } from '../projections/routing/rendezvous-hashing.ts';
 import type { State } from '../projections/state.ts';

@@ -8,7 +8,6 @@ import { formatTime } from '../base/format-time.ts';
 import { memoize } from '../base/memoize.ts';
 import { runSteps } from '../base/steps.ts';
 import { agentStatusOf } from '../projections/agents/agent-status.ts';
-import { isOnlyTemplate } from '../projections/agents/cluster-terms.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
 import { type Causes, causesOf } from '../projections/causes/causes.ts';
@@ -16,6 +15,7 @@ import { namesMax } from '../projections/causes/kinds.ts';
 import { suspendedChanges } from '../projections/configuration/runtime-changes.ts';
 import { isSelected } from '../projections/explain/candidates.ts';
 import { createKeptViews, type KeptViews } from '../projections/kept-views.ts';
+import { isOnlyTemplate } from '../projections/kubernetes/cluster-terms.ts';
 import { originOfOverride } from '../projections/overrides/override-origin.ts';
 import { comparisonProblems } from '../projections/problems/partial-failure-rules.ts';
 import {

@@ -9,7 +9,6 @@ import type { DataOf, Event, EventOf, EventType } from '../events/event.ts';
 import { evolveAgentDrain } from './agents/agent-drains.ts';
 import { extendDuringStall } from './agents/agent-status.ts';
 import { evolveRestarted, serversOfAgent } from './agents/claims.ts';
-import { evolveClusterReport } from './agents/cluster-names.ts';
 import { evolveLabels } from './agents/container-labels.ts';
 import { evolveCordons } from './agents/cordons.ts';
 import {
@@ -50,6 +49,7 @@ import { evolveOutsideReport } from './health/own-host.ts';
 import { evolveForced, evolveTried } from './health/pending-checks.ts';
 import { evolveCompacted, evolveIntent } from './intent/evolve-intent.ts';
 import { evolveKeys, setKeyDeadlines } from './keys/key-rotation.ts';
+import { evolveClusterReport } from './kubernetes/cluster-names.ts';
 import { evolveMonitors } from './monitors/monitors.ts';
 import { evolveLeases } from './node/leases.ts';
 import { compareServers, requestComparison } from './outliers/compare-servers.ts';

@@ -10,7 +10,6 @@ import type { ViewPrimaries, ViewTakeovers } from '../events/traffic-moves/prima
 import type { AgentDrains } from './agents/agent-drains.ts';
 import type { Livenesses, MutableLivenesses } from './agents/agent-status.ts';
 import type { Claims } from './agents/claims.ts';
-import type { ClusterNames, ClusterStatuses } from './agents/cluster-names.ts';
 import type { ContainerLabels } from './agents/container-labels.ts';
 import type { Cordons } from './agents/cordons.ts';
 import type { MutableTrust, Trust } from './agents/trust.ts';
@@ -33,6 +32,7 @@ import { type Health, type MutableHealth, type Reach, unknownReach } from './hea
 import type { ServerLatencies } from './health/server-latencies.ts';
 import { type ChangeHistory, type Intent, noHistory } from './intent/intent.ts';
 import type { Keys } from './keys/key-rotation.ts';
+import type { ClusterNames, ClusterStatuses } from './kubernetes/cluster-names.ts';
 import type { Monitors } from './monitors/monitors.ts';
 import type { OwnTerms } from './node/leases.ts';
 import type { Overrides } from './overrides/overrides.ts';

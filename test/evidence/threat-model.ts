@@ -8,7 +8,7 @@ const files = {
   backup: 'test/e2e/backup.test.ts',
   backups: 'test/integration/backup.test.ts',
   budget: 'test/unit/inputs/agents/limits.test.ts',
-  clusters: 'test/unit/commands/agents/clusters.test.ts',
+  clusters: 'test/unit/commands/kubernetes/clusters.test.ts',
   connections: 'test/integration/modules/platform/connection-limit.test.ts',
   events: 'test/unit/engine/audit/security-events.test.ts',
   networks: 'test/unit/commands/servers/server-networks.test.ts',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { ClusterName, ObjectKind } from '../../src/events/agents/clusters.ts';
+import type { ClusterName, ObjectKind } from '../../src/events/kubernetes/clusters.ts';
 import { createNamesOutbox, type NamesOutbox } from '../../src/nodes/agent/kubernetes/names-outbox.ts';
 import type { OutgoingNames } from '../../src/nodes/agent/links/outgoing-messages.ts';
 import { clusterNameOf } from '../support/kubernetes/cluster-name.ts';

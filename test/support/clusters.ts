@@ -2,10 +2,10 @@
 
 import type { ReceiveNames } from '../../src/commands/agents/agent-commands.ts';
 import type { Command } from '../../src/commands/command.ts';
-import type { ClusterName } from '../../src/events/agents/clusters.ts';
-import type { ClusterTerms } from '../../src/projections/agents/cluster-terms.ts';
-import { clusterTokenName } from '../../src/projections/agents/cluster-token.ts';
+import type { ClusterName } from '../../src/events/kubernetes/clusters.ts';
 import { availableAddresses } from '../../src/projections/answers/answer-differences.ts';
+import type { ClusterTerms } from '../../src/projections/kubernetes/cluster-terms.ts';
+import { clusterTokenName } from '../../src/projections/kubernetes/cluster-token.ts';
 import { a, configurationOf, pinned } from './given.ts';
 import { clusterNameOf } from './kubernetes/cluster-name.ts';
 import { overwatchState } from './traffic-moves.ts';

@@ -27,9 +27,9 @@
  */
 import { Decoder, Encoder } from '@msgpack/msgpack';
 import { agentRejectionReasons } from '../../base/values/vocabulary.ts';
-import { clusterLimits } from '../../events/agents/clusters.ts';
 import { containerLabelsMax, hostDescriptionMax } from '../../events/agents/heartbeats.ts';
 import { reportedNetworksMax } from '../../events/clients/latency.ts';
+import { clusterLimits } from '../../events/kubernetes/clusters.ts';
 import { namesFields, unservedNames } from './cluster-fields.ts';
 import { checkedEndpoint, measuredEndpoint } from './connection-fields.ts';
 import { identityLimits } from './limits.ts';

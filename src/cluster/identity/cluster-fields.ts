@@ -1,6 +1,6 @@
-/** The fields of the messages `names` and `names-ack`. See `events/agents/clusters.ts` for their meaning. */
+/** The fields of the messages `names` and `names-ack`. See `events/kubernetes/clusters.ts` for their meaning. */
 import { clusterCheckTypes, objectKinds } from '../../base/values/vocabulary.ts';
-import { clusterLimits } from '../../events/agents/clusters.ts';
+import { clusterLimits } from '../../events/kubernetes/clusters.ts';
 import {
   address,
   boolean,

@@ -1,9 +1,9 @@
 /** The commands about agents and clusters: their enrollment, their reports and their end. */
 
-import type { ClusterName, ObjectKind, ReportProgress, SourceProblem } from '../../events/agents/clusters.ts';
 import type { Heartbeat, LabelledBackend } from '../../events/agents/heartbeats.ts';
-import type { ClusterTerms } from '../../projections/agents/cluster-terms.ts';
+import type { ClusterName, ObjectKind, ReportProgress, SourceProblem } from '../../events/kubernetes/clusters.ts';
 import type { Mark } from '../../projections/agents/trust.ts';
+import type { ClusterTerms } from '../../projections/kubernetes/cluster-terms.ts';
 
 /** The Kubernetes cluster from which an agent enrolls. */
 export interface ClusterClaim {

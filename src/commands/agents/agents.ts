@@ -22,7 +22,6 @@ import type { IntentEntry } from '../../events/intent/intent.ts';
 import { isAdmitted } from '../../projections/agents/added-servers.ts';
 import type { Liveness } from '../../projections/agents/agent-status.ts';
 import { claimedServers, serversOfAgent } from '../../projections/agents/claims.ts';
-import { keptForOf, lifeOfHolder, otherHolderOf } from '../../projections/agents/cluster-holders.ts';
 import { hasRoom, leastRecentlySeen } from '../../projections/agents/evolve-agents.ts';
 import { hasSharedToken } from '../../projections/agents/shared-tokens.ts';
 import { agentsMax, isNewer, type Pin, trusted } from '../../projections/agents/trust.ts';
@@ -32,6 +31,7 @@ import { isNeededAsFallback } from '../../projections/answers/needed-servers.ts'
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { healthOf } from '../../projections/health/health.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
+import { keptForOf, lifeOfHolder, otherHolderOf } from '../../projections/kubernetes/cluster-holders.ts';
 import { type AnswerChange, preview } from '../../projections/preview.ts';
 import { effectiveStatusOf, isUpWithoutAgent } from '../../projections/servers/effective-status.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
@@ -39,9 +39,9 @@ import type { EffectiveStatus } from '../../projections/servers/status.ts';
 import type { State } from '../../projections/state.ts';
 import { type Decision, isRejection, type Rejection } from '../command.ts';
 import { domainsRemoved } from '../configuration/discovered-domains.ts';
+import { endedInvitation } from '../kubernetes/cluster-invitations.ts';
 import type { AgentLeft, ForgetAgent, PinAgent, RemoveAgent, ReplaceAgentToken, RevokeAgent, RotateAgent } from './agent-commands.ts';
 import { withoutAgent } from './claims.ts';
-import { endedInvitation } from './cluster-invitations.ts';
 import { isReplaceable } from './server-owner.ts';
 
 export function pinAgent(command: PinAgent, state: State): Decision {

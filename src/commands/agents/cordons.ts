@@ -9,8 +9,8 @@
  * A person who repeats the cordon of a tool takes it over.
  */
 
-import { clusterTermsOf } from '../../projections/agents/cluster-terms.ts';
 import { trusted } from '../../projections/agents/trust.ts';
+import { clusterTermsOf } from '../../projections/kubernetes/cluster-terms.ts';
 import type { Authority } from '../../projections/overrides/overrides.ts';
 import type { State } from '../../projections/state.ts';
 import type { Decision } from '../command.ts';

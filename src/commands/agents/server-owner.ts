@@ -23,9 +23,9 @@ import { durationMs } from '../../base/values/duration.ts';
 import { hostOf } from '../../base/values/host-port.ts';
 import { staleSinceOf } from '../../projections/agents/agent-status.ts';
 import { isReachable, isReachedAt, listedAgents, termsOfService } from '../../projections/agents/agent-terms.ts';
-import { isOfCluster } from '../../projections/agents/cluster-names.ts';
-import { isClusterAgent } from '../../projections/agents/cluster-terms.ts';
 import { type Pin, trusted } from '../../projections/agents/trust.ts';
+import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
+import { isClusterAgent } from '../../projections/kubernetes/cluster-terms.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 

@@ -11,7 +11,7 @@
  */
 
 import { memoize } from '../../base/memoize.ts';
-import type { SourceProblem } from '../../events/agents/clusters.ts';
+import type { SourceProblem } from '../../events/kubernetes/clusters.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { closestZoneName, hasRecordSet, zonesByName } from '../../projections/configuration/record-sets.ts';

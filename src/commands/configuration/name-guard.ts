@@ -1,8 +1,9 @@
 /** Guards names that clients receive against changes that remove them altogether. */
-import { isOfCluster } from '../../projections/agents/cluster-names.ts';
+
 import { answerOf } from '../../projections/answers/answers.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { addressRecordSets } from '../../projections/configuration/record-sets.ts';
+import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';

@@ -1,9 +1,9 @@
 /** The rejection of a request for a service that the configuration does not contain. */
 
-import { unlistedText } from '../../projections/agents/cluster-names.ts';
-import { isOnlyTemplate, unlistedClustersOf } from '../../projections/agents/cluster-terms.ts';
 import { suspendedChanges } from '../../projections/configuration/runtime-changes.ts';
 import { wildcardsAbove } from '../../projections/configuration/wildcards.ts';
+import { unlistedText } from '../../projections/kubernetes/cluster-names.ts';
+import { isOnlyTemplate, unlistedClustersOf } from '../../projections/kubernetes/cluster-terms.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
 

@@ -24,7 +24,6 @@ import { gossipKeyEntries } from '../../projections/keys/shared-keys.ts';
 import { type Authority, overrideOn } from '../../projections/overrides/overrides.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import { revokeAgent } from '../agents/agents.ts';
-import { endedInvitation } from '../agents/cluster-invitations.ts';
 import { cordonAgent, uncordonAgent } from '../agents/cordons.ts';
 import { removeGeoMapping, setGeoMapping } from '../clients/geo-mappings.ts';
 import type { ChangeAtRunTime, Decision, Rejection } from '../command.ts';
@@ -32,6 +31,7 @@ import { changeAtRunTime, type RuntimeChangeEvent } from '../configuration/runti
 import { recordGossipKey } from '../keys/gossip-keys.ts';
 import { keyRemovalEntries } from '../keys/key-removals.ts';
 import { abortRotation, removeZoneKeys } from '../keys/zone-keys.ts';
+import { endedInvitation } from '../kubernetes/cluster-invitations.ts';
 import { clearOverride, setOverride } from '../overrides/overrides.ts';
 import { deregisterServer, registerServer, updateServer } from '../servers/servers.ts';
 import { namedServerTombstones } from '../servers/shared-names.ts';

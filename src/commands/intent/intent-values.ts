@@ -14,7 +14,7 @@
  *     revocation                 AGENT FINGERPRINT          {reason, past}: earlier fingerprints, for a peer that missed a renewal
  *     forgotten-agent            AGENT                      {reason}
  *     gossip-key                 FINGERPRINT, or primary    see `projections/keys/shared-keys.ts`
- *     cluster                    CLUSTER                    see `projections/agents/cluster-terms.ts`
+ *     cluster                    CLUSTER                    see `projections/kubernetes/cluster-terms.ts`
  *     agent-token                SERVICE                    see `projections/agents/shared-tokens.ts`
  *     rekey                      stage, or agent NAME       see `projections/agents/rekey.ts`
  *     cancelled-invitations      OVERWATCH                  {}: `projections/intent/invitations.ts`

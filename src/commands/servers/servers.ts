@@ -27,11 +27,11 @@
 import { durationMs } from '../../base/values/duration.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
-import { isOfCluster } from '../../projections/agents/cluster-names.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { type AnyCheck, addedAddresses, inheritedCheck, singleChecksOf } from '../../projections/health/check-parts.ts';
 import { type CheckedServer, checkSettingsOf, outerCheckOf, secretSettings } from '../../projections/health/check-settings.ts';
 import { hasSecretPath } from '../../projections/intent/intent-subjects.ts';
+import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
 import { isOfSharedName } from '../../projections/servers/dns-names.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversIn } from '../../projections/servers/registry.ts';

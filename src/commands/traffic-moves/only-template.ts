@@ -1,5 +1,5 @@
 /** The rejection of a command for a wildcard that only supplies settings, if the command would not reach the names below it. */
-import { isOnlyTemplate } from '../../projections/agents/cluster-terms.ts';
+import { isOnlyTemplate } from '../../projections/kubernetes/cluster-terms.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
 

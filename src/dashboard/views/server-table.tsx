@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Explanation } from '../../history/explanation.ts';
-import { clusterObjectText } from '../../projections/agents/cluster-names.ts';
+import { clusterObjectText } from '../../projections/kubernetes/cluster-names.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { EditButton } from '../edits/editor.tsx';
 import { usePermission } from '../edits/permissions.ts';

@@ -6,12 +6,11 @@
 import { removedAndAppended } from '../../base/lists.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { IncompleteServices } from '../../cluster/joining/joining.ts';
-import { waitingNamesOf, waitingPlacementsOf } from '../../commands/agents/waiting-names.ts';
+import { waitingNamesOf, waitingPlacementsOf } from '../../commands/kubernetes/waiting-names.ts';
 import { challengeAliases } from '../../commands/settings/hidden-names.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Network } from '../../platform/host/network.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
-import { unlistedWildcards } from '../../projections/agents/cluster-terms.ts';
 import { type HostName, hostNamesOf, wildcardsWithHosts } from '../../projections/agents/host-names.ts';
 import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
 import { aliasRecordsOf } from '../../projections/configuration/alias-records.ts';
@@ -19,6 +18,7 @@ import type { ActiveConfiguration } from '../../projections/configuration/config
 import { matchesAny, wildcardDomainsOf } from '../../projections/configuration/wildcards.ts';
 import { nameserverLabels, withoutClaims } from '../../projections/intent/nameserver-names.ts';
 import { zonesWithNameservers } from '../../projections/intent/peers.ts';
+import { unlistedWildcards } from '../../projections/kubernetes/cluster-terms.ts';
 import type { State } from '../../projections/state.ts';
 import { withAliases } from '../zones/alias-nodes.ts';
 import { type DerivedZones, derivedZonesAfter } from '../zones/changed-branches.ts';

@@ -21,10 +21,10 @@ import {
   type MessageOf,
 } from '../../cluster/identity/agent-messages.ts';
 import { noNonce } from '../../cluster/identity/proofs.ts';
-import { hasDeadKeptName } from '../../commands/agents/kept-names.ts';
-import { unservedNamesOf } from '../../commands/agents/unserved-names.ts';
 import { isRejection } from '../../commands/command.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
+import { hasDeadKeptName } from '../../commands/kubernetes/kept-names.ts';
+import { unservedNamesOf } from '../../commands/kubernetes/unserved-names.ts';
 import type { Time } from '../../platform/host/time.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { type Sender, sourceText } from './agent-messenger.ts';

@@ -50,7 +50,7 @@ import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import { backoffMs } from '../../platform/backoff.ts';
 import { type Clock, likelyNow } from '../../platform/clock.ts';
 import { isReachable } from '../../projections/agents/agent-terms.ts';
-import { isClusterAgent, sharedInvitationTimeOf } from '../../projections/agents/cluster-terms.ts';
+import { isClusterAgent, sharedInvitationTimeOf } from '../../projections/kubernetes/cluster-terms.ts';
 import type { State } from '../../projections/state.ts';
 import { type AgentMessenger, type Sender, sourceText } from './agent-messenger.ts';
 import type { CommandQueue } from './command-queue.ts';

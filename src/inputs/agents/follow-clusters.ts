@@ -3,11 +3,11 @@
 import { isRejection } from '../../commands/command.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import type { Event } from '../../events/event.ts';
-import { isFormerLoadBalancer } from '../../projections/agents/cluster-names.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import { checkSettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
 import { changesSection } from '../../projections/intent/intent.ts';
+import { isFormerLoadBalancer } from '../../projections/kubernetes/cluster-names.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 

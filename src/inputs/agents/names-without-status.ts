@@ -1,10 +1,10 @@
-/** Lists the waiting names (`commands/agents/waiting-names.ts`) whose objects have no address. Those with a rejected one have another problem. */
+/** Lists the waiting names (`commands/kubernetes/waiting-names.ts`) whose objects have no address. Those with a rejected one have another problem. */
 
 import type { Steps } from '../../base/steps.ts';
-import { waitingPlacementsOf } from '../../commands/agents/waiting-names.ts';
+import { waitingPlacementsOf } from '../../commands/kubernetes/waiting-names.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import type { ClusterName } from '../../events/agents/clusters.ts';
-import { objectText } from '../../projections/agents/cluster-names.ts';
+import type { ClusterName } from '../../events/kubernetes/clusters.ts';
+import { objectText } from '../../projections/kubernetes/cluster-names.ts';
 import type { Facts } from '../../projections/problems/facts.ts';
 
 const hasNoAddress = ({ addresses, dnsNames }: ClusterName): boolean => addresses.length + dnsNames.length === 0;

@@ -8,8 +8,8 @@
  */
 import { z } from 'zod';
 import { type Operation, type Peers, requestAll } from '../../cluster/peers/operation.ts';
-import { keptForOf, lifeOfHolder } from '../../projections/agents/cluster-holders.ts';
 import { trusted } from '../../projections/agents/trust.ts';
+import { keptForOf, lifeOfHolder } from '../../projections/kubernetes/cluster-holders.ts';
 import type { State } from '../../projections/state.ts';
 
 const request = z.object({ agent: z.string() });

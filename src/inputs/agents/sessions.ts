@@ -13,9 +13,9 @@ import { deriveSharedKey } from '../../cluster/identity/proofs.ts';
 import type { ClusterClaim } from '../../commands/agents/agent-commands.ts';
 import { isReplaceable } from '../../commands/agents/server-owner.ts';
 import { agentStatusOf } from '../../projections/agents/agent-status.ts';
-import { lifeOfHolder, otherHolderOf } from '../../projections/agents/cluster-holders.ts';
-import { isClusterAgent } from '../../projections/agents/cluster-terms.ts';
 import { type Pin, trusted } from '../../projections/agents/trust.ts';
+import { lifeOfHolder, otherHolderOf } from '../../projections/kubernetes/cluster-holders.ts';
+import { isClusterAgent } from '../../projections/kubernetes/cluster-terms.ts';
 import type { State } from '../../projections/state.ts';
 
 export interface Session {

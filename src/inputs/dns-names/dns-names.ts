@@ -4,7 +4,7 @@
  */
 
 import { setMaxListeners } from 'node:events';
-import { loadBalancerNames } from '../../commands/agents/cluster-placements.ts';
+import { loadBalancerNames } from '../../commands/kubernetes/cluster-placements.ts';
 import { resolvedAddressProblem, serverNetworkProblem } from '../../commands/servers/server-networks.ts';
 import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
 import { createNameResolver, type NameResolver, type NameResult } from '../../dns/resolution/name-resolver.ts';

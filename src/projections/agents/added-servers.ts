@@ -15,10 +15,10 @@
 import { familyOf } from '../answers/address-family.ts';
 import { waitsForFirstCheck } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
+import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { isReachedAt, listedAgents, termsOfService } from './agent-terms.ts';
-import { isOfCluster } from './cluster-names.ts';
 import { trusted } from './trust.ts';
 
 /** The default weight of a server. */

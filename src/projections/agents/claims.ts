@@ -6,9 +6,9 @@
 import type { Mutable } from '../../base/mutable.ts';
 import type { AgentClaims, ClaimedBackend, HostDescription, PredictivePolicy } from '../../events/agents/heartbeats.ts';
 import type { DataOf } from '../../events/event.ts';
+import { type ClusterNames, serversOfCluster } from '../kubernetes/cluster-names.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import { type Registry, type Server, serverOf } from '../servers/registry.ts';
-import { type ClusterNames, serversOfCluster } from './cluster-names.ts';
 
 export interface ActiveClaim extends ClaimedBackend {
   /** When the agent first claimed this health without a change since, and the event of that claim. */

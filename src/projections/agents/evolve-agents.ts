@@ -7,6 +7,8 @@
 import type { Heartbeat } from '../../events/agents/heartbeats.ts';
 import type { EventOf } from '../../events/event.ts';
 import { wildcardDomainsOf } from '../configuration/wildcards.ts';
+import { evolveHolder } from '../kubernetes/cluster-holders.ts';
+import { endListing, forgetCluster } from '../kubernetes/cluster-names.ts';
 import type { MutableState, State } from '../state.ts';
 import { forgetDrainsOf } from './agent-drains.ts';
 import {
@@ -20,8 +22,6 @@ import {
   staleSinceOf,
 } from './agent-status.ts';
 import { evolveClaims, serversOfAgent, servicesOfAgent } from './claims.ts';
-import { evolveHolder } from './cluster-holders.ts';
-import { endListing, forgetCluster } from './cluster-names.ts';
 import { containerServersOf, isUnconfirmed, keepContainers } from './container-servers.ts';
 import { agentsMax, evolveTrust, raiseMark, trusted } from './trust.ts';
 import { evolveWeightReduction, removeWeightReduction, stepWeightReduction } from './weight-reduction.ts';

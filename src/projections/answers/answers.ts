@@ -7,11 +7,11 @@
 import { answerAddressesMax } from '../../base/values/vocabulary.ts';
 import type { RoutingAlgorithm } from '../../events/settings/domains.ts';
 import { addedServersOf } from '../agents/added-servers.ts';
-import { isCompleteTemplate } from '../agents/cluster-terms.ts';
 import { type ClientView, clientViewsOf } from '../clients/client-views.ts';
 import { type ClientRegions, clientRegionsOf } from '../clients/geo-mappings.ts';
 import { fallbackPolicyOf, ttlSecondsOf } from '../configuration/configuration.ts';
 import type { Tier } from '../decision/ranks.ts';
+import { isCompleteTemplate } from '../kubernetes/cluster-terms.ts';
 import { nodataSet, type Route } from '../routing/answer-variants.ts';
 import { routeService } from '../routing/route.ts';
 import type { ViewPlan } from '../routing/routed-service.ts';

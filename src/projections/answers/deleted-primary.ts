@@ -6,15 +6,15 @@
  * A lost primary is a problem until a person chooses one, which also ends a wait. With `failover_between: regions`, the cluster stands for its region.
  */
 
-import { clusterLimits } from '../../events/agents/clusters.ts';
+import { clusterLimits } from '../../events/kubernetes/clusters.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
-import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
 import { viewKey } from '../clients/client-views.ts';
 import { derivedFrom } from '../configuration/discovered-domains.ts';
 import { isUsable } from '../decision/contest.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { chosenPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
+import { clusterNameOf, isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { Server } from '../servers/registry.ts';
 import type { DeletedPrimary, FailoverMemory, MutableState, PrimaryPlace, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';

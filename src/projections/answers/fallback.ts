@@ -13,13 +13,13 @@
  */
 
 import type { Domain } from '../../events/settings/domains.ts';
-import { isOfCluster } from '../agents/cluster-names.ts';
 import { type ActiveConfiguration, fallbackPolicyOf } from '../configuration/configuration.ts';
 import { type Condition, evidenceOf, isDrained, summaryOf } from '../decision/condition.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import type { Fallback, Tier } from '../decision/ranks.ts';
 import { healthOf } from '../health/health.ts';
 import { hasMissedChecks, lastSuccessOf } from '../health/last-success.ts';
+import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import { observedStatusOf } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
 import { type EffectiveStatus, isDrainedOrDown } from '../servers/status.ts';

@@ -2,13 +2,13 @@
 
 import { isSame } from '../../base/plain-data.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
-import { isOfCluster } from '../agents/cluster-names.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { updateFailoverState } from '../answers/failover-state.ts';
 import { updateLatencySelection } from '../answers/latency-selection.ts';
 import { awaitsCheck, primariesOfService } from '../answers/primaries.ts';
 import { lacksCheckInWait } from '../answers/primary-wait.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
+import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import { noteRemoval } from '../outliers/server-records.ts';
 import { isUpWithoutAgent } from '../servers/effective-status.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';

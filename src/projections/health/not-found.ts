@@ -15,8 +15,8 @@
  */
 
 import type { DataOf, EventOf } from '../../events/event.ts';
-import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
+import { clusterNameOf, isOfCluster } from '../kubernetes/cluster-names.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { type BackendHealth, healthOf, type MutableBackendHealth, type NotFoundWatch } from './health.ts';

@@ -1,10 +1,10 @@
 /** Reports where the answer of a name differs from what the objects of its clusters, or the last choice of a primary, suggest. */
 import { shellCommand } from '../../base/shell-command.ts';
-import { isFormerLoadBalancer } from '../agents/cluster-names.ts';
 import type { ServiceAnswer } from '../answers/answers.ts';
 import { deletedPrimariesOf } from '../answers/deleted-primary.ts';
 import { failoverTarget, leadingAddress, primariesOfService } from '../answers/primaries.ts';
 import { yieldingText } from '../answers/wildcard-answer.ts';
+import { isFormerLoadBalancer } from '../kubernetes/cluster-names.ts';
 import type { State } from '../state.ts';
 import { firstThree, type ServiceProblem } from './service-problems.ts';
 

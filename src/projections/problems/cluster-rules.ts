@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
-import { clusterTermsOf, invitedAtOf, invitedClusters } from '../agents/cluster-terms.ts';
+import { clusterTermsOf, invitedAtOf, invitedClusters } from '../kubernetes/cluster-terms.ts';
 import type { State } from '../state.ts';
 import type { Occurrence, Rule } from './rule.ts';
 import { counted } from './words.ts';

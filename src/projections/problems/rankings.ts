@@ -3,13 +3,13 @@
  * A node keeps the rankings (`kept-views.ts`), so that a request computes only the answers that it lists.
  */
 
-import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { primaryWaitOf } from '../answers/primary-wait.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import type { Tier } from '../decision/ranks.ts';
 import type { KeptViews } from '../kept-views.ts';
+import { isOnlyTemplate } from '../kubernetes/cluster-terms.ts';
 import type { State } from '../state.ts';
 import { clusterNameProblems } from './cluster-name-problems.ts';
 import { failingProblems } from './failing-answers.ts';

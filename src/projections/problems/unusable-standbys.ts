@@ -13,11 +13,11 @@
  */
 
 import type { Domain } from '../../events/settings/domains.ts';
-import { isOfCluster } from '../agents/cluster-names.ts';
 import { groupsWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
+import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import { serversOf } from '../servers/registry.ts';
 import { isDrainedOrDown } from '../servers/status.ts';
 import type { State } from '../state.ts';

@@ -11,9 +11,9 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { Steps } from '../../base/steps.ts';
-import { isOnlyTemplate } from '../agents/cluster-terms.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { membersOf } from '../intent/peers.ts';
+import { isOnlyTemplate } from '../kubernetes/cluster-terms.ts';
 import type { State } from '../state.ts';
 import { decayOf } from '../traffic-moves/drain-decay.ts';
 import { queriesIn, queriesMin, sumOf, type WeighedDemand, weighDemand } from './client-demand.ts';

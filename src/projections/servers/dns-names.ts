@@ -6,9 +6,9 @@
 import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import type { EventOf } from '../../events/event.ts';
-import type { ClusterNames } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { type ActiveConfiguration, listedEndpoints, type NamedServer } from '../configuration/configuration.ts';
+import type { ClusterNames } from '../kubernetes/cluster-names.ts';
 import { endpointText } from './endpoint.ts';
 import { type Registry, type Server, serverOf } from './registry.ts';
 

@@ -1,12 +1,12 @@
 /** Keeps a removed server while it has successors to wait for (`replaced-servers.ts`), and forgets it then. */
 
-import { clusterNameOf, isOfCluster } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { deferFailoverState, replaceInFailoverState, updateFailoverState } from '../answers/failover-state.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
 import { forgetHealth, healthOf } from '../health/health.ts';
 import { provesChecks } from '../health/pending-checks.ts';
 import { forgetServerLatency } from '../health/server-latencies.ts';
+import { clusterNameOf, isOfCluster } from '../kubernetes/cluster-names.ts';
 import { forgetRecord } from '../outliers/server-records.ts';
 import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';

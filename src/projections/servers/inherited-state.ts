@@ -10,7 +10,6 @@
  */
 
 import type { EventOf } from '../../events/event.ts';
-import { isOfCluster } from '../agents/cluster-names.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { candidatesWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
@@ -19,6 +18,7 @@ import { isAwaited, isUnchecked } from '../decision/contest.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
+import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { endpointText } from './endpoint.ts';

@@ -7,9 +7,10 @@
  * A failover cannot be taken back with `failback: manual`. So such a primary is still checked, and stays until its successors are healthy,
  * including those that correct a first attempt, or until another server takes over.
  */
-import { isOfCluster } from '../agents/cluster-names.ts';
+
 import { familyOf } from '../answers/address-family.ts';
 import { healthOf } from '../health/health.ts';
+import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import type { Server } from './registry.ts';

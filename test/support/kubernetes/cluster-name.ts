@@ -1,5 +1,5 @@
 /** A name as the agent of a cluster reports it. */
-import type { ClusterName } from '../../../src/events/agents/clusters.ts';
+import type { ClusterName } from '../../../src/events/kubernetes/clusters.ts';
 
 export function clusterNameOf(name: string, fields: Partial<ClusterName> = {}): ClusterName {
   const object = { kind: 'Ingress', namespace: 'shop', object: 'web', isAssigned: false } as const;

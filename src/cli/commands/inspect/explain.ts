@@ -6,7 +6,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { canonicalAddress, canonicalNetwork, networkOfClient } from '../../../base/values/addresses.ts';
 import { explanationSchema } from '../../../history/shapes/explanation.ts';
-import { clusterObjectText, unlistedText } from '../../../projections/agents/cluster-names.ts';
+import { clusterObjectText, unlistedText } from '../../../projections/kubernetes/cluster-names.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { answerLine, familiesText, textsByRegion, variantTexts } from '../../client/answer-text.ts';
 import { type AnswersCandidate, type AnswersClient, fetchExplanation, type ServiceAnswers } from '../../client/answers.ts';

@@ -3,7 +3,7 @@
  * address of a Service of type LoadBalancer. The status of an Ingress or a Gateway has no `ipMode`, so the Services decide for these too.
  */
 import { canonicalAddress } from '../../../base/values/addresses.ts';
-import { type ClusterName, clusterLimits } from '../../../events/agents/clusters.ts';
+import { type ClusterName, clusterLimits } from '../../../events/kubernetes/clusters.ts';
 import type { Service } from './objects.ts';
 
 /** `overwatch`: its address. Returns only addresses of names. */

@@ -11,7 +11,7 @@ import {
   type ObjectKind,
   type SourceProblem,
   type UnservedName,
-} from '../../../events/agents/clusters.ts';
+} from '../../../events/kubernetes/clusters.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { KubernetesClient } from './api-client.ts';

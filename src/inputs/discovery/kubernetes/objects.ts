@@ -3,7 +3,7 @@
  * leaves the result equal, and so causes no work.
  */
 import { z } from 'zod';
-import type { ObjectKind } from '../../../events/agents/clusters.ts';
+import type { ObjectKind } from '../../../events/kubernetes/clusters.ts';
 
 export const enabledLabel = 'opengslb/enabled';
 export const serviceNameLabel = 'kubernetes.io/service-name';

@@ -1,5 +1,5 @@
 /** The resources that the agent lists and watches, and the kinds whose names depend on each. */
-import type { ObjectKind } from '../../../events/agents/clusters.ts';
+import type { ObjectKind } from '../../../events/kubernetes/clusters.ts';
 import { enabledLabel, gatewayGroup, serviceNameLabel } from './objects.ts';
 
 export interface Resource {

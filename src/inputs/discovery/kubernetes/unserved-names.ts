@@ -1,5 +1,5 @@
 /** Warns the objects of the names that overwatches do not answer with this cluster: once for a name, however many overwatches list it. */
-import { clusterLimits, type UnservedName } from '../../../events/agents/clusters.ts';
+import { clusterLimits, type UnservedName } from '../../../events/kubernetes/clusters.ts';
 import type { ObjectEvents } from './object-events.ts';
 import type { ObjectReference } from './objects.ts';
 

@@ -1,6 +1,6 @@
 /** What the agent of a cluster retries, by subject. A problem is logged when it begins, changes and ends, not at each attempt. */
 import { describeError } from '../../../base/program-error.ts';
-import type { SourceProblem } from '../../../events/agents/clusters.ts';
+import type { SourceProblem } from '../../../events/kubernetes/clusters.ts';
 import { errorCode } from '../../../platform/error-code.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { truncateTextToBytes } from '../../../platform/truncate-text.ts';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { describeError } from '../../../base/program-error.ts';
 import type { MessageOf } from '../../../cluster/identity/agent-messages.ts';
-import { clusterLimits, type UnservedName } from '../../../events/agents/clusters.ts';
+import { clusterLimits, type UnservedName } from '../../../events/kubernetes/clusters.ts';
 import type { KubernetesClient } from '../../../inputs/discovery/kubernetes/api-client.ts';
 import { type KubernetesSource, startKubernetesSource } from '../../../inputs/discovery/kubernetes/kubernetes-source.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';

@@ -13,7 +13,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { identityLimits } from '../../../cluster/identity/limits.ts';
-import { type ClusterName, clusterLimits, type ObjectKind, type SourceProblem } from '../../../events/agents/clusters.ts';
+import { type ClusterName, clusterLimits, type ObjectKind, type SourceProblem } from '../../../events/kubernetes/clusters.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { OutgoingNames } from '../links/outgoing-messages.ts';
 

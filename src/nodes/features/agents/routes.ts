@@ -36,10 +36,10 @@ import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { agentHostOf } from '../../../projections/agents/agent-host.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { backendCount } from '../../../projections/agents/claims.ts';
-import { clusterTermsOf } from '../../../projections/agents/cluster-terms.ts';
 import type { Pin } from '../../../projections/agents/trust.ts';
 import { describeWeightReduction, remainingTenths } from '../../../projections/agents/weight-reduction.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
+import { clusterTermsOf } from '../../../projections/kubernetes/cluster-terms.ts';
 import { serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 

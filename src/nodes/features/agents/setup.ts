@@ -2,8 +2,8 @@
 
 import type { Steps } from '../../../base/steps.ts';
 import { fingerprintOf, type StoredKeys } from '../../../cluster/gossip/host/gossip-keys.ts';
-import { rejectedNamesOf } from '../../../commands/agents/unserved-names.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
+import { rejectedNamesOf } from '../../../commands/kubernetes/unserved-names.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { openAgents } from '../../../inputs/agents/agents.ts';
 import { followClusters } from '../../../inputs/agents/follow-clusters.ts';
@@ -16,7 +16,7 @@ import { followSharedKeys } from '../../../inputs/agents/shared-keys.ts';
 import { openTailscaleMembers, unjoinedOverwatches } from '../../../inputs/discovery/tailscale-members.ts';
 import { gossipMetrics } from '../../../outputs/metrics/gossip.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
-import { objectText } from '../../../projections/agents/cluster-names.ts';
+import { objectText } from '../../../projections/kubernetes/cluster-names.ts';
 import type { Facts } from '../../../projections/problems/facts.ts';
 import type { State } from '../../../projections/state.ts';
 import type { FactSources } from '../../fact-sources.ts';

@@ -6,11 +6,11 @@ import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts'
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
-import { isOnlyTemplate } from '../../../projections/agents/cluster-terms.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
 import type { Tier } from '../../../projections/decision/ranks.ts';
 import type { StoredLatency } from '../../../projections/health/server-latencies.ts';
 import type { KeptViews } from '../../../projections/kept-views.ts';
+import { isOnlyTemplate } from '../../../projections/kubernetes/cluster-terms.ts';
 import { type Ranking, rankingOf } from '../../../projections/problems/rankings.ts';
 import { type PlainStatus, plainStatusesOf } from '../../../projections/servers/plain-statuses.ts';
 import { serversIn } from '../../../projections/servers/registry.ts';

@@ -39,11 +39,11 @@ import type { IntentEntry } from '../../../events/intent/intent.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
 import { sharedSettings } from '../../../inputs/configuration/shared-settings.ts';
-import { clusterTermsOf } from '../../../projections/agents/cluster-terms.ts';
-import { clusterTokenName } from '../../../projections/agents/cluster-token.ts';
 import { tokenNameOf } from '../../../projections/configuration/wildcards.ts';
 import { type Admission, admissionEntry } from '../../../projections/intent/invitations.ts';
 import { glueZoneOf, type Member, membersOf } from '../../../projections/intent/peers.ts';
+import { clusterTermsOf } from '../../../projections/kubernetes/cluster-terms.ts';
+import { clusterTokenName } from '../../../projections/kubernetes/cluster-token.ts';
 import type { Node } from '../../node.ts';
 
 export interface AdmissionParts extends Sharing {

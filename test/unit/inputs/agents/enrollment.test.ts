@@ -19,8 +19,8 @@ import { createRejectionLog } from '../../../../src/inputs/agents/rejection-log.
 import { createSessions, recordMessage, type Session, type Sessions } from '../../../../src/inputs/agents/sessions.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
-import { clusterTokenName } from '../../../../src/projections/agents/cluster-token.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
+import { clusterTokenName } from '../../../../src/projections/kubernetes/cluster-token.ts';
 import { initialState, type State } from '../../../../src/projections/state.ts';
 import { app, applied, believing, configured, oneDomain } from '../../../support/given.ts';
 

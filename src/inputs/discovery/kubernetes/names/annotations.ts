@@ -10,7 +10,7 @@ import { closestMatch } from '../../../../base/closest-match.ts';
 import { canonicalAddress } from '../../../../base/values/addresses.ts';
 import { serviceName } from '../../../../base/values/scalars.ts';
 import { clusterCheckTypes } from '../../../../base/values/vocabulary.ts';
-import { type ClusterName, clusterLimits } from '../../../../events/agents/clusters.ts';
+import { type ClusterName, clusterLimits } from '../../../../events/kubernetes/clusters.ts';
 import { enabledLabel, type LabelledObject } from '../objects.ts';
 import { type AddWarning, quotedValue } from '../warning.ts';
 

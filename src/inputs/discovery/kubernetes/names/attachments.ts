@@ -1,5 +1,5 @@
 /** The hosts of an Ingress or a Service, each with the load balancer and the Services behind it. Routes are in `route-attachments.ts`. */
-import type { ClusterName } from '../../../../events/agents/clusters.ts';
+import type { ClusterName } from '../../../../events/kubernetes/clusters.ts';
 import { type Ingress, type LabelledService, objectKey } from '../objects.ts';
 import type { AddWarning } from '../warning.ts';
 import type { ObjectSettings } from './annotations.ts';

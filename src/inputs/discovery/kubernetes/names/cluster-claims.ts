@@ -3,7 +3,7 @@
  * the claims that use it, and from a Gateway to its routes, so the cost of a change does not depend on the number of objects.
  */
 import type { z } from 'zod';
-import type { ObjectKind } from '../../../../events/agents/clusters.ts';
+import type { ObjectKind } from '../../../../events/kubernetes/clusters.ts';
 import { createObjectStore, type ObjectStore } from '../object-store.ts';
 import {
   endpointSliceSchema,

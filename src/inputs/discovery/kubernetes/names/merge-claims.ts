@@ -10,7 +10,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { canonicalAddress } from '../../../../base/values/addresses.ts';
-import { type ClusterName, clusterLimits } from '../../../../events/agents/clusters.ts';
+import { type ClusterName, clusterLimits } from '../../../../events/kubernetes/clusters.ts';
 import { isCanary } from '../objects.ts';
 import type { ObjectWarning } from '../warning.ts';
 import type { HostClaim } from './claims.ts';

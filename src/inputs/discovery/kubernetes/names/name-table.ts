@@ -8,7 +8,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { objectKinds } from '../../../../base/values/vocabulary.ts';
-import { type ClusterName, clusterLimits, type ObjectKind } from '../../../../events/agents/clusters.ts';
+import { type ClusterName, clusterLimits, type ObjectKind } from '../../../../events/kubernetes/clusters.ts';
 import type { ObjectReference } from '../objects.ts';
 import { type ObjectWarning, printableLine, type SetWarnings } from '../warning.ts';
 import type { HostClaim } from './claims.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { objectKinds } from '../../../../../src/base/values/vocabulary.ts';
 import { namesFields } from '../../../../../src/cluster/identity/cluster-fields.ts';
-import { clusterName } from '../../../../../src/events/agents/clusters.ts';
+import { clusterName } from '../../../../../src/events/kubernetes/clusters.ts';
 import { createClusterClaims } from '../../../../../src/inputs/discovery/kubernetes/names/cluster-claims.ts';
 import { type ClusterView, createNameTable } from '../../../../../src/inputs/discovery/kubernetes/names/name-table.ts';
 import { createOwnership } from '../../../../../src/inputs/discovery/kubernetes/names/ownership.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeAuthenticated } from '../../../../../../src/cluster/identity/agent-messages.ts';
-import { type ClusterName, clusterLimits, type SourceProblem } from '../../../../../../src/events/agents/clusters.ts';
+import { type ClusterName, clusterLimits, type SourceProblem } from '../../../../../../src/events/kubernetes/clusters.ts';
 import { createNamesOutbox } from '../../../../../../src/nodes/agent/kubernetes/names-outbox.ts';
 import type { OutgoingNames } from '../../../../../../src/nodes/agent/links/outgoing-messages.ts';
 import { clusterNameOf } from '../../../../../support/kubernetes/cluster-name.ts';

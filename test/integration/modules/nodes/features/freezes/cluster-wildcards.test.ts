@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { makeCertificate } from '../../../../../../src/cluster/identity/certificate.ts';
 import { machine } from '../../../../../../src/platform/host/machine.ts';
-import { clusterTokenName } from '../../../../../../src/projections/agents/cluster-token.ts';
+import { clusterTokenName } from '../../../../../../src/projections/kubernetes/cluster-token.ts';
 import { apps, hostOfCluster, inviting, reporting, shop, withWildcard } from '../../../../../support/clusters.ts';
 import { b, order, pinned } from '../../../../../support/given.ts';
 import { runApi, start } from '../../../../../support/running-api.ts';

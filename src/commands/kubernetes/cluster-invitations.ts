@@ -1,16 +1,16 @@
 /** The entries by which a Kubernetes cluster is invited, and by which its invitation ends. */
 import type { IntentEntry } from '../../events/intent/intent.ts';
-import { serversOfCluster } from '../../projections/agents/cluster-names.ts';
-import { clusterTermsOf, isClusterAgent } from '../../projections/agents/cluster-terms.ts';
-import { clusterTokenName } from '../../projections/agents/cluster-token.ts';
 import { hasSharedToken } from '../../projections/agents/shared-tokens.ts';
 import { trusted } from '../../projections/agents/trust.ts';
 import { copyOfIntent, mergeInto, nextTime, versionOf } from '../../projections/intent/intent.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
+import { serversOfCluster } from '../../projections/kubernetes/cluster-names.ts';
+import { clusterTermsOf, isClusterAgent } from '../../projections/kubernetes/cluster-terms.ts';
+import { clusterTokenName } from '../../projections/kubernetes/cluster-token.ts';
 import type { State } from '../../projections/state.ts';
+import type { InviteCluster } from '../agents/agent-commands.ts';
 import type { Rejection } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
-import type { InviteCluster } from './agent-commands.ts';
 import { placementsOf } from './cluster-placements.ts';
 
 const cannotInvite = (error: string, remedy: string): Rejection => ({ rejected: 'cannot-invite', error, remedy });

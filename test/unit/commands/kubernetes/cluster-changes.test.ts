@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
-import { loadBalancerNames } from '../../../../src/commands/agents/cluster-placements.ts';
-import { unservedNamesOf } from '../../../../src/commands/agents/unserved-names.ts';
+import { loadBalancerNames } from '../../../../src/commands/kubernetes/cluster-placements.ts';
+import { unservedNamesOf } from '../../../../src/commands/kubernetes/unserved-names.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { digest } from '../../../../src/projections/digest.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';

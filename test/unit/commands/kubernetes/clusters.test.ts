@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
-import { loadBalancerNames } from '../../../../src/commands/agents/cluster-placements.ts';
 import { mayWithdraw } from '../../../../src/commands/agents/server-owner.ts';
-import { unservedNamesOf } from '../../../../src/commands/agents/unserved-names.ts';
 import { unknownService } from '../../../../src/commands/configuration/unknown-service.ts';
+import { loadBalancerNames } from '../../../../src/commands/kubernetes/cluster-placements.ts';
+import { unservedNamesOf } from '../../../../src/commands/kubernetes/unserved-names.ts';
 import { serversMax } from '../../../../src/commands/servers/servers.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { digest } from '../../../../src/projections/digest.ts';

@@ -1,7 +1,7 @@
 /** Reports of a cluster that an overwatch takes from a peer: the tables of `report-progress.ts` and `progressAfter`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isAheadOf } from '../../../../src/projections/agents/report-progress.ts';
+import { isAheadOf } from '../../../../src/projections/kubernetes/report-progress.ts';
 import { hostOfCluster, pinnedCluster, reporting, shop, withClusters } from '../../../support/clusters.ts';
 import { a, at, b, restated, started, stateOf } from '../../../support/given.ts';
 

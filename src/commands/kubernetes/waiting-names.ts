@@ -3,7 +3,7 @@
  * with a new Ingress until its controller writes the status. The name exists, and resolvers must not cache a denial of it.
  */
 
-import { objectText } from '../../projections/agents/cluster-names.ts';
+import { objectText } from '../../projections/kubernetes/cluster-names.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';

@@ -13,16 +13,16 @@
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { objectKinds } from '../../base/values/vocabulary.ts';
-import { type ClusterName, clusterLimits, type ReportProgress } from '../../events/agents/clusters.ts';
 import type { NewEvent } from '../../events/event.ts';
-import { markedNames } from '../../projections/agents/cluster-names.ts';
-import { isClusterAgent, unlistedClusters } from '../../projections/agents/cluster-terms.ts';
-import { isAheadOf, ownProgressOf } from '../../projections/agents/report-progress.ts';
+import { type ClusterName, clusterLimits, type ReportProgress } from '../../events/kubernetes/clusters.ts';
 import { trusted } from '../../projections/agents/trust.ts';
+import { markedNames } from '../../projections/kubernetes/cluster-names.ts';
+import { isClusterAgent, unlistedClusters } from '../../projections/kubernetes/cluster-terms.ts';
+import { isAheadOf, ownProgressOf } from '../../projections/kubernetes/report-progress.ts';
+import type { ReceiveNames, TakeNames } from '../agents/agent-commands.ts';
+import { unknownAgent } from '../agents/agents.ts';
 import type { Decision } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
-import type { ReceiveNames, TakeNames } from './agent-commands.ts';
-import { unknownAgent } from './agents.ts';
 import { reconcileNames } from './cluster-servers.ts';
 import { keptNameStays, markingBy, passesOnEmptyList } from './kept-names.ts';
 

@@ -1,12 +1,12 @@
 /**
  * The names that the agents of Kubernetes clusters have reported, accepted or not. They are no claims: they last while the agent is
- * silent, until it reports their deletion. `commands/agents/cluster-servers.ts` decides which servers follow from them.
+ * silent, until it reports their deletion. `commands/kubernetes/cluster-servers.ts` decides which servers follow from them.
  */
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
-import type { ClusterName, ReportProgress, SourceProblem } from '../../events/agents/clusters.ts';
 import type { EventOf } from '../../events/event.ts';
+import type { ClusterName, ReportProgress, SourceProblem } from '../../events/kubernetes/clusters.ts';
 import { type Registry, type Server, serversOf } from '../servers/registry.ts';
 
 /** cluster -> name -> its latest report. */
@@ -78,7 +78,7 @@ export function clusterNameOf({ clusterNames }: Pick<ClusterState, 'clusterNames
   return isOfCluster(server) ? clusterNames.get(server.agent ?? '')?.get(server.service) : undefined;
 }
 
-/** Whether its cluster reports other load balancers now. `commands/agents/cluster-placements.ts` decides how long it stays. */
+/** Whether its cluster reports other load balancers now. `commands/kubernetes/cluster-placements.ts` decides how long it stays. */
 export function isFormerLoadBalancer(
   state: Pick<ClusterState, 'clusterNames'> & { readonly dnsNames: ReadonlyMap<string, { readonly addresses: readonly string[] }> },
   server: Server,

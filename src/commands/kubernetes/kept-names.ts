@@ -12,14 +12,14 @@
  *     any other                                                stays while a load balancer may serve it
  */
 import { shellCommand } from '../../base/shell-command.ts';
-import type { ClusterName, SourceProblem } from '../../events/agents/clusters.ts';
-import { keptForOf } from '../../projections/agents/cluster-holders.ts';
-import { isOfCluster } from '../../projections/agents/cluster-names.ts';
+import type { ClusterName, SourceProblem } from '../../events/kubernetes/clusters.ts';
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { healthOf } from '../../projections/health/health.ts';
+import { keptForOf } from '../../projections/kubernetes/cluster-holders.ts';
+import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import type { ReceiveNames, TakeNames } from './agent-commands.ts';
+import type { ReceiveNames, TakeNames } from '../agents/agent-commands.ts';
 
 /** The first three rows. Returns the UID for which all names are kept from now on; null: none is; undefined: the marks stay. */
 export function markingBy({ agent, invitedAt = 0 }: ReceiveNames, state: State): string | null | undefined {

@@ -4,12 +4,12 @@ import { z } from 'zod';
 import { memoize } from '../../base/memoize.ts';
 import { network } from '../../base/values/addresses.ts';
 import { domainName, serviceName } from '../../base/values/scalars.ts';
+import type { Pin } from '../agents/trust.ts';
 import { matchesAny } from '../configuration/wildcards.ts';
 import { type Entry, entriesOf, type Intent, timeOfVersion, wholeEntry } from '../intent/intent.ts';
 import type { Registry } from '../servers/registry.ts';
 import type { ClusterStatuses } from './cluster-names.ts';
 import { clusterTokenName } from './cluster-token.ts';
-import type { Pin } from './trust.ts';
 
 const clusterTerms = z.object({
   region: z.string(),

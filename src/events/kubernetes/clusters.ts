@@ -3,8 +3,8 @@ import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import { agentName, domainName, port, serviceName, sha256, timestamp } from '../../base/values/scalars.ts';
 import { clusterCheckTypes, objectKinds } from '../../base/values/vocabulary.ts';
+import { mark } from '../agents/agents.ts';
 import { defineEvent } from '../define-event.ts';
-import { mark } from './agents.ts';
 
 export const clusterLimits = {
   /** Of one cluster. */

@@ -3,9 +3,9 @@
  * its namespace `kube-system`. An agent that cannot read the UID, or runs 0.3.0, sends none, and the identity is then not bound.
  */
 import type { DataOf } from '../../events/event.ts';
-import type { Livenesses } from './agent-status.ts';
+import type { Livenesses } from '../agents/agent-status.ts';
+import { type Holder, type MutableTrust, type Trust, trusted } from '../agents/trust.ts';
 import type { ClusterNames } from './cluster-names.ts';
-import { type Holder, type MutableTrust, type Trust, trusted } from './trust.ts';
 
 interface HolderState {
   readonly at: number;

@@ -10,7 +10,7 @@
  *
  * Successors are the reported addresses of its family, or all if there are none. If some are newer than the server, only these count.
  */
-import { type ClusterName, clusterLimits } from '../../events/agents/clusters.ts';
+import { type ClusterName, clusterLimits } from '../../events/kubernetes/clusters.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
 import { failsOutside, healthOf } from '../../projections/health/health.ts';
 import { type Server, serverOf } from '../../projections/servers/registry.ts';

@@ -6,11 +6,11 @@
 import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
-import type { ClusterName } from '../../events/agents/clusters.ts';
 import type { NewEvent } from '../../events/event.ts';
+import type { ClusterName } from '../../events/kubernetes/clusters.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { agentDrainOn } from '../../projections/agents/agent-drains.ts';
-import { isOfCluster } from '../../projections/agents/cluster-names.ts';
+import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
 import { serverOf, serversIn, serversOf } from '../../projections/servers/registry.ts';
 import { templateOf } from '../configuration/derived-domains.ts';
 import { domainsDerived, domainsRemoved } from '../configuration/discovered-domains.ts';

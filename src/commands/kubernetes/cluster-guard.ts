@@ -1,8 +1,8 @@
 /** Guards the servers of clusters against another server for their name, which ends a permission that only a wildcard gives. */
 import { shellCommand } from '../../base/shell-command.ts';
 import type { NewEvent } from '../../events/event.ts';
-import { isOfCluster } from '../../projections/agents/cluster-names.ts';
-import { clusterTermsOf } from '../../projections/agents/cluster-terms.ts';
+import { isOfCluster } from '../../projections/kubernetes/cluster-names.ts';
+import { clusterTermsOf } from '../../projections/kubernetes/cluster-terms.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';

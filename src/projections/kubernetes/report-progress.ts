@@ -8,9 +8,9 @@
  *     followed another holder             any                             if its last message arrived later
  *     had all names as of some message    any other                       if that is later than the last message here
  */
-import type { ReportProgress } from '../../events/agents/clusters.ts';
+import type { ReportProgress } from '../../events/kubernetes/clusters.ts';
+import { isNewer, type Trust } from '../agents/trust.ts';
 import type { ClusterStatuses } from './cluster-names.ts';
-import { isNewer, type Trust } from './trust.ts';
 
 interface ProgressState {
   readonly clusterStatuses: ClusterStatuses;

@@ -1,11 +1,11 @@
 /** The names of a cluster that this overwatch does not answer with it as reported, each with its reason. The state may change between steps. */
 
 import type { Steps } from '../../base/steps.ts';
-import { type ClusterName, clusterLimits, type SourceProblem, type UnservedName } from '../../events/agents/clusters.ts';
-import { isFormerLoadBalancer } from '../../projections/agents/cluster-names.ts';
+import { type ClusterName, clusterLimits, type SourceProblem, type UnservedName } from '../../events/kubernetes/clusters.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import { yieldingText } from '../../projections/answers/wildcard-answer.ts';
 import { statusText } from '../../projections/explain/statuses.ts';
+import { isFormerLoadBalancer } from '../../projections/kubernetes/cluster-names.ts';
 import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { serverOf, serversIn, serversOf } from '../../projections/servers/registry.ts';

@@ -1,7 +1,7 @@
 /** The names of a displaced cluster: the table of `kept-names.ts`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasDeadKeptName } from '../../../../src/commands/agents/kept-names.ts';
+import { hasDeadKeptName } from '../../../../src/commands/kubernetes/kept-names.ts';
 import { hostOfCluster, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import { a, at, b, checked, failing, restated, server_networks, started, stateOf } from '../../../support/given.ts';
 
