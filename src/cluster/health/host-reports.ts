@@ -101,7 +101,7 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
     const asksAll = own.size > 0 && isStarting();
     const checked: BackendHealth[] = [];
     forEachChecked(state, (health) => {
-      const hasFinding = asksAll && health.lastAt < startedAt && results.findingsOf(health.last).length > 0;
+      const hasFinding = asksAll && results.findingsOf(health.last).length > 0;
       if (hasFinding || own.has(health.last.address) || hostReportOf(health) !== undefined) checked.push(health);
     });
     const cutOff = cutOffReports(checked, own);

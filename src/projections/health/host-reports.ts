@@ -89,7 +89,8 @@ export function failureReportFor(
   }
   // The report about the own host must not lapse before the checks of the alternatives can confirm it.
   const awaitsCheck = (health.lastOkAt ?? 0) < startedAt || (lasts && own.has(server.address) && now < startedAt + startMs);
-  const isStarting = lasts || (health.lastAt < startedAt && !isKept(state, server.service, server.address));
+  // The end of a report sets `since`, so a start has at most one report for each server.
+  const isStarting = lasts || (now < startedAt + startMs && health.since < startedAt && !isKept(state, server.service, server.address));
   return awaitsCheck && isStarting && health.status === 'healthy' ? { kind: 'start', peers } : undefined;
 }
 

@@ -152,7 +152,7 @@ export const peerRules = {
           title: `Overwatch ${name} ${differing === null ? 'was not compared yet' : 'disagrees'}`,
           text: differing === null ? 'not compared yet' : `differs in: ${differing.join(', ')}`,
           since: differsSince,
-          remedy: isOlderThan(version, '0.5') ? `Upgrade ${name}, which runs ${version}. Then compare the overwatches.` : undefined,
+          remedy: isOlderThan(version, '0.6') ? `Upgrade ${name}, which runs ${version}. Then compare the overwatches.` : undefined,
           command: 'opengslb status --all',
         })),
   },

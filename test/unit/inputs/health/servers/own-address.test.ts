@@ -1,0 +1,61 @@
+/** The check of the own host behind NAT. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkBehindNat, natOf } from '../../../../../src/inputs/health/servers/own-address.ts';
+import { configurationOf } from '../../../../support/given.ts';
+
+const [publicAddress, localAddress] = ['203.0.113.1', '10.0.0.1'];
+
+function behindNat(passing: Set<string>, seemsToWork = true) {
+  const tried = [];
+  const inner = async ({ address }) => {
+    tried.push(address);
+    return { ok: passing.has(address) };
+  };
+  const { check, isUnreached } = checkBehindNat(
+    inner,
+    () => ({ publicAddress, localAddress }),
+    () => seemsToWork,
+  );
+  const run = async (address = publicAddress) => [(await check({ address, port: 443 }, undefined)).ok, tried.splice(0).sort()];
+  return { run, isUnreached };
+}
+
+test('uses the local address from the first check that passes only there', async () => {
+  const passing = new Set([localAddress]);
+  const { run, isUnreached } = behindNat(passing);
+  assert.deepEqual(await run(), [true, [localAddress, publicAddress]]);
+  passing.clear();
+  assert.deepEqual(await run(), [false, [localAddress]]);
+  assert.deepEqual(await run('198.51.100.1'), [false, ['198.51.100.1']]);
+  assert.equal(isUnreached(443), false);
+});
+
+test('never uses the local address once the public one has passed, because that check sees a firewall', async () => {
+  const passing = new Set([localAddress, publicAddress]);
+  const { run } = behindNat(passing);
+  await run();
+  passing.delete(publicAddress);
+  assert.deepEqual(await run(), [false, [publicAddress]]);
+});
+
+test('goes on trying both addresses while the local one fails, or no peer reaches the public one', async () => {
+  for (const { run, isUnreached } of [behindNat(new Set()), behindNat(new Set([localAddress]), false)]) {
+    await run();
+    assert.deepEqual([await run(), isUnreached(443)], [[false, [localAddress, publicAddress]], true]);
+  }
+});
+
+test('finds NAT only with the setting, and if no interface has the public address', () => {
+  const find = (address: string, listen: string, validation = { outside_checks: true }) => {
+    const network = { interfaces: () => ({ eth0: [{ address, family: 'IPv4', internal: false }] }) };
+    return natOf(
+      network,
+      configurationOf({ dns: { listen_address: listen }, overwatch: { nameserver_address: publicAddress, validation } }),
+    );
+  };
+  assert.deepEqual(find(localAddress, `${localAddress}:53`), { publicAddress, localAddress });
+  assert.deepEqual(find(localAddress, '0.0.0.0:53'), { publicAddress, localAddress });
+  assert.equal(find(publicAddress, '0.0.0.0:53'), undefined);
+  assert.equal(find(localAddress, `${localAddress}:53`, {}), undefined);
+});
