@@ -1,10 +1,10 @@
-/** The readers of 0.3.0 and 0.4.0 judge the converted events. A new type, version or setting fails here until it has a conversion. */
+/** The readers of 0.3.0 to 0.5.0 judge the converted events. A new type, version or setting fails here until it has a conversion. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { earlierFormOf } from '../../src/events/earlier-form.ts';
 import { catalogue, type Event } from '../../src/events/event.ts';
-import { buildCommit, fifthRelease, fourthRelease, moduleOf } from './programs.ts';
+import { buildCommit, fifthRelease, fourthRelease, moduleOf, newestRelease } from './programs.ts';
 
 interface Schema {
   readonly properties?: Record<string, Schema>;
@@ -24,6 +24,7 @@ const eventOf = (type: string, v: number, data: unknown) => ({ position: 1, at: 
 for (const [release, commit] of [
   ['0.3', fourthRelease],
   ['0.4', fifthRelease],
+  ['0.5', newestRelease],
 ] as const) {
   const load = async (name: string) => import(moduleOf(await buildCommit(commit), name));
 
@@ -41,6 +42,7 @@ for (const [release, commit] of [
     }
   });
 
+  if (release === '0.5') continue;
   test(`${release} receives an event without the fields of a later version`, async () => {
     const data = { name: 'lb.example.com', addresses: ['192.0.2.1'] };
     const line = JSON.stringify(earlierFormOf(eventOf('dns_name.resolved', 2, { ...data, peer: 'ns2' }), release));

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
-import { isEarlierClient } from '../../../api/http/compatibility.ts';
+import { earlierReleaseOf } from '../../../api/http/compatibility.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { inOrder, readMoment } from '../../../api/moment-parameter.ts';
@@ -41,8 +41,9 @@ export function eventRoutes(api: Api, context: RouteContext): void {
       const period = { oldest: log.oldest, synced: { ...log.synced, position: last }, read: log.read };
       const page = await readEventPage(period, first, limit, matches, pause);
       // Of the earlier commands, only the export asks for whole pages without a filter.
-      if (!isEarlierClient(request) || limit !== exportedPerPage || (type ?? service) !== undefined) return page;
-      const release = await releaseBefore(page.next, pause);
+      const earlier = earlierReleaseOf(request);
+      if (earlier === undefined || limit !== exportedPerPage || (type ?? service) !== undefined) return page;
+      const release = earlier === '0.4' ? await releaseBefore(page.next, pause) : earlier;
       return { ...page, events: page.events.map((event) => earlierFormOf(event, release) as Event) };
     });
   });
