@@ -313,6 +313,24 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: `${app}: its primary is ${a} on fra, ${b} on ams`,
     row: `Overwatches have different primaries for ${app}`,
   },
+  'answers-differ': {
+    facts: {
+      answerDifferences: [
+        {
+          service: app,
+          address: a,
+          since: 0,
+          answers: [
+            { node: 'fra', service: app, answered: [a], confirmed: [a], withheld: [] },
+            { node: 'ams', service: app, answered: [b], confirmed: [b], withheld: [a] },
+          ],
+        },
+      ],
+    },
+    severity: 'notice',
+    line: `${a}: passes the checks of fra and fails those of ams`,
+    row: `Overwatches disagree about ${a}`,
+  },
   'primary-disputed': {
     state: () => healthyWith(database(), ...failingWithVotes(a, '++')),
     line: `${app}: its primary ${a} fails here (status 500), and stays by the majority: works from ns2, ns3`,

@@ -245,7 +245,8 @@ function differs(state: State, service: string, theirs: NodePrimaries['primaries
   return isSettled(state, service) && primariesOfService(state, service).some(isApart);
 }
 
-function toleratedMsOf({ configuration, registry }: State, service: string): number {
+/** Returns how far apart the checks of two nodes may notice the same change. */
+export function toleratedMsOf({ configuration, registry }: State, service: string): number {
   const intervals = Array.from(
     serversOf(registry, service),
     (server) => checkSettingsOf(configuration as ActiveConfiguration, server).intervalMs,

@@ -98,7 +98,8 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const leases = setupLeases(node);
     const drift = setupDrift(node, peers);
     setupTrafficMoves(node, peers);
-    const { facts: primaryFacts, takeTakeovers } = setupPrimaries(node, peers, isUnconfirmed, stoppedAt);
+    const compared = { views, equalPeers: drift.equalPeers };
+    const { facts: primaryFacts, takeTakeovers } = setupPrimaries(node, peers, isUnconfirmed, stoppedAt, compared);
     setupPeerVotes(node, peers, checks, agents);
     const reportFacts = setupPeerReports(node, peers, agents);
     const takeClusterReports = setupClusterReports(node, peers);
@@ -112,6 +113,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
       // The notifier reports causes that fail. The result is kept for each object, so this one must be new.
       withoutAddress: async () => problems.withoutAddress(await causes().catch(() => ({ ...noCauses }))),
       isReady: checks.isReady,
+      answerDifferences: primaryFacts.answerDifferences,
       hasStuckPeer: () => stuckPeers().length > 0,
     });
     const updates = setupAcme(node, peers, answers.publisher);

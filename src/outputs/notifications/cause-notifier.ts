@@ -32,7 +32,7 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   readonly problems: (limit: number) => Promise<Problems>;
   /** Names without an address that no cause explains. Webhooks with `problems` get them as problems instead. */
   readonly withoutAddress: () => Promise<readonly NotifiableCause[]>;
-  /** Overloaded names and a hung disk, which these webhooks get as problems too. */
+  /** Overloaded names, a hung disk and different answers, which these webhooks get as problems too. */
   readonly urgent?: (causes: Pick<Causes, 'wellForPeers'>) => readonly NotifiableCause[];
   /** It is called at each comparison. */
   readonly takeovers?: () => readonly PastTakeover[];

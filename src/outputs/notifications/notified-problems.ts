@@ -4,7 +4,7 @@
  */
 
 import type { Causes, Level } from '../../projections/causes/causes.ts';
-import type { DiskFacts } from '../../projections/problems/facts.ts';
+import type { UrgentFacts } from '../../projections/problems/facts.ts';
 import {
   type Problem,
   type ProblemCode,
@@ -39,6 +39,7 @@ const commonCodes: readonly ProblemCode[] = [
   'peer-outdated',
   'peer-lacks-records',
   'primaries-differ',
+  'answers-differ',
   'dns-name-unresolved',
   'alias-unresolved',
   'vantage-point-unreachable',
@@ -85,14 +86,17 @@ export function missingCauses(sender: Omit<Sender, 'sent'>): NotifiableCause {
   return causeOf({ code: incompleteCode, severity: 'warning', subject: thisNode, title: 'Failures may not be reported', text }, sender);
 }
 
-/** For a webhook without `problems`. No failed server would tell it of an overloaded name, whose servers are kept, or of a hung disk. */
+/**
+ * For a webhook without `problems`. No failed server would tell it of an overloaded name, whose servers are kept, of a hung disk, or of a
+ * failover that only some overwatches have made.
+ */
 export function urgentCauses(
   state: State,
-  disk: DiskFacts,
+  facts: UrgentFacts,
   causes: Pick<Causes, 'wellForPeers'>,
   sender: Omit<Sender, 'sent'>,
 ): readonly NotifiableCause[] {
-  return notifiedProblems(urgentProblemsOf(state, disk, causes, problemLimits.namedMax), { ...sender, sent: new Map() }).causes;
+  return notifiedProblems(urgentProblemsOf(state, facts, causes, problemLimits.namedMax), { ...sender, sent: new Map() }).causes;
 }
 
 /** For a webhook without `problems`. The stuck overwatch itself sends nothing. */

@@ -4,6 +4,7 @@
  */
 import type { ViewPrimaries } from '../../events/traffic-moves/primaries.ts';
 import type { RegionLoss } from '../clients/packet-loss.ts';
+import type { NodeAnswer } from '../drift/disputed-addresses.ts';
 
 export interface Facts {
   /** The name of the node. */
@@ -51,6 +52,7 @@ export interface Facts {
   /** With `tailscale`: the overwatches in the gossip that are no peers. */
   readonly unjoinedOverwatches: readonly { readonly name: string; readonly address: string }[];
   readonly primaryDifferences: readonly PrimaryDifference[];
+  readonly answerDifferences: readonly AnswerDifference[];
   /** With its remedy, if a copy of this node is running. */
   readonly identityProblem: string | null;
   /** From a join until the node is whole. `waitsFor`: one sentence for each zone key and each name that differs. */
@@ -163,6 +165,7 @@ export interface Overload {
 }
 
 export type DiskFacts = Pick<Facts, 'isLogWritable' | 'hungFolder' | 'isLogBufferFull'>;
+export type UrgentFacts = DiskFacts & Partial<Pick<Facts, 'answerDifferences'>>;
 
 /** A peer whose DNS workers answer, while its main thread does not run. */
 export interface StuckPeer {
@@ -187,6 +190,14 @@ export interface PeerFacts {
   readonly differsSince?: number | undefined;
   /** The number of overrides that it has for itself only. Undefined: unknown. */
   readonly localOverrides?: number | undefined;
+}
+
+/** An address that one overwatch has answered, and another has withheld, for longer than checks need to agree. */
+export interface AnswerDifference {
+  readonly service: string;
+  readonly address: string;
+  readonly since: number;
+  readonly answers: readonly NodeAnswer[];
 }
 
 /** A failover service whose primary has differed between overwatches for longer than a failover takes. */

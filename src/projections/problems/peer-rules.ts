@@ -9,6 +9,7 @@ import { authorText, conflictsIn } from '../intent/assertions.ts';
 import { subjectKey } from '../intent/intent.ts';
 import { nameserverClaims, nameserverLabels } from '../intent/nameserver-names.ts';
 import type { State } from '../state.ts';
+import { answerOccurrences } from './answer-differences.ts';
 import type { PeerFacts, StuckPeer } from './facts.ts';
 import { describeDifference } from './primary-differences.ts';
 import type { Evidence, Occurrence, Rule } from './rule.ts';
@@ -175,6 +176,14 @@ export const peerRules = {
     remedy: 'Check which server is the primary, and choose it for all overwatches with "opengslb failover".',
     runbook: 'runbooks/peer-problems.md#primaries-differ',
     find: ({ state, primaryDifferences = [] }) => primaryDifferences.map((each) => ({ describe: () => describeDifference(state, each) })),
+  },
+  'answers-differ': {
+    meaning:
+      'An address passes the checks of one overwatch and fails those of another, so their answers differ. A warning with `outside_checks`',
+    severities: ['notice', 'warning'],
+    remedy: 'Request the address from another network. Drain it if that fails. Otherwise let the checks of all overwatches reach it.',
+    runbook: 'runbooks/answers-differ.md',
+    find: answerOccurrences,
   },
   'node-copied': {
     meaning: 'Another overwatch runs with the identity of this one',

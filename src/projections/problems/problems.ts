@@ -13,7 +13,7 @@ import { clusterRules } from './cluster-rules.ts';
 import { delegationRules } from './delegation-rules.ts';
 import { dependencyRules } from './dependency-rules.ts';
 import { expiryRules } from './expiry-rules.ts';
-import type { DiskFacts, Facts, Fault } from './facts.ts';
+import type { Facts, Fault, UrgentFacts } from './facts.ts';
 import { faultRules, nodeRules } from './node-rules.ts';
 import { ownHostRules } from './own-host-rules.ts';
 import { flappingRules, partialFailureRules } from './partial-failure-rules.ts';
@@ -97,17 +97,17 @@ export function* problemsOf(state: State, facts: Partial<Facts>, limit: number, 
   return { ...applyRules(evidence, faults, limit), services: services - templates, faults };
 }
 
-/** Every webhook receives these problems: overloaded names, and a critical failure of the disk. */
+/** Every webhook receives these problems: overloaded names, a critical failure of the disk, and warnings about different answers. */
 export function urgentProblemsOf(
   state: State,
-  disk: DiskFacts,
+  facts: UrgentFacts,
   { wellForPeers }: Pick<Causes, 'wellForPeers'>,
   limit: number,
 ): Pick<Problems, 'problems' | 'counts'> {
   const causes = { ...noCauses, wellForPeers };
-  const evidence = { ...disk, state, causes, impaired: [], unusableStandbys: [], emptied: [] };
+  const evidence = { ...facts, state, causes, impaired: [], unusableStandbys: [], emptied: [] };
   const ofDisk = applyRule('log-not-writable', evidence, limit).filter(({ count }) => count.severity === 'critical');
-  const groups = [...applyRule('service-overloaded', evidence, limit), ...ofDisk];
+  const groups = [...applyRule('service-overloaded', evidence, limit), ...ofDisk, ...applyRule('answers-differ', evidence, limit)];
   return { problems: groups.flatMap(({ problems }) => problems), counts: groups.map(({ count }) => count) };
 }
 

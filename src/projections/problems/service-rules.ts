@@ -153,7 +153,7 @@ export function causeDetails(
 }
 
 const causeRemedies: Partial<Record<Cause['kind'], string>> = {
-  view: 'Repair the network or the firewall between this overwatch and the servers. Drain nothing: the servers may work.',
+  view: 'Repair the network or the firewall between this overwatch and the servers. Drain a server only if a request from another network fails too.',
   held: 'Drain the server if it is really down: the freeze keeps it in the answers.',
 };
 

@@ -1,6 +1,6 @@
 /** Detects differences between overwatches in everything that decides their answers. */
 
-import { createDrift, type DriftParts } from '../../../cluster/peers/drift.ts';
+import { createDrift, type DriftParts, type PeerDrift } from '../../../cluster/peers/drift.ts';
 import { compareInTime, isJoining, peerFactsOf } from '../../../cluster/peers/peer-facts.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
@@ -11,6 +11,8 @@ interface NodeDrift {
   readonly facts: FactSources<'peers' | 'suspensions' | 'identityProblem'>;
   /** Renews the facts about connected peers, within two seconds. */
   comparePeers(): Promise<void>;
+  /** Returns the connected peers that differ in no section. */
+  equalPeers(): readonly PeerDrift[];
 }
 
 export function setupDrift(
@@ -24,5 +26,6 @@ export function setupDrift(
   node.metrics((exposition) => driftMetrics(exposition, drift));
   const settledPeers = () => drift.peers().filter((peer) => !isJoining(peer, node.engine.state.intent, node.world.clock.now()));
   const facts = { peers: () => settledPeers().map(peerFactsOf), suspensions: drift.suspended, identityProblem };
-  return { facts, comparePeers: () => compareInTime(node.host.time, drift) };
+  const equalPeers = () => drift.peers().filter((peer) => peer.connection === 'connected' && peerFactsOf(peer).differing?.length === 0);
+  return { facts, equalPeers, comparePeers: () => compareInTime(node.host.time, drift) };
 }

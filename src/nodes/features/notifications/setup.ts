@@ -16,6 +16,7 @@ import { createFileWriter } from '../../../platform/host/background-files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged } from '../../../platform/synced-files.ts';
 import { failedAfter } from '../../../projections/causes/outside-evidence.ts';
+import type { Facts } from '../../../projections/problems/facts.ts';
 import { diskFactsOf } from '../../disk-facts.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
@@ -28,12 +29,13 @@ const uninformedMsMax = 300_000;
 
 interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'problems' | 'withoutAddress' | 'hasStuckPeer'> {
   readonly isReady: () => boolean;
+  readonly answerDifferences: () => Facts['answerDifferences'];
 }
 
 export function setupNotifications(
   node: Node,
   { channel, secrets }: Pick<NodePeers, 'channel' | 'secrets'>,
-  { isReady, ...sources }: NotificationSources,
+  { isReady, answerDifferences, ...sources }: NotificationSources,
 ): { readonly facts: FactSources<'webhooks'>; readonly messagesSince: SentMessages['since'] } {
   const { engine, world, logger, version } = node;
   const { clock, random, log } = world;
@@ -51,7 +53,10 @@ export function setupNotifications(
     logger,
     version,
     ...sources,
-    urgent: (found) => urgentCauses(engine.state, diskFactsOf(node), found, { node: log.node, now: clock.now() }),
+    urgent(found) {
+      const facts = { ...diskFactsOf(node), answerDifferences: answerDifferences() };
+      return urgentCauses(engine.state, facts, found, { node: log.node, now: clock.now() });
+    },
     webhooks,
     takeovers: watchTakeovers(engine.state),
     dashboard: () => dashboardUrlOf((engine.state.configuration ?? node).configuration.api),
