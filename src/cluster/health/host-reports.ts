@@ -7,7 +7,7 @@ import type { Engine, Listener } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { resultKindOf } from '../../projections/health/check-results.ts';
-import { type BackendHealth, failsOutside } from '../../projections/health/health.ts';
+import { type BackendHealth, failsOutside, hostReportOf } from '../../projections/health/health.ts';
 import {
   cutOffReportsOf,
   failureReportFor,
@@ -17,7 +17,7 @@ import {
   startMs,
 } from '../../projections/health/host-reports.ts';
 import { forEachChecked } from '../../projections/health/outside-checks.ts';
-import { hasOutsideChecks, hostReportOf, takesReports } from '../../projections/health/own-host.ts';
+import { hasOutsideChecks, takesReports } from '../../projections/health/own-host.ts';
 import { membersOf } from '../../projections/intent/peers.ts';
 import { outlierOf } from '../../projections/outliers/comparisons.ts';
 import { detectsOutliers } from '../../projections/outliers/server-records.ts';

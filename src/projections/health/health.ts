@@ -165,6 +165,12 @@ export function failsOutside({ outside }: BackendHealth): boolean {
   return outside !== undefined && outside.fails.length > 0 && outside.kind !== 'cut-off';
 }
 
+/** Undefined: the server has no report at present, or only one about a load balancer. */
+export function hostReportOf(health: BackendHealth | undefined): OutsideReport | undefined {
+  const outside = health?.outside;
+  return outside?.kind !== undefined && outside.fails.length > 0 ? outside : undefined;
+}
+
 /** Removes the health of a server that was removed. */
 export function forgetHealth(health: MutableHealth, service: string, address: string, port: number): void {
   const backends = health.get(service);

@@ -32,8 +32,7 @@ import type { State } from '../state.ts';
 import { type CheckResult, resultKindOf } from './check-results.ts';
 import { checkIntervalMsOf } from './check-settings.ts';
 import { hasReply } from './family-failures.ts';
-import { type BackendHealth, failsOutside, healthOf } from './health.ts';
-import { hostReportOf } from './own-host.ts';
+import { type BackendHealth, failsOutside, healthOf, hostReportOf } from './health.ts';
 
 /** A report ends so long after the last failed check that a peer has shown, or after two check intervals if those are longer. */
 const renewalMsMax = 120_000;

@@ -12,7 +12,7 @@ import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { type CheckResult, resultKindOf } from './check-results.ts';
 import { isValidationEnabled } from './check-settings.ts';
-import { type BackendHealth, failsOutside, healthOf, type OutsideReport } from './health.ts';
+import { failsOutside, healthOf, hostReportOf } from './health.ts';
 import { forEachChecked } from './outside-checks.ts';
 
 export function hasOutsideChecks(active: ActiveConfiguration | undefined): boolean {
@@ -45,16 +45,6 @@ export function outsideResultsOf(state: State, addresses: ReadonlySet<string>, w
     results.push({ service, address, port, result, checkAgeMs: now - lastAt + last.totalUs / 1_000, passedAgeMs: now - lastOkAt });
   });
   return results;
-}
-
-/** Undefined: the server has no report at present, or only one about a load balancer. */
-export function hostReportOf({ outside }: BackendHealth): OutsideReport | undefined {
-  return outside?.kind !== undefined && outside.fails.length > 0 ? outside : undefined;
-}
-
-export function isCutOff({ health }: State, { service, address, port }: ServerKey): boolean {
-  const own = healthOf(health, service, address, port);
-  return own !== undefined && hostReportOf(own)?.kind === 'cut-off';
 }
 
 export function evolveOutsideReport(state: MutableState, { data, at, position }: EventOf<'outside.reported'>): readonly string[] {

@@ -9,10 +9,10 @@ import { reducedWeight } from '../agents/weight-reduction.ts';
 import type { Condition, Operational, Reports, Verdict } from '../decision/condition.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { isFailureConfirmed, tenthsOf } from '../freezes/freezes.ts';
+import { healthOf, hostReportOf } from '../health/health.ts';
 import { lastSuccessOf } from '../health/last-success.ts';
 import { failsOnlyByNotFound } from '../health/not-found.ts';
 import { passesOnlyInside } from '../health/outside-checks.ts';
-import { isCutOff } from '../health/own-host.ts';
 import { failureReportOf, peersReachOther } from '../health/reports.ts';
 import type { State } from '../state.ts';
 import type { Server } from './registry.ts';
@@ -70,7 +70,7 @@ function reportsOf(state: State, server: Server): Reports {
     // The new addresses of a DNS name are the same server.
     isUntried: server.dnsName === undefined && !olderRulesOf(state).trustsUntried && lastSuccessOf(state, server) === null,
     isFailureConfirmed: isFailureConfirmed(state, server),
-    ...(isCutOff(state, server) && { isCutOff: true }),
+    ...(hostReportOf(healthOf(state.health, server.service, server.address, server.port))?.kind === 'cut-off' && { isCutOff: true }),
   };
 }
 
