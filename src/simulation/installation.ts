@@ -19,8 +19,9 @@ import {
   type Setting,
   withMeasuring,
 } from './node-configurations.ts';
+import { addressBehindNat } from './parties.ts';
 import { type PublishedZone, startPublishedZone } from './publishing/published-zone.ts';
-import { overwatchNames, type Scenario } from './scenario.ts';
+import { hostOfNode, overwatchNames, type Scenario } from './scenario.ts';
 import { createScenarioAgent, type ScenarioAgent } from './scenario-agent.ts';
 import { createScenarioCluster, type ScenarioCluster } from './scenario-cluster.ts';
 import { createScenarioOverwatch, type ScenarioOverwatch } from './scenario-overwatch.ts';
@@ -46,8 +47,14 @@ const headStartMs = 300;
 /** A joined overwatch answers once it has checked the servers like its peers. */
 const joinedWithinMs = 15_000;
 
-const addMachine = (world: World, { parties }: Setting, name: string): Machine =>
-  world.addMachine({ name, addresses: [parties.addressOf(name)] });
+function addMachine(world: World, { scenario, parties }: Setting, name: string): Machine {
+  const { ipv6 = [], nat } = hostOfNode(scenario, name) ?? {};
+  return world.addMachine({
+    name,
+    addresses: [parties.addressOf(name), ...[ipv6].flat()],
+    localAddress: nat ? addressBehindNat : undefined,
+  });
+}
 
 function addOverwatchMachines(world: World, setting: Setting): Machine[] {
   const machines = overwatchNames(setting.scenario).map((name) => addMachine(world, setting, name));
@@ -104,13 +111,14 @@ async function initialise(world: World, setting: Setting, changed: Changed): Pro
   const moving = scenario.delegation && startMovingZone(world, setting, scenario.delegation);
 
   async function install(machine: Machine, args: readonly string[], file = 'config.yaml'): Promise<Configuration> {
-    await succeed(machine, [...args, '--address', machine.addresses[0], '--no-start']);
+    const listen = machine.localAddress === undefined ? [] : ['--listen', machine.localAddress];
+    await succeed(machine, [...args, '--address', machine.addresses[0], ...listen, '--no-start']);
     return machine.call(async (io) => readConfiguration(io, { path: `/etc/opengslb/${file}`, environment: {} }).configuration);
   }
   async function addOverwatch(machine: Machine, args: readonly string[]): Promise<Configuration> {
     const configuration = initialisedConfiguration(await install(machine, args), setting);
     overwatches.push(createScenarioOverwatch({ world, machine, changed, configuration }));
-    await world.finish((overwatches.at(-1) as ScenarioOverwatch).start());
+    if (!scenario.steps.some(({ joins }) => joins === machine.name)) await world.finish((overwatches.at(-1) as ScenarioOverwatch).start());
     return configuration;
   }
 

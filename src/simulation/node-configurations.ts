@@ -7,8 +7,8 @@ import { configuredChecks } from '../commands/settings/health-checks.ts';
 import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
 import { redactSections } from '../inputs/configuration/secrets.ts';
 import { databaseSettings } from '../projections/clients/geo-mappings.ts';
-import { leaseStoreParty, type Parties, parentServers, receiverParty, zoneParty } from './parties.ts';
-import { overwatchNames, type Scenario } from './scenario.ts';
+import { addressBehindNat, leaseStoreParty, type Parties, parentServers, receiverParty, zoneParty } from './parties.ts';
+import { hostOfNode, overwatchNames, type Scenario } from './scenario.ts';
 
 export const ports = { dns: 53, etcd: 2379, gossip: 7946, api: 8080, peers: 8443, webhook: 9000 } as const;
 export const dataFolder = '/var/lib/opengslb';
@@ -85,10 +85,11 @@ const withDatabases = ({ geolocation }: Configuration['overwatch'], { scenario }
 
 /** `written`: by `init` or `join`. It gets the settings of the scenario's configuration that `apply` cannot set. */
 export function initialisedConfiguration(written: Configuration, setting: Setting): Configuration {
-  const { stale, notifications, dnssec, latency_learning } = setting.configuration.overwatch;
+  const { stale, notifications, dnssec, latency_learning, validation } = setting.configuration.overwatch;
   const { apex_ttl, alias_networks } = setting.configuration.dns;
   const own = {
     stale,
+    validation: { ...written.overwatch.validation, ...(validation.outside_checks === false && { outside_checks: false }) },
     notifications,
     dnssec: { ...written.overwatch.dnssec, dnskey_ttl: dnssec.dnskey_ttl, key_sync: keySyncOf(dnssec) },
     geolocation: withDatabases(written.overwatch, setting),
@@ -126,6 +127,8 @@ export function overwatchConfiguration(name: string, setting: Setting, fingerpri
   const { agent: _agent, monitor: _monitor, overwatch, dns, ...shared } = written;
   const { gossip: _gossip, ...unconnected } = overwatch;
   const address = parties.addressOf(name);
+  const isBehindNat = hostOfNode(scenario, name)?.nat === true;
+  const local = isBehindNat ? addressBehindNat : address;
   const isPeer = fingerprints.has(name);
   const own = configurationSchema.parse({
     api: { enabled: true, address: `127.0.0.1:${ports.api}` },
@@ -142,16 +145,16 @@ export function overwatchConfiguration(name: string, setting: Setting, fingerpri
     metrics,
     publishers,
     webhooks: webhooksOf(setting),
-    dns: { ...dns, listen_address: `${address}:${ports.dns}`, cookies: {} },
+    dns: { ...dns, listen_address: `${local}:${ports.dns}`, cookies: {} },
     overwatch: {
       ...unconnected,
       ...gossipSettings(scenario, overwatch),
-      ...(overwatch.nameserver_address !== undefined && { nameserver_address: address }),
+      ...((isBehindNat || overwatch.nameserver_address !== undefined) && { nameserver_address: address }),
       identity: { ...overwatch.identity, node_id: name },
       data_dir: dataFolder,
       geolocation: withDatabases(overwatch, setting),
       peers: own.overwatch.peers,
-      peer_address: isPeer ? `${address}:${ports.peers}` : undefined,
+      peer_address: isPeer ? `${local}:${ports.peers}` : undefined,
       // Their default depends on the listen address.
       server_networks: [...serverNetworks(written)],
       lease: own.overwatch.lease,

@@ -6,12 +6,14 @@ import type { Judge } from './judge/judge.ts';
 import type { Findings } from './judge/laws.ts';
 import { edit } from './judge/subjects.ts';
 import type { End, Ending, ScenarioNode } from './node-process.ts';
+import type { Scenario } from './scenario.ts';
 import type { World } from './world/world.ts';
 
 export interface NodeFaults {
   nodeOf(name: string): ScenarioNode;
   end(name: string, how: Ending): End;
   loseLog(overwatch: string): End;
+  join(overwatch: string): undefined;
   stepClock(node: string, byMs: number): End;
   /** No node is started any more. */
   finish(): void;
@@ -19,6 +21,7 @@ export interface NodeFaults {
 
 export interface NodeFaultsOptions extends Installation {
   readonly world: World;
+  readonly scenario: Scenario;
   readonly judge: Judge;
   readonly findings: Findings;
   readonly arePeers: boolean;
@@ -27,12 +30,14 @@ export interface NodeFaultsOptions extends Installation {
 /** As `RestartSec=` of the units. */
 const restartDelayMs = 2_000;
 
-export function createNodeFaults({ world, overwatches, agents, clusters, judge, findings, arePeers }: NodeFaultsOptions): NodeFaults {
+export function createNodeFaults(options: NodeFaultsOptions): NodeFaults {
+  const { world, scenario, overwatches, agents, clusters, judge, findings, arePeers } = options;
   const { ledger } = judge;
   const nodeOf = (name: string): ScenarioNode =>
     [...overwatches, ...agents, ...clusters].find((node) => node.name === name) as ScenarioNode;
   const overwatchOf = (name: string) => overwatches.find((overwatch) => overwatch.name === name);
   const outages = new Map<string, number>();
+  for (const { joins } of scenario.steps) if (joins !== undefined) outages.set(joins, (outages.get(joins) ?? 0) + 1);
   let isFinished = false;
 
   /** A node on a full disk need not start, and systemd tries again. */
@@ -60,15 +65,18 @@ export function createNodeFaults({ world, overwatches, agents, clusters, judge, 
     if (unstoredSince !== undefined) judge.loseEvents(name, unstoredSince);
     outages.set(name, (outages.get(name) ?? 0) + 1);
     node.end(how);
-    return () => {
-      outages.set(name, (outages.get(name) as number) - 1);
-      void start(node);
-    };
+    return () => endOutage(name);
+  }
+
+  function endOutage(name: string): undefined {
+    outages.set(name, (outages.get(name) as number) - 1);
+    void start(nodeOf(name));
   }
 
   return {
     nodeOf,
     end,
+    join: endOutage,
     loseLog(name) {
       const restart = end(name, 'crash');
       overwatchOf(name)?.loseLog();

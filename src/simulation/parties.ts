@@ -1,6 +1,6 @@
 /** The parties of a scenario in the simulated world: the addresses of their machines, and the groups that a partition can name. */
 import type { Scenario } from './scenario.ts';
-import { overwatchNames } from './scenario.ts';
+import { hostOfNode, overwatchNames } from './scenario.ts';
 import type { Endpoint } from './world/servers.ts';
 
 export const clientsParty = 'clients';
@@ -15,6 +15,9 @@ export const receiverParty = 'receiver';
 
 /** The cluster that gets a copy of its Secret. */
 export const copyOfCluster = (cluster: string): string => `copy.${cluster}`;
+
+/** The interface of each machine behind NAT has this address. */
+export const addressBehindNat = '192.168.0.2';
 
 export interface Parties {
   /** Of a machine. */
@@ -33,7 +36,7 @@ export function partyGroups(scenario: Scenario, servers: readonly Endpoint[]): R
 
 /**
  * No machine has the address of a server, so that a partition from an agent leaves the servers on its host reachable. Only an agent that
- * `join` sets up has that of its servers.
+ * `join` sets up, and an overwatch in `hosts`, has that of its servers.
  */
 export function createParties(scenario: Scenario, servers: readonly Endpoint[]): Parties {
   const groups = partyGroups(scenario, servers);
@@ -49,8 +52,8 @@ export function createParties(scenario: Scenario, servers: readonly Endpoint[]):
     ...providerServers,
     issuerParty,
   ];
-  const free = freeAddresses(new Set(groups.get('servers')));
-  const addresses = new Map(machines.map((name) => [name, free.next().value]));
+  const free = freeAddresses(new Set([...(groups.get('servers') ?? []), ...scenario.hosts.map(({ address }) => address)]));
+  const addresses = new Map(machines.map((name) => [name, hostOfNode(scenario, name)?.address ?? free.next().value]));
   if (scenario.installation === 'init')
     for (const { name, backends } of scenario.agents) addresses.set(name, backends[0]?.address as string);
   return { addressOf: (name) => addresses.get(name) as string, membersOf: (party) => groups.get(party) ?? [party] };

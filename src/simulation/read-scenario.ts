@@ -79,14 +79,21 @@ function ownConfiguration(settings: object, tree: MapTree, report: (problem: Pro
   return data;
 }
 
-/** What containers, clusters, `init` and `join` need. */
+/** What hosts, containers, clusters, `init` and `join` need. */
 function* installationProblems(
-  { installation, agents, clusters, publish, delegation }: Scenario,
+  { installation, hosts, agents, clusters, publish, delegation, steps }: Scenario,
   { dns }: Configuration,
 ): Generator<readonly [Path, string]> {
   for (const [index, { backends, containers }] of agents.entries())
     if ((containers || installation === 'init') && new Set(backends.map(({ address }) => address)).size > 1)
       yield [['agents', index], `an agent ${containers ? 'with containers' : 'of join'} has one address`];
+  const ofAgents = installation === 'init' ? agents.map(({ backends }) => backends[0]?.address) : [];
+  for (const [index, { address }] of hosts.entries())
+    if (ofAgents.includes(address) || hosts.slice(0, index).some((other) => other.address === address))
+      yield [['hosts', index], 'another node has this address'];
+  for (const [index, { joins }] of steps.entries())
+    if (joins !== undefined && (installation !== 'init' || joins === 'ow-1'))
+      yield [['steps', index, 'joins'], 'needs "installation: init", and another overwatch than ow-1'];
   if (installation !== 'init' && clusters.length > 0) yield [['clusters'], 'needs "installation: init"'];
   if (installation !== 'init' && delegation !== undefined) yield [['delegation'], 'needs "installation: init"'];
   if (installation !== 'init') return;
@@ -234,6 +241,7 @@ function overwatchesOf(step: Step): readonly string[] {
     step.databases_lost ??
     step.late_updates ??
     step.follow_advice ??
+    step.joins ??
     (step.clock_step ?? step.apply)?.node;
   return [
     node,

@@ -7,7 +7,7 @@ import type { LocationDatabases } from './location-databases.ts';
 import { ports } from './node-configurations.ts';
 import type { ScenarioNode } from './node-process.ts';
 import type { OutsideNames } from './outside-names.ts';
-import { type Parties, receiverParty } from './parties.ts';
+import { clientsParty, type Parties, parentServers, receiverParty } from './parties.ts';
 import { commandResult } from './people.ts';
 import type { Scenario } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
@@ -31,7 +31,7 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
   const nodes = new Map([...overwatches, ...agents, ...clusters].map((node) => [node.name, node]));
   const nodeOf = (name: string): ScenarioNode => nodes.get(name) as ScenarioNode;
   const isAgent = (name: string): boolean => !overwatches.some((overwatch) => overwatch.name === name);
-  const hosts = new Map(agents.map(({ machine }) => [machine.addresses[0], machine]));
+  const hosts = new Map([...agents, ...overwatches].flatMap(({ machine }) => machine.addresses.map((address) => [address, machine])));
   return {
     now: world.now,
     configuration,
@@ -68,6 +68,13 @@ export function truthOf(scene: Scene, isDisturbed: () => boolean): Truth {
     conditionOf: (server, timeoutMs) => (hosts.get(server.address)?.isOn() === false ? 'fails' : servers.conditionOf(server, timeoutMs)),
     disturbancesOf: (server) => [...servers.disturbancesOf(server)],
     roundTripTo: (node, server) => network.roundTripTo(node, server, 'checks'),
+    clientTripTo: (server) => network.roundTripTo(clientsParty, server),
+    overwatchAt: (address) => overwatches.find(({ machine }) => machine === hosts.get(address))?.name,
+    isBehindNat: (address) => hosts.get(address)?.localAddress !== undefined && hosts.get(address)?.addresses[0] === address,
+    witnessTripsOf: (overwatch) =>
+      scene.moving === undefined
+        ? []
+        : parentServers.map((server) => network.roundTripTo(overwatch, { address: server, port: ports.dns }, 'dns')),
     dnsOf: (overwatch) => nodeOf(overwatch).machine.dns(),
     status: (overwatch) => commandResult(nodeOf(overwatch).machine, ['status', '--json']),
   };

@@ -59,15 +59,14 @@ const clientNetwork = network.refine(
   'expected a /24 of IPv4 or a /48 of IPv6',
 );
 
-const path = z.strictObject({
+const link = z.strictObject({
   from: node,
-  to: z.array(node).min(1),
+  /** Default: all others. For a machine, that is its whole uplink. */
+  to: z.array(node).min(1).optional(),
   /** Default: all traffic. */
   only: z.enum(['checks', 'gossip', 'peers']).optional(),
   one_way: z.boolean().optional(),
 });
-/** Without `to`, it is the whole uplink of `from`. */
-const link = path.partial({ to: true });
 export type StepLink = z.output<typeof link>;
 
 /** Packets are still under way when the step ends, and the times of the laws allow for no more than this. */
@@ -94,7 +93,7 @@ const faults = {
   /** Nothing passes between the two: nodes, addresses, or `overwatches`, `agents`, `servers` and `clients`. */
   partition: z.tuple([node, node], 'expected two parties, such as [ow-1, servers]').optional(),
   /** A firewall rule. The parties are those of a partition. */
-  block: path.optional(),
+  block: link.optional(),
   /** This share of the packets is lost, in each direction. */
   lossy_link: link.extend({ share }).optional(),
   /** Each packet takes this much longer, in each direction. */
@@ -224,6 +223,8 @@ const requests = {
       jwt: z.enum(['block', 'distrust']).optional(),
     })
     .optional(),
+  /** The overwatch starts for the first time. */
+  joins: node.optional(),
   /** An operator runs `opengslb status` on the overwatch, and then the first command in it that changes something. */
   follow_advice: node.optional(),
   /** An operator repeats `opengslb zones check` on this overwatch, or on another one that runs, and does each step when it is due. */
@@ -260,6 +261,15 @@ const agent = z.strictObject({
   backends: z.array(backend).min(1),
   /** Whether they are containers, which the agent finds by their labels. Default: its configuration lists them. */
   containers: z.boolean().optional(),
+});
+
+const host = z.strictObject({
+  /** The overwatch and the servers at this address share the machine. */
+  address,
+  /** A second address of the machine. */
+  ipv6: address.refine((text) => text.includes(':'), 'expected an IPv6 address').optional(),
+  /** Whether the first address is that of a NAT gateway without hairpinning. */
+  nat: z.boolean().optional(),
 });
 
 const cluster = z.strictObject({
@@ -307,6 +317,8 @@ export const scenario = z.strictObject({
   duration: positiveTime.refine((ms) => ms <= simulationLimits.durationMsMax, 'expected at most 7d').default(600_000),
   /** Their number. They are named `ow-1`, `ow-2`, and so on. */
   overwatches: z.int().min(1).max(simulationLimits.overwatchesMax).default(2),
+  /** The machines of the first overwatches, in their order. Default: no overwatch shares its machine with a server. */
+  hosts: z.array(host).max(simulationLimits.overwatchesMax).default([]),
   agents: z.array(agent).max(simulationLimits.agentsMax).default([]),
   /** Kubernetes clusters. They need `installation: init`. */
   clusters: z.array(cluster).max(simulationLimits.clustersMax).default([]),
@@ -359,6 +371,10 @@ export function scenarioText(parsed: Scenario): string {
   const copy = JSON.parse(JSON.stringify({ configuration }));
   return yamlText({ description: rest.description, ...copy, ...JSON.parse(JSON.stringify(rest, written)) });
 }
+
+/** Undefined: no server runs on the machine of this node. */
+export const hostOfNode = (scenario: Pick<Scenario, 'overwatches' | 'hosts'>, node: string): Scenario['hosts'][number] | undefined =>
+  scenario.hosts[overwatchNames(scenario).indexOf(node)];
 
 export function overwatchNames({ overwatches }: Pick<Scenario, 'overwatches'>): readonly string[] {
   return Array.from({ length: overwatches }, (_, index) => `ow-${index + 1}`);

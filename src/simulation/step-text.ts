@@ -20,10 +20,8 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
   const text = (begin: string, end: string) => (isBegin ? begin : end);
   const name = actionOf(step);
   switch (name) {
-    case 'down': {
-      const server = serverText(step.down as string);
-      return text(`${server}: down`, `${server}: up again`);
-    }
+    case 'down':
+      return `${serverText(step.down as string)}: ${text('down', 'up again')}`;
     case 'slow': {
       const { server, by } = step.slow as NonNullable<Step['slow']>;
       return `${serverText(server)}: ${text(`slower by ${durationText(by)}`, 'as fast as before')}`;
@@ -151,6 +149,8 @@ export function describeStep(step: Step, isBegin: boolean, serverText: (name: st
       const end = cancel ? 'all invitations are cancelled' : ends[jwt ?? 'revoke'];
       return text(`${on}: ${person} gets a ${jwt ? 'JWT' : 'token'}, and invites an overwatch`, `${endedOn}: ${end}`);
     }
+    case 'joins':
+      return `${step.joins}: ${text('starts for the first time', 'keeps running')}`;
     case 'follow_advice':
       return `${step.follow_advice}: ${text('an operator runs status', 'the operator leaves')}`;
     case 'move': {

@@ -161,6 +161,8 @@ export function createSteps(options: StepsOptions): Steps {
         return options.connect(given.connections);
       case 'leave':
         return options.leavers.leave(given.leave);
+      case 'joins':
+        return faults.join(given.joins);
       case 'follow_advice':
         return people.followAdvice(given.follow_advice);
       case 'move':

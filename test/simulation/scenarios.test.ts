@@ -42,7 +42,7 @@ describe('scenarios of the package', () => {
 test('the examples of simulation.md keep the guarantees', async () => {
   const pages = read('docs/simulation.md') + read('docs/reference/simulation.md');
   const examples = [...pages.matchAll(/^```yaml\n(.*?)^```/gms)].map(([, example = '']) => example);
-  assert.equal(examples.length, 6);
+  assert.equal(examples.length, 7);
   const scenario = schema.parse(parse(examples.slice(0, 2).join('')));
   const { violations } = await simulate({ scenario, configuration: configurationOf('config/minimal.yaml'), seed: 1 });
   assert.deepEqual(violations, []);

@@ -9,6 +9,7 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { type Condition, type Endpoint, mistypedPath } from '../world/servers.ts';
 import { balancerPortsOf, type ClusterWatch, type SeenBalancer } from './clusters.ts';
 import { mayBeWithheld, observeContainer, type SeenContainer } from './containers.ts';
+import { isOpenToClients, observeHost, type SeenHost } from './hosts/reports.ts';
 import type { Ledger, Reader } from './ledger.ts';
 import type { ListedServer } from './subjects.ts';
 import { agentReconnectsMs, diskDelayMs, type Lasting, type Links, reaches, sightOf, type Truth } from './truth.ts';
@@ -33,8 +34,9 @@ interface Durations {
   readonly failingMs: number;
   /** It is a load balancer, and certainly listed or certainly not. */
   readonly settledMs: number;
-  /** It works or fails for all that reach it. */
+  /** It works, and clients reach it. */
   readonly workingMs: number;
+  /** It fails for all that reach it. */
   readonly brokenMs: number;
 }
 
@@ -82,6 +84,9 @@ export interface Address extends CheckLimits, Durations {
   readonly container: SeenContainer | undefined;
   /** Undefined: it is no load balancer of a cluster. */
   readonly balancer: SeenBalancer | undefined;
+  readonly host: SeenHost;
+  /** Whether a report of a peer may rank it below the servers that work. */
+  readonly mayBeReported: boolean;
   /** Whether it is a server of the wildcard above the name. */
   readonly isInherited: boolean;
   /** The lowest that is possible. */
@@ -98,6 +103,8 @@ export interface Address extends CheckLimits, Durations {
   readonly mayBeReached: boolean;
   /** Whether a check of this overwatch can ever have passed. */
   readonly mayHavePassed: boolean;
+  /** Whether it has certainly been healthy on this overwatch since it was listed. */
+  readonly hasPassed: boolean;
   readonly mayBeOut: boolean;
   /** By a person or an agent, and not only by a lack of pods. */
   readonly mayBeOutByPlan: boolean;
@@ -198,13 +205,15 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
   const overAllChecks = (find: Truth['conditionOf']): Condition =>
     behind(worst(servers.flatMap((server) => limitsOf(context, server).map(({ timeoutMs }) => find(server, timeoutMs)))), balancer);
   const condition = overAllChecks(truth.conditionOf);
-  const isReached = endpoints.every((server) => reaches(truth, overwatch, server));
-  const mayBeReached = isReached || endpoints.every((server) => truth.roundTripTo(overwatch, server) !== undefined);
+  const host = observeHost(context, address, limits.leavesMs + limits.returnsMs, before?.host);
+  const isReached = host.checkedAt === 'local' || endpoints.every((server) => reaches(truth, overwatch, server));
+  const mayBeReached =
+    isReached || host.checkedAt === 'either' || endpoints.every((server) => truth.roundTripTo(overwatch, server) !== undefined);
   const throughFaults = (): Condition => (mayBeReached ? overAllChecks((server, ms) => sightOf(truth, overwatch, server, ms)) : 'fails');
   // Only a server that has passed before a mistyped check keeps its old one.
   const mayLackOldCheck = (before?.passingMs ?? -1) < 0 && servers.some((server) => mayBeMistyped(context, server));
-  const seen = isReached ? condition : throughFaults();
-  const sight = seen === 'works' && mayLackOldCheck ? 'unsteady' : seen;
+  const seen = isReached || host.checkedAt === 'either' ? condition : throughFaults();
+  const sight = seen === 'works' && (mayLackOldCheck || host.checkedAt === 'either') ? 'unsteady' : seen;
   const agent = ports.find((port) => port.agent !== undefined)?.agent;
   const regions = [...new Set(servers.map(({ region }) => region))];
   const listing = listingOf(context, ports, regions, before?.isListed === true && sight === 'works');
@@ -230,12 +239,15 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
     agent,
     container,
     balancer,
+    host,
+    mayBeReported: truth.now() <= host.reportedUntil,
     isInherited: ports.every(({ isInherited }) => isInherited),
     weight: Math.min(...servers.map(({ weight }) => weight)),
     sight,
     isReached,
     mayBeReached,
     mayHavePassed: before?.mayHavePassed === true || sight !== 'fails',
+    hasPassed: isListed && (before?.hasPassed === true || passingMs > limits.returnsMs),
     usualLimits,
     ...limits,
     ...listing,
@@ -246,7 +258,7 @@ function observeAddress(context: NameContext, ports: readonly Port[], before: Ad
     servingMs: grown('servingMs', passingMs > limits.returnsMs && !exclusion.mayBeOutByPlan && !mayBeWithheld({ container })),
     failingMs: Math.min(grown('failingMs', sight === 'fails' && listing.mayBeListed), mayBeNew ? 0 : Infinity),
     settledMs: grown('settledMs', balancer !== undefined && listing.isListed === listing.mayBeListed && isListed === before?.isListed),
-    workingMs: grown('workingMs', condition === 'works'),
+    workingMs: grown('workingMs', condition === 'works' && endpoints.every((server) => isOpenToClients(truth, server))),
     brokenMs: Math.min(grown('brokenMs', condition === 'fails'), hasStarted ? 0 : Infinity),
   };
 }

@@ -13,7 +13,7 @@ export interface Answer {
   readonly view: View;
   /** The addresses that must be healthy by now, and that nothing takes out. */
   readonly usable: readonly Address[];
-  /** Those of them that cannot be ejected as outliers. */
+  /** Those of them that can neither be ejected as outliers nor be reported by a peer. */
   readonly preferred: readonly Address[];
   /** The usable ones, and those of clusters that lack pods for a part of the name. */
   readonly serving: readonly Address[];
@@ -35,7 +35,7 @@ export function answerFor(name: SeenName, view: View, results: Results): Answer 
   // A freeze holds a server out that was out when it began.
   const serving = name.mayBeFrozen ? [] : working.filter(({ servingMs }) => servingMs >= waitMs);
   const usable = serving.filter(({ usableMs }) => usableMs >= waitMs);
-  const preferred = usable.filter(({ suspicion }) => !suspicion?.mayBeEjected);
+  const preferred = usable.filter(({ suspicion, mayBeReported }) => !suspicion?.mayBeEjected && !mayBeReported);
   const answered = view.answered.flatMap((text) => addressIn(name, text) ?? []);
   return { name, view, usable, preferred, serving, working, answered, results };
 }
@@ -53,7 +53,12 @@ export function checkAnswer(answer: Answer, defaultTtl: number): void {
 
 const workedText = ({ address, passingMs }: Address): string => `${address} has passed its checks for ${secondsText(passingMs)}`;
 
+/** An overwatch finishes joining only when it answers as a peer does, and NAT can prevent that. */
+const mayStillJoin = ({ addresses }: SeenName, { responses }: View): boolean =>
+  responses.A.rcode === 'SERVFAIL' && addresses.some(({ host }) => host.isHiddenByNat);
+
 function excuseForNoAddress({ name, view, working }: Answer): ExcuseOfLaw<1> | undefined {
+  if (mayStillJoin(name, view)) return 'own-checks-only';
   if (view.mayBeUnlocated) return 'missing-database';
   const longestMs = Math.max(...working.map(({ servingMs }) => servingMs));
   if (longestMs < waitMsOf(name)) return 'takeover-wait';
@@ -94,7 +99,7 @@ function checkReturns({ name, view, preferred, working, answered, results }: Ans
     const reason = missing && `${missing.address} is not answered${clientText(view)}, although ${workedText(missing)}`;
     results.check(missing?.agent === undefined ? 'working-server-returns' : 'servers-return', reason);
   };
-  const excuse = working.length > 0 && name.mayBeFrozen && 'freeze';
+  const excuse = working.length > 0 && (name.mayBeFrozen ? 'freeze' : mayStillJoin(name, view) && 'own-checks-only');
   if (algorithm === 'round-robin' || algorithm === 'weighted') {
     if (results.excuses('working-server-returns', excuse)) return;
     const expected = sharingAnswers(name, view, preferred);

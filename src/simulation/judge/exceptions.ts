@@ -19,6 +19,10 @@ export const excuses = {
   'followed-takeover': [4],
   'deleted-primary': [1],
   'blind-overflow': [3],
+  'own-checks-only': [1, 2, 7],
+  'manual-primary': [2],
+  'small-standby': [2],
+  'no-witness': [2],
   'cluster-404': [2],
   'unconfirmed-container': [1, 3, 4],
   'missing-database': [1, 3],
@@ -34,6 +38,8 @@ export const excuses = {
 /** The exceptions that no rule cites. They are part of a premise, or of the values that the ledger allows, in the function that `in` names. */
 export const premiseExceptions = {
   'blind-standby': { laws: [2], in: 'checkFallback' },
+  'banned-peers': { laws: [1], in: 'observeHost' },
+  'never-reached': { laws: [2, 7], in: 'checkClosedHost' },
   'agent-family': { laws: [1], in: 'withClosedFamilies' },
   'lost-latencies': { laws: [1], in: 'expireMeasurements' },
   'unchecked-return': { laws: [3], in: 'checkFallback' },

@@ -13,6 +13,7 @@ import { checkDerivedName } from './cluster-rules.ts';
 import { watchClusters } from './clusters.ts';
 import type { CommandLine } from './commands.ts';
 import { checkFallback, newFallbackMemory } from './fallback-rules.ts';
+import { watchHosts } from './hosts/host-rules.ts';
 import { watchDisks } from './illnesses/disk-rules.ts';
 import { watchIllnesses } from './illnesses/illness-rules.ts';
 import type { Findings } from './laws.ts';
@@ -121,8 +122,8 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
   const checkSignatures = createSignatureCheck(truth, links);
   const targets = watchTargets(truth, links, ledger, findings, checkSignatures);
   const move = truth.move && watchMove(truth, truth.move, lasting, findings);
-  const illnesses = watchIllnesses(truth, lasting, findings);
-  const lights = createLights(truth, links, ledger, findings, [targets, illnesses, watchDisks(truth), move ?? []].flat());
+  const ofServers = [watchIllnesses(truth, lasting, findings), watchHosts(truth, links, lasting, findings)];
+  const lights = createLights(truth, links, ledger, findings, [targets, ofServers, watchDisks(truth), move ?? []].flat());
   const watched = new Map(overwatches.map((overwatch) => [overwatch, newWatched(overwatch, findings)]));
   const recovering = new Set<string>();
   const zones = new Map(configuration.dns.zones.map(({ name }) => [name, new Set<string>()]));
@@ -222,7 +223,7 @@ export function createJudge(truth: Truth, findings: Findings): Judge {
       checkKeys(context, zones);
       targets.check(serving, names, isTimeLost);
       move?.check(running, names, isTimeLost);
-      illnesses.check(names);
+      for (const watch of ofServers) watch.check(names);
       lights.check(names, commands);
       advice.check(names);
     },

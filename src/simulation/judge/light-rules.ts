@@ -205,7 +205,7 @@ function isHarmless(name: SeenName, names: readonly SeenName[], links: Links): b
   const isWitness = (other: SeenName): boolean =>
     other.service === name.service &&
     links(other.overwatch, name.overwatch) >= 0 &&
-    other.addresses.every(({ passingMs }) => passingMs >= 0);
+    other.addresses.every(({ passingMs, host }) => passingMs >= 0 && !host.isInside);
   const isAnnounced = name.isFrozen && name.wasServedUnfrozen;
   return isSound(name) || (name.addresses.every(works) && name.views.every(isServed) && (isAnnounced || names.some(isWitness)));
 }

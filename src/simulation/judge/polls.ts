@@ -86,6 +86,8 @@ function ballotOfPeer({ addresses = [], isHeard, silentMs }: Contact, address: s
   const theirs = addresses.find((each) => each.address === address);
   const [mayBeFor, mayStand] = [silentMs < 0 && theirs?.sight !== 'fails', silentMs < voteStandsMs];
   if (theirs === undefined) return { cast: undefined, mayBeFor, mayBeAgainst: mayStand };
+  // A success on its own host proves nothing, so the peer abstains.
+  if (theirs.host.isInside && theirs.passingMs > theirs.returnsMs) return { cast: undefined, mayBeFor: false, mayBeAgainst: false };
   if (theirs.passingMs > theirs.returnsMs) return { cast: isHeard ? 'for' : undefined, mayBeFor, mayBeAgainst: false };
   const { cast, mayBeAgainst } = ballotAfterFailure(theirs, addresses);
   return { cast: isHeard && theirs.isListed && !mayBeFor ? cast : undefined, mayBeFor, mayBeAgainst: mayStand && mayBeAgainst };

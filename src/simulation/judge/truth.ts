@@ -49,6 +49,13 @@ export interface Truth {
   disturbancesOf(server: Endpoint): readonly Disturbance[];
   /** What the network does to the checks of the node. Undefined: none gets through. */
   roundTripTo(node: string, server: Endpoint): RoundTrip | undefined;
+  /** The same for the requests of clients. */
+  clientTripTo(server: Endpoint): RoundTrip | undefined;
+  /** The overwatch whose machine has the address. Undefined: there is none. */
+  overwatchAt(address: string): string | undefined;
+  isBehindNat(address: string): boolean;
+  /** What the network does to the queries of the overwatch, for each nameserver of the parent zone. */
+  witnessTripsOf(overwatch: string): readonly (RoundTrip | undefined)[];
   /** Whether a fault of the world lasts. What people do is none. */
   isDisturbed(): boolean;
   /** Undefined: it does not serve DNS. */

@@ -7,6 +7,7 @@ import type { Scenario, Step } from '../scenario.ts';
 import { seededRandom } from '../world/seeded-random.ts';
 import { choicesFrom, mostlyUsual } from './choices.ts';
 import { faultKinds } from './random-faults.ts';
+import { hostIncident, selectsHosts, withRandomHosts } from './random-hosts.ts';
 import { illnessIncident, selectsIllness, withRandomDetection } from './random-illnesses.ts';
 import { randomInstallation } from './random-installation.ts';
 import { requestKinds } from './random-requests.ts';
@@ -40,12 +41,15 @@ export const isCalm = (seed: number): boolean => seed % period === period - 1;
 
 /**
  * The scenario has half the written duration. Consecutive calm seeds take the incidents in turn, so a short search has all of them.
- * A partial failure takes the whole duration, and happens alone.
+ * A partial failure takes the whole duration, and happens alone. So does the incident of a host that runs an overwatch.
  */
 export function calmScenario(written: Scenario, seed: number): Trial {
   const choices = choicesFrom(seededRandom(seed, 'calm'));
   const theme = serverIncidents[Math.floor(seed / period) % serverIncidents.length] as Incident & Theme;
-  const selected = randomInstallation(mostlyUsual(choices), { ...theme, ...choices.perhaps(0.5, { needsInit: true as const }) }, false);
+  const hasHosts = selectsHosts(seed);
+  const wanted = { ...theme, ...choices.perhaps(0.5, { needsInit: true as const }) };
+  const drawn = randomInstallation(mostlyUsual(choices), wanted, { hasClusters: false, hasHosts });
+  const selected = hasHosts ? withRandomHosts(seed, drawn) : drawn;
   const installation = withRandomDetection(seed, withRandomVotes(seed, selected));
   const configuration = configurationSchema.parse(installation.configuration);
   const scenario = {
@@ -60,9 +64,10 @@ export function calmScenario(written: Scenario, seed: number): Trial {
   const gapMs = (15 + choices.upTo(15)) * second;
   const stepsOf = ({ kinds, forMs }: Incident, from: number): readonly Step[] =>
     kinds.flatMap((kind, index) => placed(allKinds[kind](sceneOf(forMs)), { from: from + index * gapMs, forMs }));
-  if (selectsIllness(seed)) {
+  if (selectsIllness(seed) || hasHosts) {
     const whole = { ...scenario, duration: written.duration };
-    const steps = illnessIncident(choicesFrom(seededRandom(seed, 'illness')), whole, configuration, theme);
+    const incident = selectsIllness(seed) ? illnessIncident : hostIncident;
+    const steps = incident(choicesFrom(seededRandom(seed, 'illness')), whole, configuration, theme);
     return { scenario: { ...whole, steps: [...steps] }, configuration, seed };
   }
   const anyKind = choices.oneOf(Object.keys({ ...faultKinds, ...requestKinds }) as Theme['kinds']);

@@ -20,12 +20,19 @@ const webhooks = [{ name: 'operators', url: 'https://hooks.example.com/', proble
 /** The clients of the first region. */
 const clientNetwork = '10.200.0.0/16';
 
-export function randomInstallation(choices: Choices, theme: Theme, hasClusters: boolean): RandomInstallation {
+interface Shape {
+  readonly hasClusters: boolean;
+  /** Whether there are two or three hosts, which each run an overwatch and no agent. */
+  readonly hasHosts: boolean;
+}
+
+export function randomInstallation(choices: Choices, theme: Theme, { hasClusters, hasHosts }: Shape): RandomInstallation {
   const { oneOf, chance, perhaps } = choices;
   const isInit = hasClusters || theme.needsInit === true || chance(0.4);
   const regionNames = ['eu', 'us', 'ap'].slice(0, oneOf(theme.hasPlaces ? [2, 3] : [2, 1, 2, 2, 3]));
   const hostShare = hasClusters ? oneOf([0, theme.hasWildcard ? 0.7 : 0, 0.5]) : 1;
-  const hosts = randomHosts(choices, regionNames, oneOf(theme.agentShares)).filter(() => !hasClusters || chance(hostShare));
+  const drawn = randomHosts(choices, regionNames, hasHosts ? 0 : oneOf(theme.agentShares));
+  const hosts = hasHosts ? fewHosts(drawn, oneOf([2, 2, 3])) : drawn.filter(() => !hasClusters || chance(hostShare));
   const isMapped = theme.hasPlaces ?? (regionNames.length > 1 && chance(0.3));
   const count = oneOf([theme.hasDatabase ? 2 : 1, 2, 2, 2, 2, 3]);
   const names = [theme.hasWildcard ? '*.apps' : oneOf(['app', '*.apps']), 'db', 'api']
@@ -66,7 +73,8 @@ export function randomInstallation(choices: Choices, theme: Theme, hasClusters: 
   };
   return {
     installation: isInit ? 'init' : 'file',
-    overwatches: oneOf(theme.overwatches),
+    overwatches: hasHosts ? hosts.length : oneOf(theme.overwatches),
+    hosts: hasHosts ? hosts.map(({ address, ipv6 }) => ({ address, ...(ipv6 !== undefined && { ipv6 }) })) : [],
     configuration: {
       regions,
       domains,
@@ -92,6 +100,13 @@ function randomHosts({ oneOf, chance }: Choices, regions: readonly string[], age
       agent: chance(agentShare) ? `web-${region}-${number + 1}` : undefined,
     })),
   );
+}
+
+/** Each region keeps its first host. */
+function fewHosts(hosts: readonly Host[], count: number): readonly Host[] {
+  const further = hosts.filter(({ region }, index) => hosts[index - 1]?.region === region);
+  const dropped = further.slice(Math.max(0, count - (hosts.length - further.length)));
+  return hosts.filter((host) => !dropped.includes(host));
 }
 
 function randomDomain({ oneOf, perhaps }: Choices, name: string, regions: readonly string[], isMapped: boolean): object {

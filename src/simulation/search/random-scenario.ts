@@ -12,6 +12,7 @@ import { narrowIncident } from './narrow-incidents.ts';
 import { withRandomChecks } from './random-checks.ts';
 import { selectsClusters } from './random-clusters.ts';
 import { containerKinds, withRandomContainers } from './random-containers.ts';
+import { hostIncident, selectsHosts, withRandomHosts } from './random-hosts.ts';
 import { illnessIncident, selectsIllness, withRandomDetection } from './random-illnesses.ts';
 import { randomInstallation } from './random-installation.ts';
 import { selectsIssuer, withProviderTokens } from './random-issuers.ts';
@@ -45,7 +46,10 @@ function mixedScenario(written: Scenario, given: Configuration | undefined, seed
   const theme = choices.oneOf(Object.values(hasClusters ? clusterThemes : withoutClusters));
   const choicesFor = (use: string): Choices => choicesFrom(seededRandom(seed, use));
   const [ofContainers, ofMoves, ofTargets] = [choicesFor('containers'), choicesFor('moves'), choicesFor('targets')];
-  let selected = given === undefined ? withRandomVotes(seed, randomInstallation(choices, theme, hasClusters)) : undefined;
+  const hasHosts = given === undefined && selectsHosts(seed);
+  const shape = { hasClusters, hasHosts };
+  let selected = given === undefined ? withRandomVotes(seed, randomInstallation(choices, theme, shape)) : undefined;
+  if (selected && hasHosts) selected = withRandomHosts(seed, selected);
   if (selected) selected = withRandomChecks(seed, withRandomDetection(seed, selected));
   if (selected && hasMove) selected = withRandomDelegation(ofMoves, selected);
   const ofProviders = choicesFor('providers');
@@ -85,7 +89,8 @@ function mixedScenario(written: Scenario, given: Configuration | undefined, seed
   const links = given === undefined ? randomLinks(choicesFor('links'), scenario, configuration, theme) : [];
   const hasIllness = given === undefined && selectsIllness(seed);
   const illness = hasIllness ? illnessIncident(choicesFor('illness'), scenario, configuration, theme) : [];
-  const drawn = [...withTokens, ...links, ...illness].sort((one, other) => one.at - other.at);
+  const ofHosts = hasHosts ? hostIncident(choicesFor('host incident'), scenario, configuration) : [];
+  const drawn = [...withTokens, ...links, ...illness, ...ofHosts].sort((one, other) => one.at - other.at);
   const steps = [...scenario.steps, ...(scenario.delegation === undefined ? drawn : withoutFalseCommands(drawn))];
   return { scenario: { ...scenario, peers: scenario.peers ?? true, steps }, configuration, seed };
 }

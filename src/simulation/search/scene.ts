@@ -12,7 +12,10 @@ export interface Trial {
   readonly seed: number;
 }
 
-export type RandomInstallation = Pick<Scenario, 'installation' | 'overwatches' | 'agents' | 'clusters' | 'spare_servers' | 'publish'> &
+export type RandomInstallation = Pick<
+  Scenario,
+  'installation' | 'overwatches' | 'hosts' | 'agents' | 'clusters' | 'spare_servers' | 'publish'
+> &
   Partial<Pick<Scenario, 'outside_names' | 'delegation' | 'providers'>> & {
     readonly configuration: Record<string, unknown>;
   };

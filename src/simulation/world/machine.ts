@@ -32,7 +32,10 @@ export interface WorldParts {
 export interface MachineSettings {
   /** The host name. */
   readonly name: string;
+  /** Servers at these addresses run on the machine. Its own requests to them pass no firewall and no uplink. */
   readonly addresses: readonly [string, ...string[]];
+  /** Its interface has this address instead of the first one, which is behind NAT without hairpinning. */
+  readonly localAddress?: string | undefined;
 }
 
 export type ProcessSettings = Pick<ProcessParts, 'env' | 'stdin'>;
@@ -83,10 +86,12 @@ export function createMachine(
   { seed, slowdown, scheduler, network, servers, stepListeners, commandLine }: WorldParts,
   settings: MachineSettings,
 ): Machine {
-  const { name } = settings;
+  const { name, localAddress } = settings;
   let { addresses } = settings;
   const disk = createDisk({ scheduler, seed, name });
-  let link = network.attach({ name, addresses });
+  const attach = () =>
+    network.attach({ name, addresses: addresses.with(0, localAddress ?? addresses[0]), natAddress: localAddress && addresses[0] });
+  let link = attach();
   const locks: LogLocks = new Set();
   const running = new Set<SimulatedProcess>();
   const lineListeners: ((line: string) => void)[] = [];
@@ -98,8 +103,9 @@ export function createMachine(
   function request(given: Request, isCheck = false): Response | undefined {
     // A configuration for a single machine has servers at loopback addresses, which all machines of a scenario share.
     const isOwn = (isLoopbackAddress(given.address) || given.address === 'localhost') && !servers.has(given);
-    const server = isOwn ? { ...given, address: addresses[0] } : given;
-    const delays = network.drawDelays(name, server, isCheck ? 'checks' : undefined);
+    const isLocal = isOwn || given.address === localAddress;
+    const server = isLocal ? { ...given, address: addresses[0] } : given;
+    const delays = isLocal ? { connectMs: 0, exchangeMs: 0 } : network.drawDelays(name, server, isCheck ? 'checks' : undefined);
     if (delays === undefined) return undefined;
     const response = servers.respond(server, scheduler.now());
     const sendsData = response.status !== null && (server.path ?? server.host) !== undefined;
@@ -165,6 +171,7 @@ export function createMachine(
 
   return {
     name,
+    localAddress,
     get addresses() {
       return addresses;
     },
@@ -196,7 +203,7 @@ export function createMachine(
     move(to) {
       cutPower();
       addresses = to;
-      link = network.attach({ name, addresses });
+      link = attach();
       link.setPower(false);
     },
     stepClock(byMs) {

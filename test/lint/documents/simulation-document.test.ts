@@ -27,7 +27,7 @@ test('guarantees.md lists the exceptions of the judge, each with its laws', () =
 });
 
 test('a rule cites each excuse, and the judge has the function of each other exception', () => {
-  const files = readdirSync('src/simulation/judge');
+  const files = readdirSync('src/simulation/judge', { recursive: true, encoding: 'utf8' });
   const sourceOf = (ending: string) => files.flatMap((file) => (file.endsWith(ending) ? read(`src/simulation/judge/${file}`) : [])).join();
   const [rules, all] = [sourceOf('-rules.ts'), sourceOf('.ts')];
   const unused = Object.keys(excuses).filter((id) => !rules.includes(`'${id}'`));

@@ -100,11 +100,11 @@ test('the search varies every setting', () => {
   compare(all, used, entriesOf(settingsLeftOut), covers);
 });
 
-test('the search uses every action but those that the command line replaces', () => {
+test('the search uses every action but those that the command line replaces, and a late start, which the other steps do not expect', () => {
   const used = new Set(steps.map(actionOf));
   assert.deepEqual(
     actionNames.filter((name) => !used.has(name)),
-    ['mistyped_check', 'override', 'apply'],
+    ['mistyped_check', 'override', 'apply', 'joins'],
   );
 });
 
@@ -116,7 +116,7 @@ test('about three in ten seeds with agents and without providers have containers
 });
 
 test('about one seed in six has a zone that moves, and as many have aliases and servers with a DNS name', () => {
-  for (const has of [({ delegation }) => delegation !== undefined, ({ outside_names: names }) => names.length > 0]) {
+  for (const has of [({ steps }) => steps.some(({ move }) => move), ({ outside_names: names }) => names.length > 0]) {
     const { length } = trials.filter(({ scenario }) => has(scenario));
     assert(length > trials.length / 8 && length < trials.length / 4, `${length} of ${trials.length}`);
   }
@@ -143,6 +143,15 @@ test('most other seeds with `learned_latency` enter latencies, also for restrict
   const isRestricted = ({ regions, overwatch }) =>
     regions.some(({ name, allowed_regions: allowed }) => allowed && name === overwatch.geolocation.default_region);
   assert(found.some((trial) => isRestricted(trial.configuration)));
+});
+
+test('about one installation in three is two or three hosts with an overwatch each, mostly with `outside_checks`', () => {
+  const later = allTrials.filter(({ seed }) => seed >= 100);
+  const found = later.filter(({ scenario }) => scenario.hosts.length > 0);
+  assert(found.length > 0.29 * later.length && found.length < 0.38 * later.length, `${found.length} of ${later.length}`);
+  assert.deepEqual(new Set(found.map(({ scenario }) => `${scenario.hosts.length} ${scenario.overwatches}`)), new Set(['2 2', '3 3']));
+  const { length } = found.filter((trial) => trial.configuration.overwatch.validation.outside_checks);
+  assert(length > 0.7 * found.length && length < found.length, `${length} of ${found.length}`);
 });
 
 test('lossy and slow links lead to a server, to a peer and to all others', () => {

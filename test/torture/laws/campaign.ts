@@ -7,6 +7,7 @@ import { addJudgements, guarantees, type Judgements, rareStates } from '../../..
 import { excusedLines } from '../../../src/simulation/report-text.ts';
 import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
 import { selectsClusters } from '../../../src/simulation/search/random-clusters.ts';
+import { selectsHosts } from '../../../src/simulation/search/random-hosts.ts';
 import { selectsMove } from '../../../src/simulation/search/random-moves.ts';
 import { selectsProviders } from '../../../src/simulation/search/random-providers.ts';
 import { selectsStalls } from '../../../src/simulation/search/random-stalls.ts';
@@ -55,6 +56,7 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
     only[name] ? (seed: number) => !isCalm(seed) && selects(seed) : [],
   );
   if (only.stalls) filters.push(selectsStalls);
+  if (only.hosts) filters.push(selectsHosts);
   const isFiltered = filters.length > 0;
   const isWanted = (seed: number): boolean => !isFiltered || filters.some((selects) => selects(seed));
   const missed = (): string[] => [...Object.entries(counts), ...rows].flatMap(([name, reached]) => (reached ? [] : name));

@@ -103,7 +103,8 @@ export function watchIllnesses(truth: Truth, lasting: Lasting, findings: Finding
     if (illness.kind === 'late' || !hasSibling || ill.suspicion?.mayBeSpared) return;
     if (illness.kind !== 'flapping' || !mayWaitForPrimary(name)) expectProblem(name, codes.outlier, ill.address, reason);
     if (mayWaitForPrimary(name)) return void results.reach('a name with a manual primary has an outlier');
-    for (const view of name.views.filter((each) => mayLeave(name, each, ill)))
+    const steadyIn = ({ allowed }: View) => allowed.filter((each) => each !== ill && each.family === ill.family && isSteady(each));
+    for (const view of name.views.filter((each) => mayLeave(name, each, ill, steadyIn(each))))
       results.check(
         'ill-server-leaves',
         view.answered.includes(ill.address) && `${reason} beside steady servers, and is answered${clientText(view)}`,
@@ -160,13 +161,14 @@ export function watchIllnesses(truth: Truth, lasting: Lasting, findings: Finding
   };
 }
 
+export const hasCapacities = ({ used }: SeenName): boolean =>
+  [...used.keys()].some(({ kind, values }) => kind === 'region' && values.some((each) => Object(each).capacity));
+
 /** Whether no limit keeps the outlier for this client. Beside a configured server, `max_share` limits the weights of agents. */
-function mayLeave(name: SeenName, { allowed, possible }: View, ill: Address): boolean {
-  const siblings = allowed.filter((each) => each !== ill && each.family === ill.family && isSteady(each));
+export function mayLeave(name: SeenName, { allowed, possible }: View, ill: Address, siblings: readonly Address[]): boolean {
   const hasConfigured = name.addresses.some(({ agent, mayBeListed }) => agent === undefined && mayBeListed);
   const certain = siblings.filter(({ agent, balancer }) => balancer === undefined && (agent === undefined || !hasConfigured));
   const isWithinHalf = siblings.length === 1 || certain.reduce((sum, { weight }) => sum + weight, 0) >= ill.weight;
-  const hasCapacities = [...name.used.keys()].some(({ kind, values }) => kind === 'region' && values.some((each) => Object(each).capacity));
   const isCertain = allowed.includes(ill) && allowed.length === possible.length;
-  return isCertain && isWithinHalf && !hasCapacities && !name.mayBeShifted;
+  return isCertain && isWithinHalf && !hasCapacities(name) && !name.mayBeShifted;
 }

@@ -6,11 +6,14 @@
  *     may fail or pass, or take half a second longer               is suspect
  *     fail for the second time in ten minutes                      is suspect
  *     fail while it is suspect                                     stays suspect
+ *     pass inside, while its uplink may be blamed                  is suspect
+ *     begin, while it is suspect on a peer                         is suspect for as long as there
  *     fail once, for however long                                  is not: thresholds alone decide
  */
 import { getOrCreate } from '../../../base/maps.ts';
 import type { Domain } from '../../../events/settings/domains.ts';
 import type { Address, NameContext } from '../addresses.ts';
+import { hasOutsideChecks, mayBlameUplink } from '../hosts/reports.ts';
 import type { Truth } from '../truth.ts';
 
 /** The times count only while the overwatch runs. The memory outlasts a loss of events, after which an older hold may apply again. */
@@ -49,8 +52,8 @@ export function detectsOutliers({ configuration }: Truth, domain: Domain | undef
 }
 
 /** Whether it certainly takes the clients of an ill sibling. */
-export const isSteady = ({ usableMs, passingMs, weight, suspicion }: Address): boolean =>
-  usableMs >= 0 && passingMs > troubleMs && weight > 0 && !suspicion?.mayBeHeld;
+export const isSteady = ({ usableMs, passingMs, weight, suspicion, mayBeReported }: Address): boolean =>
+  usableMs >= 0 && passingMs > troubleMs && weight > 0 && !suspicion?.mayBeHeld && !mayBeReported;
 
 /** Whether it may be answered although it fails its checks, because it still serves requests and none of these addresses does better. */
 export function mayBeKept({ suspicion, family }: Address, allowed: readonly Address[]): boolean {
@@ -69,6 +72,8 @@ export function withSuspicions(
   const pastOf = ({ address }: Address): Past => getOrCreate(pasts, `${overwatch} ${service} ${address}`, newPast);
   const suspected = addresses.map((address) => {
     const past = pastOf(address);
+    if (context.hasStarted && hasOutsideChecks(truth))
+      for (const peer of truth.overwatches) adopt(past, pasts.get(`${peer} ${service} ${address.address}`));
     notePresent(context, address, past, mayBeFrozen);
     if (past.badAt === -Infinity) return address;
     const mayBeHeld = mayDetect && isSuspect(address, past);
@@ -96,9 +101,19 @@ function newPast(): Past {
   return { ...never, now: 0, isFailing: false, badSince: Infinity, mayHaveRelapsed: false };
 }
 
+/** A starting overwatch takes the holds of its peers. */
+function adopt(past: Past, ofPeer: Past | undefined): void {
+  if (ofPeer === undefined) return;
+  past.badSince = Math.min(past.badSince, ofPeer.badSince + past.now - ofPeer.now);
+  past.badAt = Math.max(past.badAt, ofPeer.badAt + past.now - ofPeer.now);
+  past.mayHaveRelapsed ||= ofPeer.mayHaveRelapsed;
+}
+
 /** Implements the table above. */
 function notePresent({ truth, overwatch, elapsedMs }: NameContext, address: Address, past: Past, mayBeFrozen: boolean): void {
-  const { sight, endpoints, outBy, leavesMs } = address;
+  const { endpoints, outBy, leavesMs, host } = address;
+  // Behind NAT, the checks fail once, until the overwatch uses its local address.
+  const sight = host.checkedAt === 'either' && endpoints.flatMap(truth.disturbancesOf).length === 0 ? 'fails' : address.sight;
   past.now += elapsedMs;
   const delayMs = Math.max(
     ...endpoints.map((server) => slownessOf(truth, server) + 2 * (truth.roundTripTo(overwatch, server)?.delayMs ?? 0)),
@@ -107,7 +122,8 @@ function notePresent({ truth, overwatch, elapsedMs }: NameContext, address: Addr
   const isInTime = (server: Address['endpoints'][number]): boolean => truth.conditionOf(server, patienceMsOf(address)) !== 'fails';
   const mayRespond = sight !== 'fails' || (isSlow && address.mayBeReached && endpoints.every(isInTime));
   const isRelapse = !past.isFailing && past.now - past.failedAt <= removalsMs + leavesMs;
-  const isBad = sight === 'unsteady' || (isSlow && mayRespond) || (sight === 'fails' && (isRelapse || isSuspect(address, past)));
+  const isUnsteady = sight === 'unsteady' || (host.isInside && mayBlameUplink(truth, overwatch));
+  const isBad = isUnsteady || (isSlow && mayRespond) || (sight === 'fails' && (isRelapse || isSuspect(address, past)));
   // An override or a drain ends a hold.
   if ((outBy === 'down' || outBy === 'drain') && !truth.hasFullDisk(overwatch))
     Object.assign(past, { badSince: Infinity, badAt: -Infinity, failedAt: -Infinity });

@@ -5,7 +5,7 @@ import { isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity, type PeerCertificate, type TLSSocket } from 'node:tls';
 import type { Network } from '../../../platform/host/network.ts';
 import type { Destination } from './connections.ts';
-import { isAnyAddress, socketError, sourceAddress } from './ports.ts';
+import { isAnyAddress, socketError, sourceAddress, translatedSource } from './ports.ts';
 import type { ProcessOnNetwork } from './process.ts';
 import { SimulatedSocket } from './socket.ts';
 import type { Segment } from './station.ts';
@@ -63,7 +63,8 @@ function connect(own: ProcessOnNetwork, options: ConnectOptions, onConnect?: (so
     const port = own.station.ports.nextFree();
     if (to.path === undefined)
       Object.assign(socket, { localAddress: address, localPort: port, remoteAddress: to.address, remotePort: to.port });
-    socket.connection = own.connections.open(own.lifetime, { station: own.station, address, port }, to, socket.receive);
+    const from = { station: own.station, address: translatedSource(own.station, address, to.address), port };
+    socket.connection = own.connections.open(own.lifetime, from, to, socket.receive);
   }
   return socket;
 }

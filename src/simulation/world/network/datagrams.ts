@@ -3,7 +3,7 @@ import type { BindOptions, RemoteInfo, SocketType } from 'node:dgram';
 import { EventEmitter } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { plainAddress } from '../../../platform/listen.ts';
-import { familyName, isAnyAddress, reportedOn, socketError, sourceAddress } from './ports.ts';
+import { familyName, isAnyAddress, reportedOn, socketError, sourceAddress, translatedSource } from './ports.ts';
 import type { ProcessOnNetwork } from './process.ts';
 import type { Peer, Receiver } from './station.ts';
 
@@ -74,7 +74,7 @@ export class SimulatedDatagramSocket extends EventEmitter {
 
   #transmit(bytes: Buffer, source: string, { address, port }: Peer): void {
     const { station, links, lifetime } = this.#own;
-    const from = { station, address: source, port: this.#local.port };
+    const from = { station, address: translatedSource(station, source, address), port: this.#local.port };
     const to = links.placeOf(address, station);
     const traffic = to.station?.ports.traffic.get(port) ?? station.ports.traffic.get(from.port);
     if (to.station === undefined || !links.passes(from, to, traffic) || links.drops(from, to, traffic)) return;

@@ -31,7 +31,7 @@ export interface RoundTrip {
 
 export interface Links {
   add(station: Station): void;
-  /** For an address or the name of a machine. Loopback addresses are those of `seenFrom`. */
+  /** For an address or the name of a machine. Loopback addresses, and a local address behind NAT, are those of `seenFrom`. */
   placeOf(address: string, seenFrom?: Station): Place;
   /** In this direction, with the delay of slow links. */
   latencyMs(from: Place, to: Place, traffic?: Traffic): number;
@@ -76,9 +76,13 @@ export function createLinks(seed: number): Links {
 
   return {
     add(station) {
-      for (const key of [station.name, ...station.addresses]) stations.set(key, station);
+      const { name, addresses, natAddress } = station;
+      for (const key of [name, ...addresses.with(0, natAddress ?? (addresses[0] as string))]) stations.set(key, station);
     },
-    placeOf: (address, seenFrom) => ({ address, station: isLoopbackAddress(address) ? seenFrom : stations.get(address) }),
+    placeOf(address, seenFrom) {
+      const isOwn = isLoopbackAddress(address) || (seenFrom?.natAddress !== undefined && address === seenFrom.addresses[0]);
+      return { address, station: isOwn ? seenFrom : stations.get(address) };
+    },
     latencyMs(from, to, traffic) {
       if (isLocal(from, to)) return 1;
       const [one, other] = [from.station?.name ?? from.address, to.station?.name ?? to.address];
@@ -88,6 +92,7 @@ export function createLinks(seed: number): Links {
     },
     passes(from, to, traffic) {
       if (from.station?.isOn === false || to.station?.isOn === false) return false;
+      if (isLocal(from, to) && to.address === to.station?.natAddress) return false;
       for (const cut of cuts) if (isOnPath(cut, from, to, traffic)) return false;
       return true;
     },

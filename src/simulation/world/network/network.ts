@@ -25,7 +25,7 @@ import { createCertificates } from './tls.ts';
 
 export interface SimulatedNetwork {
   /** The machine is on. Addresses are in their shortest form. */
-  attach(machine: { readonly name: string; readonly addresses: readonly string[] }): NetworkInterface;
+  attach(machine: Pick<Station, 'name' | 'addresses' | 'natAddress'>): NetworkInterface;
   /** Datagrams are lost, and stream data wait. Returns a function that heals this cut; cuts may overlap. */
   cut(path: Path): () => void;
   /** Makes a path lossy or slow. Returns a function that ends this; degradations add up. */
@@ -66,14 +66,19 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
   const roundTripOf = (client: Place, server: Place, traffic: Traffic | undefined): RoundTrip | undefined =>
     passesBothWays(client, server, traffic) ? links.roundTripOf(client, server, traffic) : undefined;
   const placeOfServer = ({ address, port }: Endpoint): Place => ({ ...links.placeOf(address), endpoint: endpointText(address, port) });
+  /** The packets of a node have the address of its machine, so a fault that names this address affects them too. */
+  function placeOfNode(name: string, seenFrom?: Station): Place {
+    const { station, address } = links.placeOf(name, seenFrom);
+    return { station, address: station?.name === name ? (station.natAddress ?? (station.addresses[0] as string)) : address };
+  }
   const withRetry = (heal: () => void) => (): void => {
     heal();
     connections.retry();
   };
 
   return {
-    attach({ name, addresses }) {
-      const station: Station = { name, addresses, ports: createPorts(addresses), isOn: true };
+    attach({ name, addresses, natAddress }) {
+      const station: Station = { name, addresses, natAddress, ports: createPorts(addresses, natAddress), isOn: true };
       links.add(station);
       connections.retry();
       return {
@@ -86,9 +91,9 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
     },
     cut: (path) => withRetry(links.cut(path)),
     degrade: (path, degradation) => withRetry(links.degrade(path, degradation)),
-    isOpen: (from, to, traffic) => passesBothWays(links.placeOf(from), links.placeOf(to, links.placeOf(from).station), traffic),
+    isOpen: (from, to, traffic) => passesBothWays(placeOfNode(from), placeOfNode(to, links.placeOf(from).station), traffic),
     isReliable(from, to, traffic, tolerated = { lossShare: 0, delayMs: harmlessDelayMs }) {
-      const trip = roundTripOf(links.placeOf(from), links.placeOf(to), traffic);
+      const trip = roundTripOf(placeOfNode(from), placeOfNode(to), traffic);
       return trip !== undefined && trip.lossShare <= tolerated.lossShare && trip.delayMs <= tolerated.delayMs;
     },
     roundTripTo: (from, server, traffic) => roundTripOf(links.placeOf(from), placeOfServer(server), traffic),
@@ -96,7 +101,7 @@ export function createNetwork({ scheduler, seed }: { readonly scheduler: Schedul
       const [client, server] = [links.placeOf(from), placeOfServer(endpoint)];
       return passesBothWays(client, server, traffic) ? drawRequestDelays(links, client, server, traffic) : undefined;
     },
-    passes: (from, to, traffic) => links.passes(links.placeOf(from), links.placeOf(to), traffic),
+    passes: (from, to, traffic) => links.passes(placeOfNode(from), placeOfNode(to), traffic),
     latencyMs: (from, to) => links.latencyMs(links.placeOf(from), links.placeOf(to, links.placeOf(from).station)),
     setName: names.set,
     breakResolver: names.breakResolver,

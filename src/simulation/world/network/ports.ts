@@ -9,9 +9,9 @@ const freePorts = { first: 32_768, count: 28_232 };
 export const isAnyAddress = (address: string): boolean => address === '::' || address === '0.0.0.0';
 const covers = (bound: string, address: string) => bound === address || bound === '::' || (bound === '0.0.0.0' && !isIPv6(address));
 
-export function createPorts(addresses: readonly string[]): Ports {
-  const tcp = createPortTable<Listener>(addresses);
-  const udp = createPortTable<Receiver>(addresses);
+export function createPorts(addresses: readonly string[], natAddress?: string): Ports {
+  const tcp = createPortTable<Listener>(addresses, natAddress);
+  const udp = createPortTable<Receiver>(addresses, natAddress);
   let taken = 0;
   function nextFree(): number {
     const port = freePorts.first + (taken++ % freePorts.count);
@@ -20,7 +20,7 @@ export function createPorts(addresses: readonly string[]): Ports {
   return { tcp, udp, paths: new Map(), traffic: new Map([[53, 'dns']]), nextFree };
 }
 
-function createPortTable<Owner>(addresses: readonly string[]): PortTable<Owner> {
+function createPortTable<Owner>(addresses: readonly string[], natAddress: string | undefined): PortTable<Owner> {
   const ports = new Map<number, Map<string, Owner>>();
   return {
     bind(address, port, owner) {
@@ -33,7 +33,8 @@ function createPortTable<Owner>(addresses: readonly string[]): PortTable<Owner> 
         if (owners.size === 0) ports.delete(port);
       };
     },
-    find(address, port) {
+    find(destination, port) {
+      const address = destination === natAddress ? (addresses[0] as string) : destination;
       for (const [bound, owner] of ports.get(port) ?? []) if (covers(bound, address)) return owner;
       return undefined;
     },
@@ -45,6 +46,11 @@ function createPortTable<Owner>(addresses: readonly string[]): PortTable<Owner> 
 export function sourceAddress({ addresses }: Station, to: string): string | undefined {
   if (isLoopbackAddress(to)) return isIPv6(to) ? to : '127.0.0.1';
   return addresses.includes(to) ? to : addresses.find((address) => isIPv6(address) === isIPv6(to));
+}
+
+/** The source address that the receiver of a packet sees. */
+export function translatedSource({ addresses, natAddress }: Station, source: string, to: string): string {
+  return source === addresses[0] && !addresses.includes(to) ? (natAddress ?? source) : source;
 }
 
 /** A socket of both families reports IPv4 addresses as mapped ones. */

@@ -7,7 +7,10 @@ export type Traffic = 'checks' | 'gossip' | 'peers' | 'api' | 'dns';
 /** A machine as the network sees it. */
 export interface Station {
   readonly name: string;
+  /** Its interface has these addresses. */
   readonly addresses: readonly string[];
+  /** A NAT gateway translates between this address and the first one of the interface, but not for the machine itself. */
+  readonly natAddress?: string | undefined;
   readonly ports: Ports;
   isOn: boolean;
 }

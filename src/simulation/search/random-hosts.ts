@@ -1,0 +1,83 @@
+/** Installations whose overwatches run on their servers, and the faults that an overwatch cannot see on its own host. */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { overwatchNames, type Scenario, type Step } from '../scenario.ts';
+import { seededRandom } from '../world/seeded-random.ts';
+import { type Choices, choicesFrom } from './choices.ts';
+import { selectsClusters } from './random-clusters.ts';
+import { selectsProviders } from './random-providers.ts';
+import { placed, scenesOf } from './random-steps.ts';
+import { type GroupStep, type RandomInstallation, type RandomScene, second } from './scene.ts';
+import { type Theme, themes } from './themes.ts';
+
+/** One seed in three does. Clusters and providers need agents, and the seeds below 100 are those of tests. */
+export const selectsHosts = (seed: number): boolean =>
+  seed >= 100 && !selectsClusters(seed) && !selectsProviders(seed) && seededRandom(seed, 'selects hosts')() < 0.44;
+
+const witnesses = { provider_keys: 0, follows_cds: false, parent_ns_ttl: 30, ds_ttl: 30, provider_ns_ttl: 30, provider_dnskey_ttl: 30 };
+
+/** Most get the setting, and after `init` a parent zone, whose nameservers are the witnesses. */
+export function withRandomHosts(seed: number, selected: RandomInstallation): RandomInstallation {
+  const { chance, perhaps } = choicesFrom(seededRandom(seed, 'hosts'));
+  const overwatch: { readonly validation?: object } = Object(selected.configuration.overwatch);
+  const hasSetting = chance(0.85);
+  const validation = { ...overwatch.validation, outside_checks: hasSetting };
+  // Behind NAT and without the setting, an overwatch finishes joining only after a person has accepted its different answers.
+  const natChance = hasSetting ? 0.12 : 0;
+  return {
+    ...(selected.installation === 'init' && perhaps(0.7, { delegation: witnesses })),
+    ...selected,
+    hosts: selected.hosts.map((host) => ({ ...host, ...perhaps(natChance, { nat: true }) })),
+    configuration: { ...selected.configuration, overwatch: { ...overwatch, validation } },
+  };
+}
+
+interface Cast extends RandomScene {
+  /** The overwatch to whose host the incident happens, its address, and its sites as `address:port`. */
+  readonly own: string;
+  readonly address: string;
+  readonly sites: readonly string[];
+  readonly peers: readonly string[];
+}
+
+const later = ({ forMs }: Cast, step: GroupStep): GroupStep => ({ ...step, at: forMs / 2, for: forMs / 2 });
+const otherAddress = ({ scenario, address, oneOf }: Cast): string =>
+  oneOf(scenario.hosts.filter((each) => each.address !== address)).address;
+const firewall = ({ sites }: Cast): GroupStep[] => sites.map((from) => ({ block: { from } }));
+const cutOff = ({ own, peers }: Cast): GroupStep => ({ block: { from: own, to: [...peers] } });
+const lossy = ({ own, oneOf }: Cast): GroupStep => ({ lossy_link: { from: own, share: oneOf([0.3, 0.3, 0.3, 0.1, 0.6]) } });
+
+const incidents: Readonly<Record<string, (cast: Cast) => readonly GroupStep[]>> = {
+  'a firewall closes the site': firewall,
+  'a firewall closes the site, and then another host fails': (cast) => [
+    ...firewall(cast),
+    later(cast, cast.oneOf([{ down: otherAddress(cast) }, { power_cut: cast.oneOf(cast.peers) }, { pause: cast.oneOf(cast.peers) }])),
+  ],
+  'a host bans one overwatch': ({ sites, peers, oneOf }) => [{ block: { from: oneOf(peers), to: [...sites] } }],
+  'a host boots, and its site starts later': ({ own, address }) => [
+    { power_cut: own, for: 60 * second },
+    { down: address, for: 90 * second },
+  ],
+  'a host is cut off, and then a site fails': (cast) => [
+    cutOff(cast),
+    later(cast, { down: cast.oneOf([cast.address, cast.address, otherAddress(cast)]) }),
+  ],
+  'an uplink loses packets': (cast) => [{ ...lossy(cast), for: 240 * second }],
+  'an uplink loses packets, and then a site fails': (cast) => [lossy(cast), later(cast, { down: otherAddress(cast) })],
+  'an overwatch restarts during a hold': (cast) => [
+    { failing: { server: otherAddress(cast), share: 0.5 }, for: 60 * second },
+    { at: 70 * second, for: 10 * second, ...cast.oneOf([{ crash: cast.own }, { power_cut: cast.own }]) },
+  ],
+};
+
+/** Returns the steps of one incident. It begins when the installation has settled. */
+export function hostIncident(choices: Choices, scenario: Scenario, configuration: Configuration): readonly Step[] {
+  const span = { from: (70 + choices.upTo(20)) * second, forMs: choices.oneOf([120, 180]) * second };
+  const scene = scenesOf(scenario, configuration, choices, themes.none as Theme)?.(span.forMs);
+  // The first host is the primary of most names.
+  const index = choices.oneOf([0, ...scenario.hosts.keys()]);
+  const [own, host] = [overwatchNames(scenario)[index], scenario.hosts[index]];
+  if (scene === undefined || own === undefined || host === undefined) return [];
+  const sites = [`${host.address}:80`, ...(host.ipv6 === undefined ? [] : [`[${host.ipv6}]:80`])];
+  const cast = { ...scene, own, address: host.address, sites, peers: scene.overwatches.filter((name) => name !== own) };
+  return placed(choices.oneOf(Object.values(incidents))(cast), span);
+}
