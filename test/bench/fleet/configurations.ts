@@ -26,7 +26,7 @@ function addressesOf(site: number, nameIndex: number): readonly string[] {
 }
 
 /** `overwatch`: further settings of that section. */
-export function prepareOverwatch(folder: string, program: Program, servers: number, overwatch: object = {}): Command {
+export function prepareOverwatch(folder: string, program: Program, servers: number, overwatch: object = {}, host = '127.0.0.1'): Command {
   const names = namesOf(servers);
   const regions = Object.entries(sites).map(([name, site]) => ({
     name,
@@ -41,8 +41,8 @@ export function prepareOverwatch(folder: string, program: Program, servers: numb
     servers: names.flatMap((service, index) => addressesOf(site, index).map((address) => ({ service, address, port: ports.web }))),
   }));
   return prepareNode(folder, program, 'overwatch', {
-    dns: { listen_address: `127.0.0.1:${ports.dns}`, zones: [zone] },
-    api: { enabled: true, address: `127.0.0.1:${ports.api}` },
+    dns: { listen_address: `${host}:${ports.dns}`, zones: [zone] },
+    api: { enabled: true, address: `${host}:${ports.api}` },
     overwatch: { data_dir: join(folder, 'data'), ...overwatch },
     regions,
     domains: names.map((name) => ({ name, regions: Object.keys(sites), answers: 'all' })),
