@@ -21,7 +21,7 @@ import type { Steps } from '../base/steps.ts';
 import { affects, type NewEvent } from '../events/event.ts';
 import { backendKey } from '../projections/agents/claims.ts';
 import { candidatesWithin, isFailing } from '../projections/answers/answers.ts';
-import type { Candidate } from '../projections/answers/candidate-tiers.ts';
+import { type Candidate, isLeaving } from '../projections/answers/candidate-tiers.ts';
 import { hasPlainlyHealthy } from '../projections/answers/plainly-healthy.ts';
 import { type ClientView, clientViewsOf, everyone } from '../projections/clients/client-views.ts';
 import { createShift, type QueryMix, type Shift } from '../projections/clients/query-mix.ts';
@@ -196,7 +196,6 @@ const hasHealthyTier: IsHealthy = ({ tier, rule }) => tier === 'healthy' && rule
 
 function healthyServers(candidates: readonly Candidate[], allowed: ClientView['allowed'], isHealthy: IsHealthy): number {
   const isAllowed = ({ servers }: Candidate) => allowed === undefined || servers.every(({ server }) => allowed.includes(server.region));
-  const stays = (candidate: Candidate) =>
-    !isFailing(candidate) && !candidate.servers.some(({ effectiveStatus }) => effectiveStatus.leaving);
+  const stays = (candidate: Candidate) => !isFailing(candidate) && !isLeaving(candidate);
   return candidates.filter((candidate) => candidate.servers.every(isHealthy) && stays(candidate) && isAllowed(candidate)).length;
 }

@@ -2,11 +2,12 @@
  * Aborts a shift for all overwatches when this one sees its target fail, by `projections/traffic-moves/shift-targets.ts`, and stops and
  * continues its clock, by `commands/traffic-moves/shift-clock.ts`.
  */
+
 import { type Command, isRejection, type Origin } from '../commands/command.ts';
 import { clockEntries, timeShift } from '../commands/traffic-moves/shift-clock.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
-import { targetFailure } from '../projections/traffic-moves/shift-targets.ts';
+import { targetFailure } from '../projections/explain/shift-reasons.ts';
 import { nextShiftStepAt, type TrafficShift } from '../projections/traffic-moves/traffic-moves.ts';
 import type { Engine, Listener } from './engine.ts';
 

@@ -12,18 +12,18 @@ import { comparedOf } from '../projections/explain/outliers.ts';
 import { isValidationEnabled } from '../projections/health/check-settings.ts';
 import { healthOf } from '../projections/health/health.ts';
 import { isPassing, withVotedChecks } from '../projections/health/votes.ts';
-import { observedStatusOf } from '../projections/servers/effective-status.ts';
 import type { Server } from '../projections/servers/registry.ts';
+import { bareStatusOf, statusOf } from '../projections/servers/status.ts';
 import type { State } from '../projections/state.ts';
 
 /** In the order of the log. */
 export function decidingEvents(state: State, { service, candidates }: ServiceAnswer): number[] {
   const positions = candidates.flatMap(({ servers }) =>
-    servers.flatMap(({ server, effectiveStatus: { status, causes }, rule, condition }) => [
-      ...causes,
+    servers.flatMap(({ server, sources, rule, condition }) => [
+      ...bareStatusOf(sources).causes,
       decidingReportOf({ rule, condition })?.position ?? 0,
       // The tier of a server that drains depends on whether it is unhealthy as well.
-      ...(status === 'draining' ? observedStatusOf(state, server).causes : []),
+      ...(statusOf(condition) === 'draining' ? sources.observed.causes : []),
       ...confirmationOf(state, server),
       claimOn(state.claims, server)?.position ?? 0,
       heartbeatBehind(state, server),

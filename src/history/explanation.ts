@@ -34,6 +34,7 @@ import { clusterNameOf, isSpareLoadBalancer } from '../projections/kubernetes/cl
 import { unlistedClustersOf } from '../projections/kubernetes/cluster-terms.ts';
 import { type AnswerSet, type AnswerVariant, contentsOf, variantAt } from '../projections/routing/answer-variants.ts';
 import { variantForClient } from '../projections/routing/rendezvous-hashing.ts';
+import { effectiveStatusOf } from '../projections/servers/effective-status.ts';
 import type { State } from '../projections/state.ts';
 import { explainAlias } from './alias-explanation.ts';
 import { clientLocationOf, queryFrom } from './client-location.ts';
@@ -234,10 +235,11 @@ function encodeCandidate(state: State, candidate: Candidate, answer: ServiceAnsw
     answers: isSelected(candidate, answer),
     standby,
     weight: candidate.weight,
-    explanation: explainCandidate(candidate, answer, compared?.text),
+    explanation: explainCandidate(state, candidate, answer, compared?.text),
     ...(compared && { comparison: encodeComparison(compared) }),
     servers: candidate.servers.map((evaluated) => {
-      const { server, effectiveStatus } = evaluated;
+      const { server } = evaluated;
+      const effectiveStatus = effectiveStatusOf(state, server);
       const failure = decidingReportOf(evaluated);
       const { address, port, dnsName, region, source, weight, agent } = server;
       const overruled = overruledClaimOf(state, server, effectiveStatus);

@@ -30,6 +30,7 @@ import {
 } from '../projections/problems/rankings.ts';
 import { causeDetails, serviceCodes } from '../projections/problems/service-rules.ts';
 import { severities } from '../projections/problems/severities.ts';
+import { effectiveStatusOf } from '../projections/servers/effective-status.ts';
 import type { State } from '../projections/state.ts';
 import { encodeFamilies, encodeStatus } from './encode-answers.ts';
 import { encodeDetailedCause } from './problems/cause-shapes.ts';
@@ -205,14 +206,14 @@ function encodeService(state: State, answer: ServiceAnswer, judged: Causes): Ove
     ...(causes !== undefined && { causes: [...causes] }),
     families: encodeFamilies(received),
     servers: candidates.flatMap((candidate) =>
-      candidate.servers.map(({ server: { address, port, region, weight, agent }, effectiveStatus }) => ({
-        address,
-        port,
-        region,
-        weight,
-        ...(agent !== undefined && { agent }),
+      candidate.servers.map(({ server }) => ({
+        address: server.address,
+        port: server.port,
+        region: server.region,
+        weight: server.weight,
+        ...(server.agent !== undefined && { agent: server.agent }),
         answers: isSelected(candidate, answer),
-        health: encodeStatus(effectiveStatus),
+        health: encodeStatus(effectiveStatusOf(state, server)),
       })),
     ),
   };

@@ -26,7 +26,7 @@ import { servicesOf } from './configuration/configuration.ts';
 import type { Deadline } from './deadlines.ts';
 import { type BackendHealth, healthOf } from './health/health.ts';
 import { serviceOfPrimary } from './intent/primary-entries.ts';
-import { observedStatusOf } from './servers/effective-status.ts';
+import { observationOf } from './servers/read-sources.ts';
 import { serverOf } from './servers/registry.ts';
 import type { State } from './state.ts';
 
@@ -132,7 +132,7 @@ function followResults(state: State): (result: DataOf<'validation.recorded'>) =>
     // The time of the last success tells the cause if the server fails for its agent or for peers.
     if (state.trust.size === 0 && outside === undefined) return true;
     const server = serverOf(state.registry, service, address, port);
-    return server !== undefined && observedStatusOf(state, server).status === 'healthy';
+    return server !== undefined && observationOf(state, server).operational === 'working';
   };
 }
 

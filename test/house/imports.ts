@@ -154,6 +154,29 @@ export const decisionsReadNoState: Rule = (sources) =>
         .map(({ line }) => `${source.path}:${line}: a decision may not import the state; add the value to Condition or Contest`),
     );
 
+const ruleFolders =
+  /^src\/(cluster\/health|projections\/(agents|answers|decision|freezes|health|kubernetes|outliers|overrides|routing|servers|traffic-moves))\//;
+const statusFiles = /^src\/projections\/servers\/(status|effective-status|plain-statuses)\.ts$/;
+const rulesAmong = (sources: readonly Source[]) => sources.filter(({ path }) => ruleFolders.test(path) && !statusFiles.test(path));
+
+/** The status mixes requests with observations, so a rule that read it would have to guess its sources. */
+export const rulesReadNoStatus: Rule = (sources) =>
+  rulesAmong(sources).flatMap((source) =>
+    source.imports
+      .filter((entry) => statusFiles.test(target(source, entry)))
+      .map(({ line }) => `${source.path}:${line}: a rule may not read a status; use the condition, and move text to projections/explain`),
+  );
+
+/** A rule that asked for the kind of a server would not say which property of that kind it relies on. */
+export const rulesReadTraits: Rule = (sources) =>
+  rulesAmong(sources)
+    .filter(({ path }) => path !== 'src/projections/servers/traits.ts' && !path.startsWith('src/projections/kubernetes/'))
+    .flatMap(({ path, imports }) =>
+      imports
+        .filter(({ names }) => names?.includes('isOfCluster'))
+        .map(({ line }) => `${path}:${line}: a rule may not call isOfCluster; use or add a property in servers/traits.ts`),
+    );
+
 export const packagesKeepToTheirRooms: Rule = (sources) => {
   const users = new Map<string, Set<string>>();
   const complaints = sources.flatMap((source) =>

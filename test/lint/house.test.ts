@@ -14,6 +14,8 @@ import {
   noCircles,
   packagesKeepToTheirRooms,
   rooms,
+  rulesReadNoStatus,
+  rulesReadTraits,
   theJudgeIsIndependent,
 } from '../house/imports.ts';
 import { modulesKeepNoState } from '../house/module-state.ts';
@@ -81,6 +83,19 @@ const house: Readonly<Record<string, House>> = {
     rule: decisionsReadNoState,
     violations: [impure("import type { State } from '../state.ts';", /may not import the state/, 'src/projections/decision/a.ts')],
     valid: { 'src/projections/answers/a.ts': "import type { State } from '../state.ts';" },
+  },
+  'a rule reads no status': {
+    rule: rulesReadNoStatus,
+    violations: [
+      impure("import { statusOf } from '../servers/status.ts';", /may not read a status/, 'src/projections/answers/a.ts'),
+      impure("import { a } from '../../projections/servers/effective-status.ts';", /may not read a status/, 'src/cluster/health/a.ts'),
+    ],
+    valid: { 'src/projections/explain/a.ts': "import { statusOf } from '../servers/status.ts';" },
+  },
+  'a rule reads the traits of a server, and not its kind': {
+    rule: rulesReadTraits,
+    violations: [impure("import { isOfCluster } from '../kubernetes/cluster-names.ts';", /traits\.ts/, 'src/projections/health/a.ts')],
+    valid: { 'src/projections/servers/traits.ts': "import { isOfCluster } from '../kubernetes/cluster-names.ts';" },
   },
   'only borders touch the machine': {
     rule: onlyBordersTouchTheMachine,

@@ -2,6 +2,7 @@
  * Properties of answers: only the first tier that is not empty is returned (I5), the order of authorities (I4), and the
  * timeline. The models here are simple and slow: they search all events for each result.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -16,6 +17,7 @@ import { advanceOnce, evolve } from '../../src/projections/evolve.ts';
 import { emptyTimeline, recordChange, shown, summarize } from '../../src/projections/explain/timeline.ts';
 import { effectiveStatusOf, observedStatusOf } from '../../src/projections/servers/effective-status.ts';
 import { type Server, serversOf } from '../../src/projections/servers/registry.ts';
+import { statusOf } from '../../src/projections/servers/status.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 import { tries } from '../support/tries.ts';
 import { names, scenario, services } from './projections-scenario.ts';
@@ -34,8 +36,8 @@ function always(inspect: (state: State, soFar: readonly Event[]) => void): void 
 
 /** Drained servers that are not known to work follow the unknown ones. */
 function firstTierOf(state: State, candidates: ServiceAnswer['candidates']): ServiceAnswer['candidates'] {
-  const isUnchecked = ({ server, effectiveStatus: { status } }) =>
-    status === 'unknown' || (status === 'draining' && observedStatusOf(state, server).status === 'unknown');
+  const isUnchecked = ({ server, condition }) =>
+    statusOf(condition) === 'unknown' || (statusOf(condition) === 'draining' && observedStatusOf(state, server).status === 'unknown');
   const groupOf = ({ tier, servers }) => (tier === 'draining' && servers.some(isUnchecked) ? 'unchecked' : tier);
   const order = ['healthy', 'draining', 'unknown', 'unchecked', 'unhealthy'];
   return order.map((group) => candidates.filter((each) => groupOf(each) === group)).find(({ length }) => length > 0) ?? [];
@@ -56,7 +58,7 @@ describe('answer', () => {
     let found = 0;
     always((state) => {
       for (const { service, candidates } of answersOf(state)) {
-        const stays = ({ tier, effectiveStatus }) => tier === 'healthy' && !effectiveStatus.leaving;
+        const stays = ({ tier, condition }) => tier === 'healthy' && !condition.isLeaving;
         const healthy = candidates.filter((each) => each.servers.every(stays) && !isFailing(each)).length;
         assert.equal(hasPlainlyHealthy(state, service, healthy + 1), false, service);
         if (hasPlainlyHealthy(state, service, 1)) found += 1;

@@ -13,6 +13,7 @@ import { answerOf } from '../../src/projections/answers/answers.ts';
 import { advanceOnce, evolve } from '../../src/projections/evolve.ts';
 import { observedStatusOf } from '../../src/projections/servers/effective-status.ts';
 import { serversOf } from '../../src/projections/servers/registry.ts';
+import { statusOf } from '../../src/projections/servers/status.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 import { traefikDocument } from '../support/traefik-document.ts';
 import { traefikReaction } from '../support/traefik-validator.ts';
@@ -107,8 +108,8 @@ test('a service has servers as long as one of them can be tried, and none of the
     if (!isRouted || !state.configuration?.domains.get(wildcard)?.discover) return;
     const entries = (answerOf(state, 'one.example.com')?.candidates ?? []).flatMap(({ servers }) => servers);
     const usable = entries.filter(({ server, tier }) => tier !== undefined && !proxies.has(`${server.address} ${server.port}`));
-    const isUnchecked = ({ server, effectiveStatus: { status } }) =>
-      status === 'unknown' || (status === 'draining' && observedStatusOf(state, server).status === 'unknown');
+    const isUnchecked = ({ server, condition }) =>
+      statusOf(condition) === 'unknown' || (statusOf(condition) === 'draining' && observedStatusOf(state, server).status === 'unknown');
     // Drained servers that are not known to work follow the unknown ones.
     const groupOf = (entry) => (entry.tier === 'draining' && isUnchecked(entry) ? 'unchecked' : entry.tier);
     const best = ['healthy', 'draining', 'unknown', 'unchecked', 'unhealthy'].find((group) =>

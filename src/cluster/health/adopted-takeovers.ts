@@ -6,15 +6,16 @@
 import type { DataOf } from '../../events/event.ts';
 import type { Takeover, ViewTakeovers } from '../../events/traffic-moves/primaries.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
-import { failoverMemoryOf } from '../../projections/answers/candidate-tiers.ts';
 import { awaitedPrimaryOf } from '../../projections/answers/deleted-primary.ts';
+import { failoverMemoryOf } from '../../projections/answers/fallback.ts';
 import { arePrimariesApart, disputedAddresses, leadingAddress, regionOf } from '../../projections/answers/primaries.ts';
 import { lastChoiceOf, takeoversOf } from '../../projections/answers/takeovers.ts';
 import { viewKey } from '../../projections/clients/client-views.ts';
+import { isFailedOrDown, summaryOf } from '../../projections/decision/condition.ts';
 import { isUsable } from '../../projections/decision/contest.ts';
 import { generationOf, reactionTo } from '../../projections/decision/succession.ts';
 import { isConfirmedByPeers } from '../../projections/health/peer-votes.ts';
-import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
+import { readFlags } from '../../projections/servers/read-sources.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { hasOnePrimary } from '../../projections/traffic-moves/traffic-moves.ts';
@@ -45,7 +46,7 @@ export const keyOfView = ({ service, allowed }: ViewTakeovers): string => `${ser
 /** Undefined: this node has no such primary, or another last choice. */
 function primariesFor(state: State, { service, allowed, after }: ViewTakeovers): Primaries | undefined {
   if (!hasOnePrimary(state.configuration?.domains.get(service)) || after !== lastChoiceOf(state, service)) return undefined;
-  const primaries = failoverMemoryOf(state, service, allowed)?.primary;
+  const primaries = failoverMemoryOf(state.failoverStates.get(service), allowed)?.primary;
   return leadingAddress(primaries) === null ? undefined : primaries;
 }
 
@@ -93,9 +94,7 @@ function adoptionOf(state: State, offer: Offer, wasMissed: (takeover: Takeover) 
       areApart: (one, other) => arePrimariesApart(state, service, one, other),
       precedes: (one, other) => precedes(state, service, ...disputedAddresses(one, other)),
       wasMissed,
-      hasPrimaryFailed: ports.some(
-        (server) => isConfirmedByPeers(state, server) && effectiveStatusOf(state, server).status === 'unhealthy',
-      ),
+      hasPrimaryFailed: ports.some((server) => isConfirmedByPeers(state, server) && isFailedOrDown(summaryOf(readFlags(state, server)))),
       registeredAt: ports[0]?.registeredAt ?? 0,
     },
   );

@@ -28,14 +28,14 @@ import { agentsMax, isNewer, type Pin, trusted } from '../../projections/agents/
 import { type Family, families, familyOf } from '../../projections/answers/address-family.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { isNeededAsFallback } from '../../projections/answers/needed-servers.ts';
+import { type Summary, summaryOf } from '../../projections/decision/condition.ts';
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { healthOf } from '../../projections/health/health.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
 import { keptForOf, lifeOfHolder, otherHolderOf } from '../../projections/kubernetes/cluster-holders.ts';
 import { type AnswerChange, preview } from '../../projections/preview.ts';
-import { effectiveStatusOf, isUpWithoutAgent } from '../../projections/servers/effective-status.ts';
+import { isUpWithoutAgent, readFlags } from '../../projections/servers/read-sources.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
-import type { EffectiveStatus } from '../../projections/servers/status.ts';
 import type { State } from '../../projections/state.ts';
 import { type Decision, isRejection, type Rejection } from '../command.ts';
 import { domainsRemoved } from '../configuration/discovered-domains.ts';
@@ -196,7 +196,7 @@ export function agentLeft({ agent, boot, sequence }: AgentLeft, state: State): D
  *     server                                    effect of the removal                      removed
  *     registered by API or configuration        any                                        no: it stays stale
  *     of a frozen service                       any                                        no
- *     up by checks (see `effective-status.ts`)  any                                        no
+ *     up by checks (see `read-sources.ts`)  any                                        no
  *     needed as a fallback (see `ranks.ts`)     any                                        no
  *     of a discovered domain                    any: DNS answers with the wildcard         yes, with the domain if it was the last
  *     any other                                 the service loses its last healthy server  no
@@ -252,23 +252,23 @@ function emptiedDomains({ discovered, registry }: State, removals: readonly NewE
  */
 function othersAnswer(state: State, server: Server, removals: readonly NewEvent[]): boolean {
   const regions = state.configuration?.domains.get(server.service)?.regions;
-  const { status } = effectiveStatusOf(state, server);
-  if (regions === undefined || status === 'healthy') return false;
-  const sufficient = sufficientStatuses(status);
+  const summary = summaryOf(readFlags(state, server));
+  if (regions === undefined || summary === 'working') return false;
+  const sufficient = sufficientFor(summary);
   const isRemoved = ({ address }: Server) =>
     address === server.address || removals.some(({ data }) => 'address' in data && data.address === address);
   const ofService = [...serversOf(state.registry, server.service)].filter(({ region }) => regions.includes(region));
   const answers = (other: Server) =>
     other.region === server.region &&
-    sufficient.includes(effectiveStatusOf(state, other).status) &&
+    sufficient.includes(summaryOf(readFlags(state, other))) &&
     (other.source !== 'agent' || isAdmitted(state, other));
   const mayAnswer = ({ address }: Server) => ofService.every((other) => other.address !== address || answers(other));
   return ofService.some((other) => familyOf(other.address) === familyOf(server.address) && !isRemoved(other) && mayAnswer(other));
 }
 
-function sufficientStatuses(ofServer: EffectiveStatus['status']): readonly EffectiveStatus['status'][] {
-  if (ofServer === 'draining') return ['healthy'];
-  return ofServer === 'unknown' ? ['unknown'] : ['healthy', 'stale', 'unknown'];
+function sufficientFor(ofServer: Summary): readonly Summary[] {
+  if (ofServer === 'drained' || ofServer === 'unready') return ['working'];
+  return ofServer === 'unchecked' ? ['unchecked'] : ['working', 'stale', 'unchecked'];
 }
 
 function breaksService(state: State, service: string, events: readonly NewEvent[]): boolean {

@@ -17,8 +17,8 @@ import type { IntentEntry } from '../../events/intent/intent.ts';
 import { addressRecordSets } from '../../projections/configuration/record-sets.ts';
 import { nextTime } from '../../projections/intent/intent.ts';
 import { type Settings, serverName, settingsIn, toJson, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
-import { requestedStatusOf } from '../../projections/servers/effective-status.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
+import { requestOf } from '../../projections/servers/read-sources.ts';
 import { type Server, serverOf, serversOf } from '../../projections/servers/registry.ts';
 import { isRejection, type Rejection } from '../command.ts';
 import { settingsAfter } from '../configuration/changed-settings.ts';
@@ -131,7 +131,7 @@ function serverEntries(service: string, servers: readonly PlacedServer[], state:
 
 /** A drain or override of one port does not cover the new port, so clients would return to a server under maintenance. */
 function bypassedRequest(old: Server, port: number, state: Configured): Rejection | undefined {
-  const isOut = (server: Server) => (requestedStatusOf(state, server)?.status ?? 'healthy') !== 'healthy';
+  const isOut = (server: Server) => (requestOf(state, server)?.administrative ?? 'up') !== 'up';
   if (!isOut(old) || isOut({ ...old, port })) return undefined;
   const error = `${endpointText(old.address, old.port)} is taken out of DNS, and would return with the port ${port}`;
   const drain = shellCommand`opengslb drain ${old.address} ${{ name: old.service }} --reason TEXT`;

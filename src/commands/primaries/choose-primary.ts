@@ -38,6 +38,7 @@ import { type Entry, entriesOf, type Subject, wholeEntry } from '../../projectio
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import { chosenPrimaryEntry, latestPrimaryEntry, serviceOfPrimary, valueOfPrimary } from '../../projections/intent/primary-entries.ts';
 import { stateAfter } from '../../projections/preview.ts';
+import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
 import { unknownService } from '../configuration/unknown-service.ts';
@@ -81,7 +82,7 @@ function choiceOf(domain: Domain, to: string, reason: string, state: Configured)
     return { rejected: 'unknown-server', error, remedy: 'use one of them, or an address that GET /api/v1/servers lists for it' };
   }
   const available = named.filter(isAvailable);
-  if (available.length === 0) return unavailable(service, to, named);
+  if (available.length === 0) return unavailable(state, service, to, named);
   const primaries = primariesOfService(state, service).map((view) => movedTo(available, view, domain, state));
   return { type: 'primary.chosen', data: { service, primaries, reason } };
 }
@@ -141,14 +142,15 @@ function candidatesNamed(to: string, { regions }: Domain, candidates: readonly C
 
 const isAvailable = (candidate: Candidate): boolean => isUsable(candidate) && !isLeaving(candidate);
 
-function unavailable(service: string, to: string, [first]: readonly Candidate[]): Rejection {
-  const why = first === undefined ? 'it has no server' : whyUnavailable(first);
+function unavailable(state: State, service: string, to: string, [first]: readonly Candidate[]): Rejection {
+  const why = first === undefined ? 'it has no server' : whyUnavailable(state, first);
   const remedy = `wait until it is healthy, or end its drain. "${shellCommand`opengslb explain ${service}`}" shows all servers`;
   return { rejected: 'target-unavailable', error: `${to} cannot become the primary of ${service}: ${why}`, remedy };
 }
 
-function whyUnavailable(candidate: Candidate): string {
-  const [{ effectiveStatus, weight }] = candidate.servers;
+function whyUnavailable(state: State, candidate: Candidate): string {
+  const [{ server, weight }] = candidate.servers;
+  const effectiveStatus = effectiveStatusOf(state, server);
   if (isLeaving(candidate)) return 'its region is being drained';
   if (candidate.leftAtShare !== undefined) return 'clients leave its region because of min_healthy_share';
   return `${candidate.address} ${effectiveStatus.status === 'healthy' && weight === 0 ? 'has weight 0' : `is ${statusText(effectiveStatus)}`}`;

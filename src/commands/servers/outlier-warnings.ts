@@ -1,11 +1,13 @@
 /** Servers that fail in part have the tier `healthy`, so the guard may count on them. A change that does so is accepted, and gets a warning. */
+
 import { shellCommand } from '../../base/shell-command.ts';
 import type { NewEvent } from '../../events/event.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
 import { type Candidate, isLeaving } from '../../projections/answers/candidate-tiers.ts';
+import { isRequestedOut } from '../../projections/decision/condition.ts';
 import { isKept, outlierOf } from '../../projections/outliers/comparisons.ts';
 import { firstThree } from '../../projections/problems/service-problems.ts';
-import { isDrainedOrDown } from '../../projections/servers/status.ts';
+import { bareStatusOf } from '../../projections/servers/status.ts';
 import type { State } from '../../projections/state.ts';
 import type { ZoneWarning } from '../configuration/zone-warnings.ts';
 
@@ -32,7 +34,10 @@ export function outlierWarnings(
 ): readonly ZoneWarning[] {
   const minimum = Math.max(1, state.configuration?.configuration.guards.min_healthy_servers ?? 0);
   const isTakenOut = ({ servers }: Candidate) =>
-    servers.some(({ effectiveStatus: own }) => (isDrainedOrDown(own) || own.leaving) && own.causes.some((cause) => cause > position));
+    servers.some(
+      ({ condition, sources }) =>
+        (isRequestedOut(condition) || condition.isLeaving) && bareStatusOf(sources).causes.some((cause) => cause > position),
+    );
   return [...state.comparisons.values()].flatMap(({ service, views }) => {
     const candidates = views.length === 0 ? [] : candidatesAfter(service);
     const left = candidates.filter((each) => each.tier === 'healthy' && !isLeaving(each)).map(({ address }) => address);

@@ -6,13 +6,14 @@
  * The reading is the setting `clock` of the shift's entry: a later version of the shift makes it void, it cannot revive an ended shift, and
  * earlier releases pass it on.
  */
+
 import { z } from 'zod';
 import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { clockFields } from '../../events/traffic-moves/traffic-moves.ts';
+import { pauseReason } from '../../projections/explain/shift-reasons.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
 import type { State } from '../../projections/state.ts';
-import { pauseReason } from '../../projections/traffic-moves/shift-targets.ts';
 import {
   isPaused,
   nextShiftStepAt,

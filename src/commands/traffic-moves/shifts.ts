@@ -18,12 +18,13 @@ import { domainName } from '../../base/values/scalars.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { abortFields, shiftFields, shiftStarted } from '../../events/traffic-moves/traffic-moves.ts';
+import { pauseReason } from '../../projections/explain/shift-reasons.ts';
 import { shiftTargetText } from '../../projections/explain/traffic-moves.ts';
 import { type Entry, entriesOf, nextTime, wholeEntry } from '../../projections/intent/intent.ts';
 import { isSet } from '../../projections/overrides/override-origin.ts';
 import type { Authority } from '../../projections/overrides/overrides.ts';
-import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
-import { availableTargets, pauseReason } from '../../projections/traffic-moves/shift-targets.ts';
+import { readFlags } from '../../projections/servers/read-sources.ts';
+import { availableTargets } from '../../projections/traffic-moves/shift-targets.ts';
 import { isTarget, percentAt, serversInUse, stepAt, type TrafficShift } from '../../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from '../command.ts';
 import { unknownService } from '../configuration/unknown-service.ts';
@@ -82,7 +83,7 @@ function targetOf({ service, to: text }: StartShift, state: Configured): Traffic
     const remedy = `use one of the regions ${domain.regions.join(', ')}, or the address, dns_name or agent of a server`;
     return { rejected: 'unknown-server', error: `${service} has no region or server ${text}`, remedy };
   }
-  if (availableTargets(state, service, to).some((server) => !effectiveStatusOf(state, server).leaving)) return to;
+  if (availableTargets(state, service, to).some((server) => !readFlags(state, server).isLeaving)) return to;
   const error = `${shiftTargetText(to)} cannot receive clients of ${service}: ${pauseReason(state, { service, to }) ?? 'its region is being drained'}`;
   return { rejected: 'target-unavailable', error, remedy: 'wait until it is healthy, or end its drain' };
 }

@@ -10,6 +10,7 @@
  */
 
 import { cachedEndpointText } from '../../projections/servers/endpoint.ts';
+import { bareStatusOf } from '../../projections/servers/status.ts';
 import type { Rejection } from '../command.ts';
 import type { NewCheck } from './new-checks.ts';
 import type { Finding, IsHealthy, PlannedName, Trial, TrialPlan } from './trial.ts';
@@ -18,7 +19,8 @@ import type { Finding, IsHealthy, PlannedName, Trial, TrialPlan } from './trial.
 export function healthyWith(checks: readonly NewCheck[], findingOf: (check: NewCheck) => Finding): IsHealthy {
   const findings = new Map<string, Finding>();
   for (const check of checks) findings.set(cachedEndpointText(check.server.address, check.server.port), findingOf(check));
-  return ({ server, tier, weight, condition, effectiveStatus: { decidedBy, votes, held } }) => {
+  return ({ server, tier, weight, condition, sources }) => {
+    const { decidedBy, votes, held } = bareStatusOf(sources);
     const finding = findings.get(cachedEndpointText(server.address, server.port));
     if (finding === 'fails' && votes === undefined) return false;
     if (finding === 'passes' && !held && (decidedBy === 'validation' || decidedBy === 'nothing'))

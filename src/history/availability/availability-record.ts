@@ -29,7 +29,8 @@ import { type Causes, causesOf } from '../../projections/causes/causes.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve, provesRunning } from '../../projections/evolve.ts';
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
-import { effectiveStatusOf, observedStatusOf } from '../../projections/servers/effective-status.ts';
+import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
+import { observationOf } from '../../projections/servers/read-sources.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import { isManual } from '../../projections/servers/status.ts';
 import { hasRun, type MutableState, type State } from '../../projections/state.ts';
@@ -193,7 +194,7 @@ function gradeOf(state: State, service: string, before: Grade): Grade {
   const { healthy, failed, unknown, out } = counts;
   if (failed === 0 && healthy > 0) return 'u';
   if (failed === 0 && unknown === 0) {
-    const works = (server: Server) => domain.regions.includes(server.region) && observedStatusOf(state, server).status === 'healthy';
+    const works = (server: Server) => domain.regions.includes(server.region) && observationOf(state, server).operational === 'working';
     if (before === 'd' && ![...serversOf(state.registry, service)].some(works)) return 'd';
     return out > 0 ? 'm' : '-';
   }

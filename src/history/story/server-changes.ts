@@ -1,10 +1,12 @@
 /** Finds the failures and recoveries of servers during a replay. Only observations count, so a drain neither is a failure nor hides one. */
+
 import { formatTime } from '../../base/format-time.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { awaitsFirstHeartbeat } from '../../projections/agents/container-servers.ts';
+import { isFailure } from '../../projections/decision/condition.ts';
 import { causeOf } from '../../projections/explain/timeline.ts';
-import { sourcesOf } from '../../projections/servers/effective-status.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
+import { sourcesOf } from '../../projections/servers/read-sources.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { type ServerEntry, storyNamesMax } from '../shapes/story.ts';
@@ -28,9 +30,9 @@ export interface FollowedServers {
 /** Undefined: nothing is known yet. */
 function hasFailed(state: State, server: Server): boolean | undefined {
   const { observed, unready } = sourcesOf(state, server);
-  if (unready !== undefined || observed.status === 'unhealthy') return true;
-  if (observed.status === 'stale') return awaitsFirstHeartbeat(state, server) ? undefined : true;
-  return observed.status === 'unknown' ? undefined : false;
+  if (unready !== undefined || isFailure(observed.operational)) return true;
+  if (observed.operational === 'stale') return awaitsFirstHeartbeat(state, server) ? undefined : true;
+  return observed.operational === 'unchecked' ? undefined : false;
 }
 
 /** `known`: those of the state. Default: they are computed. */

@@ -15,8 +15,8 @@
 import { familyOf } from '../answers/address-family.ts';
 import { waitsForFirstCheck } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
-import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { Server } from '../servers/registry.ts';
+import { traitsOf } from '../servers/traits.ts';
 import type { State } from '../state.ts';
 import { isReachedAt, listedAgents, termsOfService } from './agent-terms.ts';
 import { trusted } from './trust.ts';
@@ -37,9 +37,7 @@ export interface AddedServers {
 export function addedServersOf(state: State, service: string, all: readonly Server[]): AddedServers {
   const terms = termsOfService(state, service);
   const isAdded = ({ source, host, agent, address }: Server) =>
-    source === 'agent' &&
-    !isOfCluster({ source, host }) &&
-    !(terms !== undefined && agent !== undefined && listedAgents(terms, address)?.includes(agent));
+    traitsOf({ source, host }).needsClaim && !(terms !== undefined && agent !== undefined && listedAgents(terms, address)?.includes(agent));
   const others = all.filter((server) => !isAdded(server));
   const weightMax = others.reduce((most, { weight }) => Math.max(most, weight), 0) || usualWeight;
   const weightOf = (server: Server) => (isAdded(server) ? Math.min(server.weight, weightMax) : server.weight);

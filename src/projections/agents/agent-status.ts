@@ -15,7 +15,7 @@
  * So a restart of the node changes no answer by itself, except for containers (`container-servers.ts`): it received no heartbeats
  * while it was down, and agents that were stale stay stale.
  *
- * The status in lists of agents follows from that; answers use `effective-status.ts`:
+ * The status in lists of agents follows from that; answers use `read-sources.ts`:
  *
  *     pin      heartbeats  and           status
  *     revoked  any         -             revoked

@@ -1,6 +1,6 @@
 /**
  * The latest claims of each agent about its backends. A claim is not a health status: it counts only if the registry
- * assigns the server to this agent. `effective-status.ts` defines its weight among the other sources.
+ * assigns the server to this agent. `read-sources.ts` defines its weight among the other sources.
  */
 
 import type { Mutable } from '../../base/mutable.ts';

@@ -10,17 +10,22 @@ import { addedServersOf } from '../agents/added-servers.ts';
 import { type ClientView, clientViewsOf } from '../clients/client-views.ts';
 import { type ClientRegions, clientRegionsOf } from '../clients/geo-mappings.ts';
 import { fallbackPolicyOf, ttlSecondsOf } from '../configuration/configuration.ts';
+import { hidesFailure } from '../decision/condition.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import type { Tier } from '../decision/ranks.ts';
 import { isCompleteTemplate } from '../kubernetes/cluster-terms.ts';
 import { nodataSet, type Route } from '../routing/answer-variants.ts';
 import { routeService } from '../routing/route.ts';
 import type { ViewPlan } from '../routing/routed-service.ts';
+import { assessServers } from '../servers/condition.ts';
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
+import { movesOf } from '../traffic-moves/traffic-moves.ts';
 import { type Family, families } from './address-family.ts';
-import { type Candidate, candidatesByFamily, failoverMemoryOf, type ServiceContext } from './candidate-tiers.ts';
-import { type FamilyGroup, familyGroupsOf, type GroupedView, movesOf, plansOf } from './family-groups.ts';
-import { withOnlyPrimary } from './only-primary.ts';
+import { type Candidate, type CandidateContext, candidatesByFamily } from './candidate-tiers.ts';
+import { withOnlyPrimary } from './contest.ts';
+import { failoverMemoryOf, fallbacksOf } from './fallback.ts';
+import { type FamilyGroup, familyGroupsOf, type GroupContext, type GroupedView, plansOf } from './family-groups.ts';
 import { cnameUseOf, mayBeCname, withFallback } from './service-cnames.ts';
 import { answersHealthyServer, prefersWildcard, servingWildcardOf } from './wildcard-answer.ts';
 
@@ -129,12 +134,17 @@ function soleCanariesOf(plans: readonly ViewPlan[], byFamily: ServiceAnswer['fam
   return variants.every(({ addresses }) => addresses.every((address) => canaries.has(address))) ? [...canaries] : undefined;
 }
 
+interface ServiceContext extends CandidateContext, GroupContext {
+  readonly state: State;
+}
+
 function contextOf(state: State, service: string): ServiceContext | undefined {
   const active = state.configuration;
   const domain = active?.domains.get(service);
   if (active === undefined || domain === undefined) return undefined;
   const inRegions = [...serversOf(state.registry, service)].filter((server) => domain.regions.includes(server.region));
-  return { state, active, domain, added: addedServersOf(state, service, inRegions) };
+  const added = addedServersOf(state, service, inRegions);
+  return { state, now: state.at, active, domain, added, holds: state.holds.get(service), olderRules: olderRulesOf(state) };
 }
 
 /** The candidates for the clients of a view, by their tiers alone; none if the service does not exist. */
@@ -142,13 +152,13 @@ export function candidatesWithin(state: State, service: string, allowed: ClientV
   return candidatesIn(groupsWithin(state, service, allowed));
 }
 
-/** The same as the input of routing. */
+/** Returns the same candidates in the groups that routing receives. */
 export function groupsWithin(state: State, service: string, allowed: ClientView['allowed']): readonly FamilyGroup<Candidate>[] {
   const context = contextOf(state, service);
   return context === undefined ? [] : groupsFor(context, allowed);
 }
 
-/** Those that routing receives for all views, the default one first. */
+/** Returns the groups that routing receives for each view. The default view is the first. */
 export function groupedViewsOf(state: State, service: string): readonly GroupedView<Candidate>[] {
   const context = contextOf(state, service);
   return context === undefined ? [] : viewsFor(context, answeringGroups(context));
@@ -163,23 +173,27 @@ function viewsFor(context: ServiceContext, unrestricted: readonly FamilyGroup<Ca
 }
 
 function answeringGroups(context: ServiceContext, allowed?: readonly string[]): readonly FamilyGroup<Candidate>[] {
-  return withOnlyPrimary(context, groupsFor(context, allowed), allowed);
+  return withOnlyPrimary(context.state, context, groupsFor(context, allowed), allowed);
 }
 
 function candidatesIn(groups: readonly FamilyGroup<Candidate>[]): readonly Candidate[] {
   return groups.length === 1 ? (groups[0] as FamilyGroup<Candidate>).candidates : groups.flatMap(({ candidates }) => candidates);
 }
 
-/** `allowed`: undefined: all regions. An address that also has a server in another region is excluded. */
+/** Without `allowed`, all regions are allowed. An address is excluded if any of its servers is in a region that is not allowed. */
 function groupsFor(context: ServiceContext, allowed?: readonly string[]): readonly FamilyGroup<Candidate>[] {
+  const { state, active, domain } = context;
   const { servers } = context.added;
   const excluded = allowed && new Set(servers.filter(({ region }) => !allowed.includes(region)).map(({ address }) => address));
   const received = excluded === undefined ? servers : servers.filter(({ address }) => !excluded.has(address));
-  const memory = failoverMemoryOf(context.state, context.domain.name, allowed);
-  return familyGroupsOf(context, candidatesByFamily(context, received, allowed), memory?.primary);
+  const ofService = state.failoverStates.get(domain.name);
+  const memory = failoverMemoryOf(ofService, allowed);
+  const fallbackOf = fallbacksOf(active, domain, { ofView: memory, ofService, isNew: !state.changedAt.has(domain.name) });
+  const candidates = candidatesByFamily(context, fallbackOf, assessServers(state, context, received, allowed));
+  return familyGroupsOf(context, candidates, memory?.primary);
 }
 
-/** `unrestricted`: its candidates decide about the types that exist at the name. `plans`: of the view, one for each group. */
+/** The `unrestricted` candidates decide which record types exist at the name. `plans` has one plan for each group of the view. */
 function familyAnswers(
   context: ServiceContext,
   unrestricted: readonly FamilyGroup<Candidate>[],
@@ -204,7 +218,7 @@ function familyAnswers(
       };
     return isNodata || (ofFamily.length === 0 && candidates.length > 0) ? nodataAnswer : { tier: undefined, ...route };
   };
-  // The place of the target is unknown, so restricted clients do not get it.
+  // The region of a `fallback_cname` is unknown, so clients with `allowed_regions` do not get that name.
   return withFallback({ A: familyAnswer('A'), AAAA: familyAnswer('AAAA') }, allowed === undefined ? domain.fallback_cname : undefined);
 }
 
@@ -222,7 +236,7 @@ export function hasServersOf(answer: ServiceAnswer | undefined, family: Family):
 
 /** Whether health checks of the address fail, and only an `up` override or a freeze keeps it healthy. */
 export function isFailing({ servers }: Candidate): boolean {
-  return servers.some(({ effectiveStatus }) => effectiveStatus.failing);
+  return servers.some(({ condition }) => hidesFailure(condition));
 }
 
 /** Whether any address of the service is healthy. */

@@ -20,44 +20,27 @@
 import { tiers } from '../../base/values/vocabulary.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { AddedServers } from '../agents/added-servers.ts';
-import { type ClientView, viewKey } from '../clients/client-views.ts';
 import { type ActiveConfiguration, cnameTargetsOf } from '../configuration/configuration.ts';
-import type { Condition, FailureReport } from '../decision/condition.ts';
+import { type FailureReport, summaryOf } from '../decision/condition.ts';
 import { ranks, type Standing, standingBesideOtherFamily, standingOf, type Tier } from '../decision/ranks.ts';
-import { pausedAt } from '../freezes/freezes.ts';
-import { latencyOfServer, type ServerLatency } from '../health/server-latencies.ts';
-import { verdictsFor } from '../outliers/comparisons.ts';
-import { baseWeightOf, conditionOf } from '../servers/condition.ts';
-import { sourcesOf } from '../servers/effective-status.ts';
-import type { Server } from '../servers/registry.ts';
-import { withReplacedServers } from '../servers/replaced-servers.ts';
-import { inAnswerOrder } from '../servers/server-order.ts';
+import { pausedAt, type ServiceHolds } from '../freezes/freezes.ts';
+import type { AssessedServer } from '../servers/condition.ts';
 import { rampedWeight, rampMsOf } from '../servers/slow-start.ts';
-import { type EffectiveStatus, statusOf } from '../servers/status.ts';
-import type { FailoverMemory, State } from '../state.ts';
+import { decidingOf } from '../servers/sources.ts';
 import { type Family, families, familyOf, otherFamily } from './address-family.ts';
-import { type Fallbacks, fallbacksOf } from './fallback.ts';
+import type { Fallbacks } from './fallback.ts';
 import type { GroupedCandidate } from './family-groups.ts';
 
-/** One server of a service with its effective status. */
-export interface EvaluatedServer extends Standing {
-  readonly server: Server;
-  readonly condition: Condition;
-  readonly effectiveStatus: EffectiveStatus;
+/** One server of a service with its condition and its rank. */
+export interface EvaluatedServer extends AssessedServer, Standing {
   /** The weight after weight reduction; the full weight where an override decides. */
   readonly weight: number;
-  /** The weight before weight reduction, within the limits of `added-servers.ts`. */
-  readonly baseWeight: number;
-  readonly latency: ServerLatency | undefined;
 }
 
 /** One address that a service can be answered with. */
 export interface Candidate extends GroupedCandidate {
   readonly tier: Tier | undefined;
-  /**
-   * Every port of the address in this service. The first is the worst, and its effective status applies to the
-   * address.
-   */
+  /** Every port of the address in this service. The first is the worst, and its condition applies to the address. */
   readonly servers: readonly [EvaluatedServer, ...EvaluatedServer[]];
   /** Set if `answers` does not follow from its tier: `decision/only-primary.ts`. */
   readonly isDecidedByPrimary?: true;
@@ -70,47 +53,14 @@ export interface View {
   readonly allowed: readonly string[] | undefined;
 }
 
-/** Everything that the candidates of a service depend on. */
-export interface ServiceContext {
-  readonly state: State;
+/** What the candidates of a service depend on, beside its servers. */
+export interface CandidateContext {
+  readonly now: number;
   readonly active: ActiveConfiguration;
   readonly domain: Domain;
   readonly added: AddedServers;
-}
-
-/** `servers`: those that clients with these allowed regions may receive. */
-export function candidatesByFamily(
-  context: ServiceContext,
-  servers: readonly Server[],
-  allowed: ClientView['allowed'],
-): Readonly<Record<Family, readonly Candidate[]>> {
-  const { state, domain } = context;
-  const fallbackOf = fallbacksOf(state, domain, failoverMemoryOf(state, domain.name, allowed));
-  return candidatesOfBoth(context, fallbackOf, evaluatedServers(context, fallbackOf, servers, allowed));
-}
-
-/** The failover state for clients that may receive servers of these regions; undefined: all regions. */
-export function failoverMemoryOf({ failoverStates }: State, service: string, allowed?: readonly string[]): FailoverMemory | undefined {
-  const failoverState = failoverStates.get(service);
-  if (allowed === undefined) return failoverState;
-  return failoverState?.views?.find((view) => viewKey(view.allowed) === viewKey(allowed));
-}
-
-function evaluatedServers(
-  { state, active, domain, added }: ServiceContext,
-  fallbackOf: Fallbacks,
-  servers: readonly Server[],
-  allowed: ClientView['allowed'],
-): EvaluatedServer[] {
-  const verdicts = verdictsFor(state, domain.name, allowed);
-  return withReplacedServers(state, domain.name, inAnswerOrder(state.intent, active, domain, servers)).map((server) => {
-    const sources = sourcesOf(state, server);
-    const condition = conditionOf(state, server, sources, added, verdicts?.get(server.address));
-    const { rule, tier, rank } = standingOf(condition, fallbackOf(server, condition));
-    const baseWeight = baseWeightOf(server, sources, added);
-    const latency = latencyOfServer(state.serverLatencies, server, allowed);
-    return { server, condition, effectiveStatus: statusOf(sources), weight: condition.weight, baseWeight, latency, rule, tier, rank };
-  });
+  /** Set while the service is frozen. */
+  readonly holds: ServiceHolds | undefined;
 }
 
 /** The report of an agent or a peer that has lowered the rank of the server. */
@@ -120,15 +70,19 @@ export function decidingReportOf({ rule, condition }: Pick<EvaluatedServer, 'rul
 
 /** Whether a gradual drain moves clients out of its region. */
 export function isLeaving({ servers }: Candidate): boolean {
-  return servers.some(({ effectiveStatus }) => effectiveStatus.leaving);
+  return servers.some(({ condition }) => condition.isLeaving);
 }
 
-/** Both families of a service, by the table above. */
-function candidatesOfBoth(
-  context: ServiceContext,
+/** Implements the table above. `servers`: those that the clients of one view may receive. */
+export function candidatesByFamily(
+  context: CandidateContext,
   fallbackOf: Fallbacks,
-  evaluated: readonly EvaluatedServer[],
+  servers: readonly AssessedServer[],
 ): Readonly<Record<Family, readonly Candidate[]>> {
+  const evaluated = servers.map(({ server, sources, condition, baseWeight, latency }): EvaluatedServer => {
+    const { rule, tier, rank } = standingOf(condition, fallbackOf(server, condition));
+    return { server, sources, condition, weight: condition.weight, baseWeight, latency, rule, tier, rank };
+  });
   const own = { A: candidatesOf(context, 'A', evaluated), AAAA: candidatesOf(context, 'AAAA', evaluated) };
   const tierOfFamily = (family: Family) => own[family].find(({ answers }) => answers)?.tier;
   const degradedFamily = families.find((family) => {
@@ -140,8 +94,8 @@ function candidatesOfBoth(
   const regionsOut = new Set(others.map(({ server }) => server.region));
   const answeringRank = own[otherFamily(degradedFamily)].find(({ answers }) => answers)?.tierRank;
   const isFallback = answeringRank === ranks.passesInside || answeringRank === ranks.healthyLast || answeringRank === ranks.reported;
-  for (const { server, effectiveStatus, tier, rank } of others)
-    if (tier === 'healthy' || effectiveStatus.status === 'unknown' || (isFallback && rank === answeringRank))
+  for (const { server, condition, tier, rank } of others)
+    if (tier === 'healthy' || summaryOf(condition) === 'unchecked' || (isFallback && rank === answeringRank))
       regionsOut.delete(server.region);
   const reevaluated = evaluated.map((entry) => {
     const { server, condition } = entry;
@@ -162,7 +116,7 @@ function addressRank(servers: Candidate['servers']): number {
 }
 
 function candidatesOf(
-  { state, active, domain, added }: ServiceContext,
+  { now, active, domain, added, holds }: CandidateContext,
   family: Family,
   evaluated: readonly EvaluatedServer[],
 ): Candidate[] {
@@ -183,16 +137,16 @@ function candidatesOf(
     const rank = addressRank(servers);
     const cname = targets.find((target) => servers.every(({ server }) => server.dnsName === target));
     let { tier, weight, baseWeight } = servers[0];
-    let { since } = servers[0].effectiveStatus;
+    let { since } = decidingOf(servers[0].sources);
     const { address, region } = servers[0].server;
     const regions = [region];
     for (const each of servers) {
-      since = Math.max(since, each.effectiveStatus.since);
+      since = Math.max(since, decidingOf(each.sources).since);
       weight = Math.min(weight, each.weight);
       baseWeight = Math.min(baseWeight, each.baseWeight);
       if (!regions.includes(each.server.region)) regions.push(each.server.region);
     }
-    // The status of a kept server changes often, and its clients have nowhere else to go.
+    // A kept server gets no slow start: its checks fail and pass in turn, and its clients have nowhere else to go.
     const isRamped = tier === 'healthy' && servers[0].condition.verdict !== 'kept';
     return {
       address,
@@ -200,7 +154,7 @@ function candidatesOf(
       tier,
       tierRank: rank,
       answers: tier !== undefined && rank === best,
-      weight: isRamped ? rampedWeight(weight, rampMs, since, pausedAt(state, domain.name, since) ?? state.at) : weight,
+      weight: isRamped ? rampedWeight(weight, rampMs, since, pausedAt(holds, since) ?? now) : weight,
       fullWeight: servers.some((each) => each.condition.identity === 'unproven') ? undefined : baseWeight,
       since,
       regions,

@@ -1,24 +1,40 @@
-/** Reads the values from which `decision/primary.ts` decides, and runs that machine for each group of address families. */
+/** Reads the values from which `decision/primary.ts` and `decision/only-primary.ts` decide, and runs both for each group of families. */
+
 import { memoize } from '../../base/memoize.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { viewKey } from '../clients/client-views.ts';
-import { type ActiveConfiguration, fileOrderIn } from '../configuration/configuration.ts';
+import { type ActiveConfiguration, fallbackPolicyOf, fileOrderIn } from '../configuration/configuration.ts';
 import { derivedFrom } from '../configuration/discovered-domains.ts';
-import { type ByFamily, type Contender, type Contest, type Inheritance, ofFamily, type PrimaryMemory } from '../decision/contest.ts';
+import { summaryOf } from '../decision/condition.ts';
+import {
+  type ByFamily,
+  type Contender,
+  type Contest,
+  type Inheritance,
+  isUsable,
+  ofFamily,
+  type PrimaryMemory,
+} from '../decision/contest.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
+import { answeredIn } from '../decision/only-primary.ts';
 import { next, noMemory, type Step } from '../decision/primary.ts';
+import { ranks } from '../decision/ranks.ts';
+import { checkIntervalMsOf, isValidationEnabled, thresholdsOf } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
+import { hasPeerVotes } from '../health/peer-votes.ts';
 import type { Entry } from '../intent/intent.ts';
 import { chosenPrimaryEntry, latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
-import { effectiveStatusOf } from '../servers/effective-status.ts';
+import { readFlags } from '../servers/read-sources.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
-import { failureOf, proofOf, takeoverMsOf } from '../servers/takeover-evidence.ts';
+import { failureOf, type Port, proofOf } from '../servers/takeover-evidence.ts';
 import type { State } from '../state.ts';
+import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { type Family, families, familyOf } from './address-family.ts';
-import type { View } from './candidate-tiers.ts';
+import type { Candidate, CandidateContext, EvaluatedServer, View } from './candidate-tiers.ts';
 import { awaitedPrimaryOf, isAtPlace } from './deleted-primary.ts';
-import { areFamiliesIndependent } from './family-groups.ts';
+import { failoverMemoryOf } from './fallback.ts';
+import { areFamiliesIndependent, type FamilyGroup } from './family-groups.ts';
 
 /** The step that decides each family. It is the same for both, unless the families are independent. */
 export function stepsOf(state: State, view: View, before: PrimaryMemory = noMemory, choice?: PrimaryMemory['primary']): ByFamily<Step> {
@@ -52,10 +68,12 @@ function contendersOf(state: State, { domain, candidates, allowed }: View): read
   const deleted = awaitedPrimaryOf(state, domain.name, allowed);
   const followsUnresolved = unresolvedTest(state, domain, allowed ?? domain.regions);
   const unchecked = candidates.some(({ leftAtShare }) => leftAtShare !== undefined) ? uncheckedRegionsOf(state, domain) : undefined;
+  const checks = { now: state.at, areEnabled: isValidationEnabled(state.configuration), hasPeerVotes: hasPeerVotes(state, domain.name) };
   return candidates.map((candidate) => {
     const { address, family, regions, tier, tierRank, answers, since, fullWeight, leftAtShare, servers } = candidate;
-    const [{ server }] = servers;
-    const health = healthOf(state.health, server.service, address, server.port);
+    const ports = servers.map((each) => portOf(state, each));
+    const worst = ports[0] as Port;
+    const { server, health } = worst;
     return {
       address,
       family,
@@ -74,18 +92,23 @@ function contendersOf(state: State, { domain, candidates, allowed }: View): read
       mayReachShare: leftAtShare !== undefined && regions.some((region) => unchecked?.has(region)),
       replacesDeleted: deleted !== undefined && isAtPlace(candidate, deleted, domain),
       waitMs: takeoverMsOf(state, server),
-      failure: failureOf(state, servers[0], health),
-      proof: proofOf(state, servers, tier === 'healthy'),
+      failure: failureOf(worst, checks),
+      proof: proofOf(ports, tier === 'healthy'),
     };
   });
 }
 
+function portOf({ health, liveness }: State, { server, sources, condition }: EvaluatedServer): Port {
+  const { service, address, port, agent = '' } = server;
+  return { server, sources, condition, health: healthOf(health, service, address, port), liveness: liveness.get(agent) };
+}
+
 function uncheckedRegionsOf(state: State, { name }: Domain): ReadonlySet<string> {
-  const unchecked = [...serversOf(state.registry, name)].filter((server) => effectiveStatusOf(state, server).status === 'unknown');
+  const unchecked = [...serversOf(state.registry, name)].filter((server) => summaryOf(readFlags(state, server)) === 'unchecked');
   return new Set(unchecked.map(({ region }) => region));
 }
 
-/** The test finds whether the configuration lists a server before the given one whose DNS name was never resolved. */
+/** The returned function finds whether a server with a DNS name that was never resolved precedes the given server in the configuration. */
 function unresolvedTest({ configuration, dnsNames }: State, domain: Domain, allowed: readonly string[]): (server: Server) => boolean {
   const active = configuration as ActiveConfiguration;
   const unresolved = (active.named.get(domain.name) ?? []).filter(
@@ -101,7 +124,7 @@ function unresolvedTest({ configuration, dnsNames }: State, domain: Domain, allo
     });
 }
 
-/** Each update of a name reads its entries. */
+/** Each update of a name reads its entries, so they are parsed only once. */
 const parsedValue = memoize((entry: Entry) => valueOfPrimary(entry));
 
 function inheritanceOf({ failoverStates, discovered, intent }: State, { domain, allowed }: View): Inheritance {
@@ -114,4 +137,43 @@ function inheritanceOf({ failoverStates, discovered, intent }: State, { domain, 
     region: domain.regions.find((each) => each === region && (allowed?.includes(each) ?? true)),
     lastChosen: own && parsedValue(own)?.primaries.find((each) => viewKey(each.allowed) === viewKey(allowed)),
   };
+}
+
+export const takeoverMsMin = 60_000;
+
+/** The wait lasts as many checks as a recovery needs, if that is longer than the minimum. */
+export function takeoverMsOf(state: State, server: Server): number {
+  return Math.max(takeoverMsMin, (thresholdsOf(state.configuration, server).success + 2) * checkIntervalMsOf(state, server));
+}
+
+type Groups = readonly FamilyGroup<Candidate>[];
+
+/** Applies `decision/only-primary.ts` to the candidates of a name with `failback: manual`. */
+export function withOnlyPrimary(
+  state: State,
+  { active, domain }: CandidateContext,
+  groups: Groups,
+  allowed: readonly string[] | undefined,
+): Groups {
+  const memory = hasOnePrimary(domain) ? failoverMemoryOf(state.failoverStates.get(domain.name), allowed) : undefined;
+  if (memory === undefined || olderRulesOf(state).answersStandbys) return groups;
+  const awaited = awaitedPrimaryOf(state, domain.name, allowed);
+  const primaries = groups.flatMap(({ candidates }) => candidates.filter(({ address, family }) => address === memory.primary[family]));
+  if (awaited === undefined && primaries.every(isUsable) && families.every((family) => memory.takeoverSince[family] === null))
+    return groups;
+  const working = new Set(primaries.filter(isUsable).map(({ family }) => family));
+  const returnsUnhealthy = ['last_healthy', 'all'].includes(fallbackPolicyOf(active.configuration, domain));
+  return groups.map((group) => {
+    const { candidates } = group;
+    const answered = answeredIn(contestOf(state, { domain, candidates, allowed }), memory, { working, returnsUnhealthy });
+    if (answered === undefined) return group;
+    const addresses = new Set(answered.map(({ address }) => address));
+    return { ...group, candidates: candidates.map((each) => marked(each, addresses.has(each.address))) };
+  });
+}
+
+function marked(candidate: Candidate, answers: boolean): Candidate {
+  if (candidate.answers === answers) return candidate;
+  const tier = answers && candidate.tier === undefined ? { tier: 'unhealthy' as const, tierRank: ranks.failed } : {};
+  return { ...candidate, ...tier, answers, isDecidedByPrimary: true };
 }

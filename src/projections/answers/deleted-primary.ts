@@ -14,14 +14,15 @@ import { derivedFrom } from '../configuration/discovered-domains.ts';
 import { isUsable } from '../decision/contest.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { chosenPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
-import { clusterNameOf, isOfCluster } from '../kubernetes/cluster-names.ts';
+import { clusterNameOf } from '../kubernetes/cluster-names.ts';
 import type { Server } from '../servers/registry.ts';
+import { traitsOf } from '../servers/traits.ts';
 import type { DeletedPrimary, FailoverMemory, MutableState, PrimaryPlace, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import type { Candidate, View } from './candidate-tiers.ts';
 import { leadingAddress, primariesOfService } from './primaries.ts';
 
-/** Beyond it, the oldest name is forgotten. */
+/** Beyond this number of names, the oldest one is forgotten. */
 const namesMax = clusterLimits.namesMax;
 
 /**
@@ -52,13 +53,16 @@ export function awaitedPrimaryOf(state: State, service: string, allowed: readonl
 }
 
 export function isAtPlace({ servers: [{ server }] }: Candidate, place: PrimaryPlace, domain: Domain): boolean {
-  return domain.failover_between === 'regions' ? server.region === place.region : isOfCluster(server) && server.agent === place.cluster;
+  return domain.failover_between === 'regions'
+    ? server.region === place.region
+    : traitsOf(server).isReplacedByAgent && server.agent === place.cluster;
 }
 
 /** Call it before the removed server passes the primary on. A cluster that an operator removes does not return. */
 export function noteDeletedPrimary(state: MutableState, removed: Server): void {
   const { service, address, region, agent: cluster = '' } = removed;
-  const isDeleted = isOfCluster(removed) && state.clusterStatuses.has(cluster) && clusterNameOf(state, removed) === undefined;
+  const isDeleted =
+    traitsOf(removed).isReplacedByAgent && state.clusterStatuses.has(cluster) && clusterNameOf(state, removed) === undefined;
   if (!isDeleted || !hasOnePrimary(state.configuration?.domains.get(service)) || olderRulesOf(state).replacesDeletedAtOnce) return;
   const views = primariesOfService(state, service).filter((view) => leadingAddress(view) === address);
   // A person has chosen another primary, which only waits for its check. The choice of `inherited-state.ts` lasts a millisecond.

@@ -17,14 +17,13 @@ import { reportsAfter, unseenAddresses } from '../health/reports.ts';
 import { withoutServer } from '../servers/inherited-state.ts';
 import { type Server, serversOf, sizeOf } from '../servers/registry.ts';
 import { nextStepAt, rampMsOf } from '../servers/slow-start.ts';
-import { takeoverMsMin, takeoverMsOf } from '../servers/takeover-evidence.ts';
 import type { FailoverMemory, FailoverState, MutableState, State, StoppedAddress } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { candidatesWithin } from './answers.ts';
-import { type Candidate, failoverMemoryOf, type View } from './candidate-tiers.ts';
-import { stepsOf } from './contest.ts';
+import type { Candidate, View } from './candidate-tiers.ts';
+import { stepsOf, takeoverMsMin, takeoverMsOf } from './contest.ts';
 import { endDeletedPrimaries, settleDeletedPrimary } from './deleted-primary.ts';
-import { answeredPart, lastHealthyPart, returnsDrained, returnsLastHealthy, stoppedAddresses } from './fallback.ts';
+import { answeredPart, failoverMemoryOf, lastHealthyPart, returnsDrained, returnsLastHealthy, stoppedAddresses } from './fallback.ts';
 import { awaitsCheck, delaysFailback, leadingAddress, type RecordedPrimary } from './primaries.ts';
 import { lastChoiceOf, noteTakeover, storeTakeovers } from './takeovers.ts';
 
@@ -64,7 +63,7 @@ export function updateFailoverState(state: MutableState, service: string): void 
     ...(choice !== undefined && { choice }),
   });
   setDeadline(state.deadlines, 'answer-due', service, dueAt);
-  if (!returnsDrained(state) && updates.some(({ usesFallback }) => usesFallback)) updateAnswered(state, service);
+  if (!returnsDrained(state.configuration) && updates.some(({ usesFallback }) => usesFallback)) updateAnswered(state, service);
 }
 
 interface Update<Memory> {
@@ -80,7 +79,7 @@ function updateView(
   stopped: readonly StoppedAddress[],
 ): Update<FailoverMemory> & { usesFallback: boolean } {
   const { domain, candidates, allowed } = view;
-  const before = failoverMemoryOf(state, domain.name, allowed);
+  const before = failoverMemoryOf(state.failoverStates.get(domain.name), allowed);
   const { memory, dueAt, waiting } = updatePrimaries(state, view, before);
   settleDeletedPrimary(state, view, memory);
   return {
@@ -144,11 +143,13 @@ export function deferFailoverState(state: MutableState, service: string): boolea
 }
 
 function needsFailoverState(state: State, domain: Domain): boolean {
-  return returnsLastHealthy(state, domain) || delaysFailback(domain) || rampMsOf(domain) > 0 || !returnsDrained(state);
+  return returnsLastHealthy(state, domain) || delaysFailback(domain) || rampMsOf(domain) > 0 || !returnsDrained(state.configuration);
 }
 
 function rampDue(state: State, domain: Domain, { tier, since }: Candidate): number | null {
-  return tier === 'healthy' && pausedAt(state, domain.name, since) === undefined ? nextStepAt(rampMsOf(domain), since, state.at) : null;
+  return tier === 'healthy' && pausedAt(state.holds.get(domain.name), since) === undefined
+    ? nextStepAt(rampMsOf(domain), since, state.at)
+    : null;
 }
 
 /** The next update applies the choice: `decision/choice.ts`. */

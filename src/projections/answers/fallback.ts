@@ -13,22 +13,31 @@
  */
 
 import type { Domain } from '../../events/settings/domains.ts';
+import { type ClientView, viewKey } from '../clients/client-views.ts';
 import { type ActiveConfiguration, fallbackPolicyOf } from '../configuration/configuration.ts';
-import { type Condition, evidenceOf, isDrained, summaryOf } from '../decision/condition.ts';
+import {
+  type Condition,
+  evidenceOf,
+  type Flags,
+  isDrained,
+  isFailedOrDown,
+  isFailure,
+  isRequestedOut,
+  summaryOf,
+} from '../decision/condition.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import type { Fallback, Tier } from '../decision/ranks.ts';
 import { healthOf } from '../health/health.ts';
 import { hasMissedChecks, lastSuccessOf } from '../health/last-success.ts';
-import { isOfCluster } from '../kubernetes/cluster-names.ts';
-import { observedStatusOf } from '../servers/effective-status.ts';
 import type { Server } from '../servers/registry.ts';
-import { type EffectiveStatus, isDrainedOrDown } from '../servers/status.ts';
-import type { FailoverMemory, State, StoppedAddress } from '../state.ts';
+import { decidingOf, type Sources } from '../servers/sources.ts';
+import { traitsOf } from '../servers/traits.ts';
+import type { FailoverMemory, FailoverState, State, StoppedAddress } from '../state.ts';
 import type { Family } from './address-family.ts';
 
 interface Observed {
   readonly server: Server;
-  readonly effectiveStatus: EffectiveStatus;
+  readonly sources: Sources;
   readonly condition: Condition;
 }
 
@@ -45,9 +54,21 @@ const unused: Fallback = { wasHealthyLast: false, returnsFailed: false, staysOut
 
 export type Fallbacks = (server: Server, condition: Condition) => Fallback;
 
-/** `memory`: of the view of the clients. */
-export function fallbacksOf(state: State, domain: Domain, memory: FailoverMemory | undefined): Fallbacks {
-  const policy = policyOf(state, domain);
+/** The failover state for the clients with these allowed regions. Without `allowed`, they may receive all regions. */
+export function failoverMemoryOf(ofService: FailoverState | undefined, allowed: ClientView['allowed']): FailoverMemory | undefined {
+  return allowed === undefined ? ofService : ofService?.views?.find((view) => viewKey(view.allowed) === viewKey(allowed));
+}
+
+interface EarlierAnswers {
+  readonly ofView: FailoverMemory | undefined;
+  readonly ofService: FailoverMemory | undefined;
+  /** Whether the name has had no answer yet. */
+  readonly isNew: boolean;
+}
+
+export function fallbacksOf(active: ActiveConfiguration, domain: Domain, earlier: EarlierAnswers): Fallbacks {
+  const policy = fallbackPolicyOf(active.configuration, domain);
+  const memory = earlier.ofView;
   let listed: ReadonlySet<string> | undefined;
   return (server, condition) => {
     // The lists may be long, and no row for a working server reads them.
@@ -56,17 +77,13 @@ export function fallbacksOf(state: State, domain: Domain, memory: FailoverMemory
     return {
       wasHealthyLast: listed.has(server.address),
       returnsFailed: policy === 'all',
-      staysOut: isDrained(condition.administrative) && staysOut(state, memory, server),
+      staysOut: isDrained(condition.administrative) && !returnsDrained(active) && hasLeftAnswers(earlier, server.address),
     };
   };
 }
 
-function policyOf({ configuration: active }: State, domain: Domain): ReturnType<typeof fallbackPolicyOf> {
-  return fallbackPolicyOf((active as ActiveConfiguration).configuration, domain);
-}
-
-export function returnsLastHealthy(state: State, domain: Domain): boolean {
-  return policyOf(state, domain) === 'last_healthy';
+export function returnsLastHealthy({ configuration: active }: State, domain: Domain): boolean {
+  return fallbackPolicyOf((active as ActiveConfiguration).configuration, domain) === 'last_healthy';
 }
 
 interface Candidates {
@@ -107,7 +124,7 @@ function lastHealthyOf(
   const successes = new Map(known.map((candidate) => [candidate, lastSuccessAtOf(state, candidate)]));
   const newest = [...successes.values()].reduce((latest: number, at) => Math.max(latest, at ?? 0), 0);
   const stays = (candidate: Candidate, seenSince: number): boolean => {
-    // A freeze keeps the list too: during an outage it is the answer.
+    // While no server works, the list is the answer, so a freeze must keep the list unchanged.
     if (serving.has(candidate) || (serving.size === 0 && state.holds.has(candidate.servers[0].server.service))) return true;
     if (successes.get(candidate) === null) return serving.size === 0;
     return !candidate.servers.some(({ server }) => hasMissedChecks(state, server, { from: seenSince, until: newest }));
@@ -127,36 +144,40 @@ function withdrawnAddresses(state: State, candidates: readonly Candidate[], stop
   if (olderRulesOf(state).forgetsLastDrained || candidates.some(({ address, answers }) => answers && !withdrawn.has(address)))
     return withdrawn;
   for (const { address, tier, servers } of candidates)
-    if (tier !== undefined && !servers.some((each) => hasLeft(state, each.server) || wasDrainedAfterFailure(state, each)))
+    if (tier !== undefined && !servers.some((each) => hasLeft(state, each.server) || wasDrainedAfterFailure(each)))
       withdrawn.delete(address);
   return withdrawn;
 }
 
-function wasDrainedAfterFailure(state: State, { server, effectiveStatus }: Observed): boolean {
-  return effectiveStatus.failure !== undefined && observedStatusOf(state, server).since <= effectiveStatus.since;
+function wasDrainedAfterFailure({ condition, sources }: Observed): boolean {
+  const summary = summaryOf(condition);
+  const isDraining = summary === 'drained' || summary === 'unready';
+  return isDraining && isFailure(condition.operational) && sources.observed.since <= decidingOf(sources).since;
 }
 
-/** A server that is unready or has weight 0 serves while its checks pass, and no better one works. */
+/** An address that is unready or has weight 0 serves too, if its checks pass and it is answered for lack of a better one. */
 function isServing({ tier, answers, servers }: Candidate): boolean {
   const passes = ({ condition }: Observed) => evidenceOf(condition) === 'working';
   return tier === 'healthy' || (answers && servers.every(passes));
 }
 
 /** Whether its checks fail or its agent is silent, which may be a fault of this overwatch. */
-function hasFailed({ servers: [{ effectiveStatus: own }] }: Candidate, isAnyHealthy: boolean): boolean {
-  return own.unready ? own.failure !== undefined && !isAnyHealthy : own.status === 'unhealthy' || own.status === 'stale';
+function hasFailed({ servers: [{ condition }] }: Candidate, isAnyHealthy: boolean): boolean {
+  const summary = summaryOf(condition);
+  if (summary === 'unready') return isFailure(condition.operational) && !isAnyHealthy;
+  return isFailedOrDown(summary) || summary === 'stale';
 }
 
-/** Null: never, it replaces an address that was healthy. */
+/** Returns null for an address that has never worked. Such an address is listed only because it replaces one that was healthy. */
 function lastSuccessAtOf(state: State, { servers }: Candidate): number | null {
   const times = servers.map(({ server }) => lastSuccessOf(state, server));
   return times.includes(null) ? null : Math.min(...(times as number[]));
 }
 
-/** Neither an override nor a stale agent begins this time again. */
+/** Returns since when the checks of the address have passed. An override or a stale agent does not reset that time. */
 function healthySinceOf(state: State, { servers }: Candidate): number {
-  const sinceOf = ({ server }: Observed): number =>
-    (healthOf(state.health, server.service, server.address, server.port) ?? observedStatusOf(state, server)).since;
+  const sinceOf = ({ server, sources }: Observed): number =>
+    (healthOf(state.health, server.service, server.address, server.port) ?? sources.observed).since;
   return Math.max(...servers.map(sinceOf));
 }
 
@@ -168,51 +189,49 @@ export function stoppedAddresses(
 ): readonly StoppedAddress[] {
   const ends = new Map(before?.map(({ address, endedAt }) => [address, endedAt ?? state.at]));
   return candidates.flatMap(({ address, servers }): StoppedAddress[] => {
-    if (servers.some(({ server, effectiveStatus }) => isSafeToStop(state, server, effectiveStatus))) return [{ address, endedAt: null }];
+    if (servers.some(({ server, condition }) => isSafeToStop(state, server, condition))) return [{ address, endedAt: null }];
     const endedAt = ends.get(address);
     return endedAt === undefined || servers.every((server) => hasWorkedAfter(state, server, endedAt)) ? [] : [{ address, endedAt }];
   });
 }
 
-export function isSafeToStop(state: State, server: Server, own: EffectiveStatus): boolean {
-  return isDrainedOrDown(own) || (own.status !== 'healthy' && hasLeft(state, server));
+export function isSafeToStop(state: State, server: Server, flags: Flags): boolean {
+  return isRequestedOut(flags) || (summaryOf(flags) !== 'working' && hasLeft(state, server));
 }
 
-/** The load balancers of a cluster keep serving without its agent. */
+/** Whether the agent of the server has left in order, and has taken the server with it. */
 export function hasLeft({ liveness }: State, server: Server): boolean {
-  return server.agent !== undefined && !isOfCluster(server) && liveness.get(server.agent)?.left === true;
+  return server.agent !== undefined && !traitsOf(server).outlivesAgent && liveness.get(server.agent)?.left === true;
 }
 
-function hasWorkedAfter(state: State, { server }: Observed, at: number): boolean {
+function hasWorkedAfter(state: State, { server, sources: { observed } }: Observed, at: number): boolean {
   const health = healthOf(state.health, server.service, server.address, server.port);
   if (health !== undefined) return (health.lastOkAt ?? 0) > at;
-  // Without checks of this node: its agent reported it healthy until then.
-  const { status, since } = observedStatusOf(state, server);
-  return status === 'unhealthy' && since > at;
+  // Without checks of this node, the server has worked until its agent began to report a failure.
+  return isFailure(observed.operational) && observed.since > at;
 }
 
-export function returnsDrained({ configuration: active }: Pick<State, 'configuration'>): boolean {
+export function returnsDrained(active: ActiveConfiguration | undefined): boolean {
   return active?.configuration.dns.return_drained !== false;
 }
 
 /** The list `answered` of the table above. */
 export function answeredPart(state: State, candidates: readonly Candidate[]): Pick<FailoverMemory, 'answered'> {
-  return returnsDrained(state) ? {} : { answered: candidates.filter(({ answers }) => answers).map(({ address }) => address) };
+  return returnsDrained(state.configuration) ? {} : { answered: candidates.filter(({ answers }) => answers).map(({ address }) => address) };
 }
 
-type Address = Pick<Server, 'service' | 'address'>;
-
 /**
- * Whether a drained server has left the answers for good. A new view follows the default one. Without a list, the setting has just been
- * switched, which must empty no name, or the name is new.
+ * A view without a memory of its own follows the default view. If there is no list at all, either the name is new, or `return_drained` has
+ * just been switched off. That switch must not empty a name, so only the addresses of a new name count as having left.
  */
-function staysOut(state: State, memory: FailoverMemory | undefined, { service, address }: Address): boolean {
-  if (returnsDrained(state)) return false;
-  const { answered } = memory ?? state.failoverStates.get(service) ?? {};
-  return answered === undefined ? !state.changedAt.has(service) : !answered.includes(address);
+function hasLeftAnswers({ ofView, ofService, isNew }: EarlierAnswers, address: string): boolean {
+  const { answered } = ofView ?? ofService ?? {};
+  return answered === undefined ? isNew : !answered.includes(address);
 }
 
 /** Whether a drained server has left the answers of all clients for good. */
-export function staysOutOfAllViews(state: State, server: Address): boolean {
-  return [undefined, ...(state.failoverStates.get(server.service)?.views ?? [])].every((view) => staysOut(state, view, server));
+export function staysOutOfAllViews(state: State, { service, address }: Pick<Server, 'service' | 'address'>): boolean {
+  const [ofService, isNew] = [state.failoverStates.get(service), !state.changedAt.has(service)];
+  const hasLeftView = (ofView: FailoverMemory | undefined) => hasLeftAnswers({ ofView, ofService, isNew }, address);
+  return !returnsDrained(state.configuration) && [ofService, ...(ofService?.views ?? [])].every(hasLeftView);
 }

@@ -8,7 +8,8 @@ import type { Domain } from '../../events/settings/domains.ts';
 import type { AddedServers } from '../agents/added-servers.ts';
 import type { ClientView } from '../clients/client-views.ts';
 import { type ActiveConfiguration, neighboursIn } from '../configuration/configuration.ts';
-import { olderRulesOf } from '../decision/older-rules.ts';
+import { type Condition, summaryOf } from '../decision/condition.ts';
+import type { OlderRules } from '../decision/older-rules.ts';
 import { ranks } from '../decision/ranks.ts';
 import { availableRegions } from '../routing/available-regions.ts';
 import { planService } from '../routing/plan.ts';
@@ -17,9 +18,7 @@ import type { Plan, RoutedService, RoutedView, RoutingCandidate, Shift } from '.
 import { canOverflow, leftRegions } from '../routing/select-regions.ts';
 import { withFullWeightOfNames } from '../servers/dns-names.ts';
 import type { Server } from '../servers/registry.ts';
-import type { EffectiveStatus } from '../servers/status.ts';
-import type { State } from '../state.ts';
-import { type ActiveShift, keptSharesOf, shiftOf } from '../traffic-moves/traffic-moves.ts';
+import type { ActiveShift, Moves } from '../traffic-moves/traffic-moves.ts';
 import type { Family } from './address-family.ts';
 
 export interface GroupedCandidate extends RoutingCandidate {
@@ -30,7 +29,7 @@ export interface GroupedCandidate extends RoutingCandidate {
 
 interface GroupedServer {
   readonly server: Server;
-  readonly effectiveStatus: EffectiveStatus;
+  readonly condition: Condition;
   readonly rule: string;
 }
 
@@ -42,16 +41,16 @@ export function areFamiliesIndependent({ dns }: Pick<Configuration, 'dns'>, doma
   return (domain.address_families ?? dns.address_families) === 'independent';
 }
 
-interface GroupContext {
-  readonly state: State;
+export interface GroupContext {
+  readonly olderRules: OlderRules;
   readonly active: ActiveConfiguration;
   readonly domain: Domain;
   readonly added: AddedServers;
 }
 
-/** One group, or that of IPv4 and that of IPv6. */
+/** Returns one group with both families, or the group of IPv4 and then the group of IPv6. */
 export function familyGroupsOf<C extends GroupedCandidate>(
-  { state, active, domain, added }: GroupContext,
+  { olderRules, active, domain, added }: GroupContext,
   { A, AAAA }: Readonly<Record<Family, readonly C[]>>,
   primary: RoutedService['primary'],
 ): readonly FamilyGroup<C>[] {
@@ -61,7 +60,7 @@ export function familyGroupsOf<C extends GroupedCandidate>(
       domain,
       candidates: withFullWeightOfNames(first).concat(withFullWeightOfNames(second)),
       regions,
-      health: regionHealthOf({ candidates: withLastCapacity(state, domain, first.concat(second)), domain, regions }),
+      health: regionHealthOf({ candidates: withLastCapacity(olderRules, domain, first.concat(second)), domain, regions }),
       defaultRegion: configuration.overwatch.geolocation.default_region,
       neighbours: neighboursIn(active),
       primary,
@@ -74,8 +73,8 @@ export function familyGroupsOf<C extends GroupedCandidate>(
  * While no server is healthy, overflow counts the servers that were healthy last. Otherwise a firewall that blocks the checks would return
  * all clients to a weakened region.
  */
-function withLastCapacity(state: State, domain: Domain, candidates: readonly RoutingCandidate[]): readonly RoutingCandidate[] {
-  if (domain.overflow !== 'proportional' || !canOverflow(domain) || olderRulesOf(state).endsOverflowWhenBlind) return candidates;
+function withLastCapacity(olderRules: OlderRules, domain: Domain, candidates: readonly RoutingCandidate[]): readonly RoutingCandidate[] {
+  if (domain.overflow !== 'proportional' || !canOverflow(domain) || olderRules.endsOverflowWhenBlind) return candidates;
   if (candidates.some(({ tierRank }) => tierRank < ranks.healthyLast)) return candidates;
   return candidates.map((each) => (each.tierRank === ranks.healthyLast ? { ...each, tierRank: ranks.healthy } : each));
 }
@@ -107,16 +106,6 @@ export interface GroupedView<C extends GroupedCandidate = GroupedCandidate> exte
   readonly groups: readonly FamilyGroup<C>[];
 }
 
-export interface Moves {
-  /** The share of their clients that regions keep during a gradual drain or return. */
-  readonly kept: ReadonlyMap<string, number>;
-  readonly shift: ActiveShift | undefined;
-}
-
-export function movesOf(state: State, service: string): Moves {
-  return { kept: keptSharesOf(state, service), shift: shiftOf(state, service) };
-}
-
 /** One plan for each group of families, with all views. */
 export function plansOf(views: readonly GroupedView[], { kept, shift }: Moves): readonly Plan[] {
   return (views[0]?.groups ?? []).map((_, at) => {
@@ -129,8 +118,8 @@ export function plansOf(views: readonly GroupedView[], { kept, shift }: Moves): 
 }
 
 /**
- * The target of a shift counts as a region does: not with failed IPv4 beside working IPv6, and not below `min_healthy_share`. Its servers
- * with weight 0 count unless it has others: a canary has no clients before its shift.
+ * Like a region, the target of a shift gets no clients if only its IPv6 addresses work, or if it is below `min_healthy_share`. If all its
+ * servers have weight 0, they count nevertheless, because a canary has no clients before its shift.
  */
 export function targetIn(group: FamilyGroup, to: ActiveShift['to']): Omit<Shift, 'share'> {
   const isServer = 'addresses' in to;
@@ -139,7 +128,7 @@ export function targetIn(group: FamilyGroup, to: ActiveShift['to']): Omit<Shift,
   );
   const hasWeight = named.some(({ fullWeight = 0 }) => fullWeight > 0);
   const healthy = named.filter(({ tierRank, fullWeight, servers }) =>
-    hasWeight ? tierRank === 0 : fullWeight === 0 && servers.every(({ effectiveStatus }) => effectiveStatus.status === 'healthy'),
+    hasWeight ? tierRank === 0 : fullWeight === 0 && servers.every(({ condition }) => summaryOf(condition) === 'working'),
   );
   const isOut = healthy[0]?.family !== named[0]?.family || (!isServer && hasWeight && isWeak(group, to.region));
   const target = isOut ? [] : healthy.map((each) => ({ ...each, answers: true, tierRank: 0 }));

@@ -5,10 +5,11 @@ import { isUnconfirmed } from '../agents/container-servers.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
 import { type ActiveConfiguration, fallbackPolicyOf } from '../configuration/configuration.ts';
 import { earliestDeadline } from '../deadlines.ts';
+import { summaryOf } from '../decision/condition.ts';
 import { isFailureConfirmed } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
 import { hasMissedChecks, lastSuccessOf } from '../health/last-success.ts';
-import { effectiveStatusOf } from '../servers/effective-status.ts';
+import { readFlags } from '../servers/read-sources.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import { isManualPrimary } from '../servers/replaced-servers.ts';
 import type { State } from '../state.ts';
@@ -29,7 +30,7 @@ export function isNeededAsFallback(state: State, server: Server, removeAfterMs: 
   )
     return false;
   if (isUnconfirmed(state, server) || hasLeft(state, server)) return false;
-  if (isSafeToStop(state, server, effectiveStatusOf(state, server)) && !isListedAsLastHealthy(state, server)) return false;
+  if (isSafeToStop(state, server, readFlags(state, server)) && !isListedAsLastHealthy(state, server)) return false;
   // Another family proves nothing about a failure that may be one of this overwatch's network.
   const family = isFailureConfirmed(state, server) ? undefined : familyOf(server.address);
   const isWitness = (other: Server): boolean => {
@@ -37,7 +38,7 @@ export function isNeededAsFallback(state: State, server: Server, removeAfterMs: 
     if (health !== undefined && (health.status !== 'healthy' || (health.lastFailedAt !== null && state.at - health.since < removeAfterMs)))
       return false;
     if (other.address === server.address || (family ?? familyOf(other.address)) !== familyOf(other.address)) return false;
-    const until = effectiveStatusOf(state, other).status === 'healthy' ? lastSuccessOf(state, other) : null;
+    const until = summaryOf(readFlags(state, other)) === 'working' ? lastSuccessOf(state, other) : null;
     return until !== null && hasMissedChecks(state, server, { from: 0, until });
   };
   const servers = isAnyServerHealthy(state, server.service) ? [...serversOf(state.registry, server.service)] : [];
@@ -48,7 +49,7 @@ export function isNeededAsFallback(state: State, server: Server, removeAfterMs: 
   );
 }
 
-/** A status changes only with an event or a deadline, so these services have no healthy server until the next one. */
+/** A condition changes only with an event or a deadline, so these services have no healthy server until the next one. */
 const knownOutages = createMemo<State, { readonly position: number; readonly until: number; readonly services: Set<string> }>();
 
 /** Thousands of silent agents of one service ask in turn, and each would read all of its servers. */
@@ -56,7 +57,7 @@ function isAnyServerHealthy(state: State, service: string): boolean {
   const kept = knownOutages.get(state);
   const known = kept?.position === state.position && state.at < kept.until ? kept : undefined;
   if (known?.services.has(service)) return false;
-  for (const server of serversOf(state.registry, service)) if (effectiveStatusOf(state, server).status === 'healthy') return true;
+  for (const server of serversOf(state.registry, service)) if (summaryOf(readFlags(state, server)) === 'working') return true;
   const until = earliestDeadline(state.deadlines)?.at ?? Number.POSITIVE_INFINITY;
   (known ?? knownOutages.keep(state, { position: state.position, until, services: new Set() })).services.add(service);
   return false;

@@ -2,7 +2,8 @@
  * Counts healthy addresses without computing an answer. The guard of a drain asks that for thousands of names before the first one may
  * change. The count is a lower bound of the healthy candidates of `candidate-tiers.ts`, and a property test compares them.
  */
-import { effectiveStatusOf } from '../servers/effective-status.ts';
+import { reallyWorks } from '../decision/condition.ts';
+import { readFlags } from '../servers/read-sources.ts';
 import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { drainOn, serversInUse } from '../traffic-moves/traffic-moves.ts';
@@ -16,19 +17,14 @@ export function hasPlainlyHealthy(state: State, service: string, needed: number)
   if (servers.length > serversMax || state.replacedServers.has(service) || state.holds.has(service)) return false;
   let count = 0;
   for (const server of servers) {
-    if (count < needed && isPlain(state, server, servers) && isHealthy(state, server)) count += 1;
+    if (count < needed && isPlain(state, server, servers) && reallyWorks(readFlags(state, server))) count += 1;
   }
   return count >= needed;
 }
 
-/** Whether only its status decides the tier of its address. */
+/** Whether only its own flags decide the tier of its address. */
 function isPlain(state: State, server: Server, servers: readonly Server[]): boolean {
   if (server.source === 'agent' || server.agent !== undefined || server.weight === 0) return false;
   if (drainOn(state, server.region, server.service)?.to === 0) return false;
   return servers.every((other) => other === server || other.address !== server.address);
-}
-
-function isHealthy(state: State, server: Server): boolean {
-  const { status, failing } = effectiveStatusOf(state, server);
-  return status === 'healthy' && !failing;
 }

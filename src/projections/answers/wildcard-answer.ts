@@ -9,7 +9,9 @@
  *     any other                                    has a fallback         that of the wildcard
  *     any other                                    answers no address     its own
  */
+
 import { wildcardsAbove } from '../configuration/wildcards.ts';
+import { summaryOf } from '../decision/condition.ts';
 import type { Tier } from '../decision/ranks.ts';
 import type { State } from '../state.ts';
 import type { Family } from './address-family.ts';
@@ -22,7 +24,7 @@ interface ComparedAnswer {
   readonly canaries?: readonly string[];
 }
 
-/** The service that would answer a name of a cluster without its objects. Undefined: it has no servers, or the name is no such one. */
+/** Returns the wildcard that would answer a name of a cluster without its objects. Undefined for other names, or without servers there. */
 export function servingWildcardOf({ configuration: active, registry, discovered }: State, name: string): string | undefined {
   if (active === undefined || !discovered.get(name)?.isDerived) return undefined;
   for (const wildcard of wildcardsAbove(name)) {
@@ -42,7 +44,7 @@ export function answersHealthyServer({ canaries, candidates }: ComparedAnswer): 
 export function prefersWildcard(own: ComparedAnswer, wildcard: ComparedAnswer): boolean {
   const tiers = Object.values(wildcard.families).flatMap((family) => family?.tier ?? []);
   if (wildcard.canaries !== undefined || tiers.includes('healthy')) return true;
-  return tiers.length > 0 && !own.candidates.some(({ answers, servers }) => answers && servers[0].effectiveStatus.status === 'healthy');
+  return tiers.length > 0 && !own.candidates.some(({ answers, servers }) => answers && summaryOf(servers[0].condition) === 'working');
 }
 
 /** For explanations, problems and the events of objects. */

@@ -33,19 +33,21 @@ import type { Candidate } from '../answers/candidate-tiers.ts';
 import { activeFallbackOf, hasStrandedClients, unavailableRegionsOf } from '../answers/client-answers.ts';
 import { takeoversOf } from '../answers/takeovers.ts';
 import { servicesOf } from '../configuration/configuration.ts';
+import { reallyWorks } from '../decision/condition.ts';
 import { ranks } from '../decision/ranks.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { isValidationEnabled } from '../health/check-settings.ts';
-import { healthOf } from '../health/health.ts';
-import { outsideFailureOf } from '../health/outside-checks.ts';
+import { healthOf, outsideFailureOf } from '../health/health.ts';
 import { latestPrimaryEntry, valueOfPrimary } from '../intent/primary-entries.ts';
 import type { KeptViews } from '../kept-views.ts';
 import { hasCommonCause, isKept } from '../outliers/comparisons.ts';
 import { decidingOverride } from '../overrides/overrides.ts';
-import { agentDrainStatusOf, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
+import { effectiveStatusOf, hiddenStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
+import { drainByAgentOf } from '../servers/read-sources.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
-import { type EffectiveStatus, isManual } from '../servers/status.ts';
+import { type EffectiveStatus, isManual, statusOf } from '../servers/status.ts';
+import { traitsOf } from '../servers/traits.ts';
 import type { State } from '../state.ts';
 import { addressDrainsOn } from '../traffic-moves/address-drains.ts';
 import { drainedSince, drainOn } from '../traffic-moves/traffic-moves.ts';
@@ -196,20 +198,14 @@ function countServers(state: State, domain: Domain, peers: PeerResults | undefin
     const own = found === 'failed' && !isFrozen && isKept(state, domain.name, server.address) ? 'healthy' : found;
     if ((isDecided || server.weight === 0) && own === 'unknown') continue;
     const evidence = own === 'failed' && !status.unready ? outsideEvidenceOf(state, server, peers) : undefined;
-    const isHeld = own === 'failed' && isFrozen && effective.failing === true;
-    if (isHeld || (own === 'healthy' && hasCommonCause(state, domain.name))) doubted.push(server);
-    const kind = isHeld && evidence !== 'dead' && evidence !== 'fails-elsewhere' ? 'healthy' : own;
+    const isFrozenAsHealthy = own === 'failed' && isFrozen && effective.failing === true;
+    if (isFrozenAsHealthy || (own === 'healthy' && hasCommonCause(state, domain.name))) doubted.push(server);
+    const kind = isFrozenAsHealthy && evidence !== 'dead' && evidence !== 'fails-elsewhere' ? 'healthy' : own;
     counted.push({ server, family: familyOf(server.address), kind, isReached: evidence === 'reached' });
     if (kind === 'failed') failing.push({ server, effective, status, evidence });
     hasReserve ||= kind === 'healthy' && isDecided && effective.status !== 'healthy';
   }
   return { failing, hasReserve };
-}
-
-/** What an override, a drain or a freeze hides. */
-function hiddenStatusOf(state: State, server: Server): EffectiveStatus {
-  const drain = agentDrainStatusOf(state, server);
-  return drain?.unready ? drain : observedStatusOf(state, server);
 }
 
 function addFailed(state: State, domain: Domain, failing: readonly FailingServer[], hasReserve: boolean, failures: ServiceFailures): void {
@@ -224,7 +220,9 @@ function addFailed(state: State, domain: Domain, failing: readonly FailingServer
     const isPlanned = isOut && !(failedInUse && !hasReserve && effect === 'no_healthy_server');
     const isDrained = isOut || effective.leaving === true;
     const health = status.decidedBy === 'validation' ? healthOf(state.health, server.service, server.address, server.port) : undefined;
-    const error = (outsideFailureOf(state, server) === undefined ? health?.lastError : undefined) ?? status.reason;
+    const error =
+      (outsideFailureOf(isValidationEnabled(state.configuration) ? health : undefined) === undefined ? health?.lastError : undefined) ??
+      status.reason;
     const { decidedBy, since } = status;
     failures.failed.push({
       server,
@@ -246,7 +244,7 @@ function outSince(state: State, server: Server, effective: EffectiveStatus): num
   const since = isManual(effective) ? effective.since : Number.POSITIVE_INFINITY;
   const override = decidingOverride(state.overrides, service, address, port);
   const drain = drainOn(state, region, service);
-  const own = agentDrainStatusOf(state, server);
+  const own = drainByAgentOf(state, server);
   return Math.min(
     since,
     weight === 0 ? updatedAt : since,
@@ -254,7 +252,7 @@ function outSince(state: State, server: Server, effective: EffectiveStatus): num
     drain?.to === 0 ? drainedSince(drain) : since,
     addressDrainsOn(state, { service, address, port })[0]?.at ?? since,
     (agent === undefined ? undefined : state.cordons.get(agent)?.at) ?? since,
-    own === undefined || own.unready ? since : own.since,
+    own === undefined || traitsOf(server).drainsByReadiness ? since : own.at,
   );
 }
 
@@ -293,8 +291,8 @@ function effectsIn(
 function reachesAllClients(answer: ServiceAnswer, received: readonly Candidate[], failing: readonly FailingServer[]): boolean {
   if (received.length === 0 || activeFallbackOf(answer) !== undefined || unavailableRegionsOf(answer).length > 0) return false;
   const reached = new Set(failing.flatMap(({ server, evidence }) => (evidence === 'reached' ? backendKey(server) : [])));
-  const works = ({ server, effectiveStatus: { status, failing: isKeptIn } }: Candidate['servers'][number]) =>
-    (status === 'healthy' && !isKeptIn) || (status !== 'draining' && reached.has(backendKey(server)));
+  const works = ({ server, condition }: Candidate['servers'][number]) =>
+    reallyWorks(condition) || (statusOf(condition) !== 'draining' && reached.has(backendKey(server)));
   return reached.size > 0 && received.every(({ servers }) => servers.every(works));
 }
 
@@ -303,7 +301,7 @@ function ownEffectsIn(state: State, domain: Domain, answer: ServiceAnswer): (ser
   const { candidates } = answer;
   if (answer.fromWildcard !== undefined) return () => 'none';
   const healthy = candidates.filter(({ address, tier }) => tier === 'healthy' || answer.canaries?.includes(address));
-  const isAwaited = ({ servers }: Candidate) => servers.some(({ effectiveStatus }) => effectiveStatus.status === 'unknown');
+  const isAwaited = ({ servers }: Candidate) => servers.some(({ condition }) => statusOf(condition) === 'unknown');
   if (healthy.length === 0 && isValidationEnabled(state.configuration) && candidates.some(isAwaited)) return () => 'none';
   if (healthy.length === 0 || hasStrandedClients(state, answer)) return () => 'no_healthy_server';
   const hasClients = ({ leftAtShare, tierRank, answers }: Candidate) =>

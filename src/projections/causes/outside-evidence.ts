@@ -9,12 +9,13 @@
  *     a peer that reaches another server of the name finds it unhealthy           fails-elsewhere
  *     otherwise                                                                   none
  */
+
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { backendKey, claimOn } from '../agents/claims.ts';
 import { isKeptContainer } from '../agents/container-servers.ts';
 import { checkIntervalMsOf, checkSettingsOf } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
-import { observedStatusOf } from '../servers/effective-status.ts';
+import { observationOf } from '../servers/read-sources.ts';
 import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 
@@ -34,9 +35,9 @@ export function outsideEvidenceOf(state: State, server: Server, peers: PeerResul
 
 /** The report outlasts the heartbeats: a host that falls silent afterwards has not recovered. */
 export function isReportedDead(state: State, server: Server): boolean {
-  const { status, decidedBy } = observedStatusOf(state, server);
-  if (status === 'healthy') return false;
-  if (status === 'unhealthy' && decidedBy === 'agent-claim') return true;
+  const { operational } = observationOf(state, server);
+  if (operational === 'working') return false;
+  if (operational === 'self-failed') return true;
   const claim = claimOn(state.claims, server);
   return claim?.healthy === false && claim.since >= lastOkAtOf(state, server);
 }

@@ -45,13 +45,19 @@ export interface Reports {
 /** What the comparison with its siblings has found: `verdicts.ts`. */
 export type Verdict = 'ejected' | 'kept';
 
-export interface Condition {
+/** The part of a condition that follows from the sources of the server alone. */
+export interface Flags {
   readonly administrative: Administrative;
   readonly operational: Operational;
-  /** What a freeze holds in place of `operational`. */
-  readonly held: Operational | undefined;
+  /** What a freeze preserves in place of `operational`. */
+  readonly frozen: Operational | undefined;
   /** False: the server is a load balancer without a serving endpoint. That is a failure, although its status is `draining`. */
   readonly isReady: boolean;
+  /** Whether a gradual drain moves clients out of its region. */
+  readonly isLeaving: boolean;
+}
+
+export interface Condition extends Flags {
   /** `unproven`: an agent added the server, and no check has passed. `unconfirmed`: another application may have the address by now. */
   readonly identity: 'proven' | 'unproven' | 'unconfirmed';
   readonly reports: Reports;
@@ -72,28 +78,54 @@ export function isFailure(value: Summary): boolean {
   return value === 'failing' || value === 'self-failed' || value === 'conflicting';
 }
 
+export function isFailedOrDown(value: Summary): boolean {
+  return value === 'down' || isFailure(value);
+}
+
 /** The value with the highest precedence (I4). */
 export type Summary = Operational | 'down' | 'drained' | 'unready';
 
-export function summaryOf({ administrative, isReady, held, operational }: Condition): Summary {
+export function summaryOf({ administrative, isReady, frozen, operational }: Flags): Summary {
   if (administrative === 'up') return 'working';
   if (administrative === 'down') return 'down';
   if (isDrained(administrative)) return 'drained';
-  return isReady ? (held ?? operational) : 'unready';
+  return isReady ? (frozen ?? operational) : 'unready';
+}
+
+/** Whether a request keeps the server out of the answers until that request ends. */
+export function isRequestedOut({ administrative }: Flags): boolean {
+  return administrative !== 'none' && administrative !== 'up';
+}
+
+/** Whether the server counts as working only because an `up` override hides its failed checks, or a freeze hides any trouble. */
+export function hidesFailure(flags: Flags): boolean {
+  if (flags.administrative === 'up') return flags.operational === 'failing';
+  return summaryOf(flags) === 'working' && flags.operational !== 'working';
+}
+
+/** Whether the server counts as working, and no failure is hidden. */
+export function reallyWorks(flags: Flags): boolean {
+  return summaryOf(flags) === 'working' && !hidesFailure(flags);
+}
+
+/** Whether a freeze decides, and the server would count differently without that freeze. The kinds of failure count as one. */
+export function isMaskedByFreeze({ administrative, isReady, frozen, operational }: Flags): boolean {
+  if (administrative !== 'none' || !isReady || frozen === undefined) return false;
+  return frozen !== operational && !(isFailure(frozen) && isFailure(operational));
 }
 
 /** Whether all that speaks against the server may be overload. A request, an explicit failure and a missing application always stand. */
 export function mayBeKept(condition: Condition): boolean {
-  const { administrative, isLateForAgent, isReady, identity, reports, held, operational } = condition;
+  const { administrative, isLateForAgent, isReady, identity, reports, frozen, operational } = condition;
   if (administrative === 'up') return true;
   if (administrative !== 'none' && !(administrative === 'self-drained' && isLateForAgent)) return false;
   if (!isReady || identity !== 'proven' || reports.responds !== undefined) return false;
-  const observed = held ?? operational;
+  const observed = frozen ?? operational;
   return observed === 'working' || observed === 'failing' || observed === 'stale' || (observed === 'self-failed' && isLateForAgent);
 }
 
 /** The summary, or for an unready server what its checks find. */
-export function evidenceOf(condition: Condition): Summary {
+export function evidenceOf(condition: Flags): Summary {
   const summary = summaryOf(condition);
   return summary === 'unready' ? condition.operational : summary;
 }

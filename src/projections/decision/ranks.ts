@@ -60,7 +60,7 @@ type Row = readonly [rule: string, tier: Tier | 'own' | undefined, rank: keyof t
 
 const hasFailed = ({ evidence }: Facts): boolean => evidence === 'failing' || evidence === 'self-failed';
 const isEmpty = (facts: Facts): boolean => hasFailed(facts) && facts.server.reports.responds === 'empty';
-const isHeldUp = ({ held, operational }: Condition): boolean => held === 'working' && isFailure(operational);
+const isFrozenAsWorking = ({ frozen, operational }: Condition): boolean => frozen === 'working' && isFailure(operational);
 const isSpare = ({ weight, reports, isReady }: Condition): boolean => weight === 0 || reports.isUntried || !isReady;
 
 const healthyLastRows: readonly Row[] = [
@@ -92,7 +92,7 @@ const rows: readonly Row[] = [
     'unready',
     ({ summary, evidence, server }) => summary === 'unready' && evidence === 'working' && server.weight > 0,
   ],
-  ['unready-frozen', 'draining', 'reported', ({ summary, server }) => summary === 'unready' && isHeldUp(server)],
+  ['unready-frozen', 'draining', 'reported', ({ summary, server }) => summary === 'unready' && isFrozenAsWorking(server)],
   ['draining', 'draining', 'working', ({ isDraining, evidence }) => isDraining && evidence === 'working'],
   // A drained server that is not known to work may have been stopped.
   ['draining-stale', 'draining', 'spare', ({ isDraining, evidence }) => isDraining && evidence === 'stale'],

@@ -9,9 +9,8 @@ import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answe
 import { type Entry, isVoid } from '../intent/intent.ts';
 import { targetOfName } from '../intent/intent-subjects.ts';
 import { isSet } from '../overrides/override-origin.ts';
-import { observedStatusOf } from '../servers/effective-status.ts';
+import { observationOf } from '../servers/read-sources.ts';
 import { serverOf } from '../servers/registry.ts';
-import { isManual } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { addressDrainSubjectIn, servicesOfAddressDrain } from '../traffic-moves/address-drains.ts';
 import { drainSubjectIn, servicesOfDrain } from '../traffic-moves/traffic-moves.ts';
@@ -49,8 +48,8 @@ export function* emptiedNames(state: State): Steps<EmptiedName[]> {
 /** If the changes left a server in use and no server passes, as on a blind overwatch, an undo would only lose a change. */
 function couldUndoHelp(state: State, { candidates }: ServiceAnswer): boolean {
   const servers = candidates.flatMap((candidate) => candidate.servers);
-  const isInUse = servers.some(({ server, effectiveStatus }) => server.weight > 0 && !isManual(effectiveStatus));
-  return !isInUse || servers.some(({ server }) => observedStatusOf(state, server).status === 'healthy');
+  const isInUse = servers.some(({ server, condition }) => server.weight > 0 && condition.administrative === 'none');
+  return !isInUse || servers.some(({ server }) => observationOf(state, server).operational === 'working');
 }
 
 function servicesReducedBy(entry: Entry, state: State): readonly string[] {

@@ -10,6 +10,9 @@ import { isWithheld, variantsOf } from '../answers/client-answers.ts';
 import { latencyOfAddress } from '../answers/latency-selection.ts';
 import { yieldingText } from '../answers/wildcard-answer.ts';
 import { ranks } from '../decision/ranks.ts';
+import { effectiveStatusOf } from '../servers/effective-status.ts';
+import { statusOf } from '../servers/status.ts';
+import type { State } from '../state.ts';
 import { statusText } from './statuses.ts';
 
 interface SelectedAddresses {
@@ -54,11 +57,11 @@ export function isStandby(candidate: Candidate, answer: ServiceAnswer): boolean 
  * A server that is unhealthy by its checks is in the tier `unknown` only beside a healthy family: its own family may be
  * unreachable from this node. `compared`: the text of `outliers.ts`.
  */
-export function explainCandidate(candidate: Candidate, answer: ServiceAnswer, compared?: string): string {
+export function explainCandidate(state: State, candidate: Candidate, answer: ServiceAnswer, compared?: string): string {
   const { algorithm, families } = answer;
   const family = families[candidate.family];
   const asCname = candidate.cname === undefined ? '' : `; answered as a CNAME to ${candidate.cname}`;
-  const status = `${explainStatus(candidate)}${compared === undefined ? '' : `; ${compared}`}${asCname}${algorithm === 'latency' ? `; ${explainLatency(candidate)}` : ''}`;
+  const status = `${explainStatus(state, candidate)}${compared === undefined ? '' : `; ${compared}`}${asCname}${algorithm === 'latency' ? `; ${explainLatency(candidate)}` : ''}`;
   if (answer.fromWildcard !== undefined) return `excluded: ${status}; ${yieldingText(answer.fromWildcard)}`;
   const clients = restrictedClientsOf(candidate, family);
   if (clients.length > 0) return `active for clients of ${clients.join(', ')}: ${status}`;
@@ -80,7 +83,7 @@ export function explainCandidate(candidate: Candidate, answer: ServiceAnswer, co
   if (isStandby(candidate, answer)) return `standby: ${status}; ${algorithm} selected ${selectedText(deciding)}${withheld}`;
   if (candidate.tier === 'healthy') return `active: ${status}`;
   if (candidate.isDecidedByPrimary) return `active: ${status}; the primary until a healthy standby takes over (failback: manual)`;
-  if (candidate.tier === 'unknown' && candidate.servers[0].effectiveStatus.status === 'unhealthy') {
+  if (candidate.tier === 'unknown' && statusOf(candidate.servers[0].condition) === 'unhealthy') {
     return `active: ${status}; ${candidate.family === 'A' ? 'IPv4' : 'IPv6'} may be unreachable from this overwatch`;
   }
   return `active: ${status}; no better server is available`;
@@ -116,8 +119,9 @@ function selectedText(family: FamilyAnswer | undefined): string {
   return addresses.length > 3 ? `${addresses.length} other servers` : addresses.join(', ');
 }
 
-function explainStatus({ servers }: Candidate): string {
-  const [{ server, effectiveStatus, weight, baseWeight }] = servers;
+function explainStatus(state: State, { servers }: Candidate): string {
+  const [{ server, weight, baseWeight }] = servers;
+  const effectiveStatus = effectiveStatusOf(state, server);
   const worst = servers.length > 1 ? `port ${server.port}, the worst of ${servers.length}, is ` : '';
   const limited = baseWeight === server.weight ? '' : `, limited from ${server.weight} (maximum for servers added by agents)`;
   const reduced = weight === baseWeight ? '' : `, reduced from ${baseWeight} by its agent's signals`;

@@ -3,13 +3,14 @@
 import type { routingStages } from '../../base/values/vocabulary.ts';
 import type { Family } from '../answers/address-family.ts';
 import { groupedViewsOf } from '../answers/answers.ts';
-import { movesOf, plansOf } from '../answers/family-groups.ts';
+import { plansOf } from '../answers/family-groups.ts';
 import { clientViewFor, viewKey } from '../clients/client-views.ts';
 import { type AvailableRegions, availableRegions } from '../routing/available-regions.ts';
 import { isWeak } from '../routing/region-health.ts';
 import type { Pool, RoutedService, Shift, ViewPlan } from '../routing/routed-service.ts';
 import { overflows } from '../routing/select-regions.ts';
 import type { State } from '../state.ts';
+import { movesOf } from '../traffic-moves/traffic-moves.ts';
 
 export interface ExplainedStage {
   readonly stage: (typeof routingStages)[number];

@@ -1,11 +1,14 @@
 /** The status of a server in words, and the report of its agent that this status overrules. */
 
+import { runSteps, type Steps } from '../../base/steps.ts';
 import type { claimedStatuses } from '../../base/values/vocabulary.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
 import { agentDrainOn } from '../agents/agent-drains.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { claimOn } from '../agents/claims.ts';
-import type { Server } from '../servers/registry.ts';
+import { servicesInScope } from '../freezes/freezes.ts';
+import { effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
 import type { EffectiveStatus } from '../servers/status.ts';
 import type { State } from '../state.ts';
 
@@ -63,4 +66,28 @@ export function overruledClaimOf(state: State, server: Server, { status, decided
   if (found === undefined || found.claim === status) return undefined;
   const takes = decidedBy === 'validation' ? 'take' : 'takes';
   return { ...found, text: `agent ${agent} reports it ${found.claim}, but ${sources[decidedBy]} ${takes} precedence` };
+}
+
+export interface HeldBack {
+  readonly server: Server;
+  /** What answers use. */
+  readonly held: EffectiveStatus['status'];
+  readonly observed: EffectiveStatus;
+}
+
+/** The servers whose status would be another one without a freeze. `scope`: a service; undefined: all. */
+export function heldBackIn(state: State, scope: string | undefined): readonly HeldBack[] {
+  return runSteps(heldBackInSteps(state, scope));
+}
+
+export function* heldBackInSteps(state: State, scope: string | undefined): Steps<readonly HeldBack[]> {
+  const found: HeldBack[] = [];
+  for (const service of servicesInScope(state, scope)) {
+    for (const server of serversOf(state.registry, service)) {
+      const { status, heldBack } = effectiveStatusOf(state, server);
+      if (heldBack !== undefined) found.push({ server, held: status, observed: observedStatusOf(state, server) });
+    }
+    yield;
+  }
+  return found;
 }

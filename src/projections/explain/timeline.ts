@@ -20,6 +20,7 @@ import { isPassing, votesText } from '../health/votes.ts';
 import { type AnswerSet, contentsOf } from '../routing/answer-variants.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import { serverOf } from '../servers/registry.ts';
+import { statusOf } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { describeDeadline, describeEvent } from './events.ts';
 import { comparisonText } from './outliers.ts';
@@ -176,10 +177,9 @@ function answerHealthOf(state: State, service: string, answer: ServiceAnswer): P
   if (hasHealthyServer(answer)) return { health: waitingStandbyOf(state, answer) === undefined ? 'healthy' : 'failed' };
   if (!state.registry.has(service) && !state.emptiedAt.has(service)) return { health: 'unchecked', awaits: 'new' };
   const servers = answer.candidates.flatMap((candidate) => candidate.servers);
-  if (servers.some(({ server, effectiveStatus }) => effectiveStatus.status === 'stale' && awaitsFirstHeartbeat(state, server)))
+  if (servers.some(({ server, condition }) => statusOf(condition) === 'stale' && awaitsFirstHeartbeat(state, server)))
     return { health: 'unchecked', awaits: 'start' };
-  const hasUnknown =
-    isValidationEnabled(state.configuration) && servers.some(({ effectiveStatus }) => effectiveStatus.status === 'unknown');
+  const hasUnknown = isValidationEnabled(state.configuration) && servers.some(({ condition }) => statusOf(condition) === 'unknown');
   return { health: servers.length === 0 || hasUnknown ? 'unchecked' : 'failed' };
 }
 

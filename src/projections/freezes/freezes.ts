@@ -10,9 +10,11 @@ import { remainingTenths, type WeightReductions } from '../agents/weight-reducti
 import { type ActiveConfiguration, servicesOf } from '../configuration/configuration.ts';
 import { type DiscoveredDomains, derivedFrom, namesDerivedFrom } from '../configuration/discovered-domains.ts';
 import { type Deadlines, type MutableDeadlines, setDeadline } from '../deadlines.ts';
+import type { Operational } from '../decision/condition.ts';
 import { type Health, healthOf } from '../health/health.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import type { Server } from '../servers/registry.ts';
+import type { Observation } from '../servers/sources.ts';
 import { allServices } from '../traffic-moves/traffic-moves.ts';
 
 export type Freeze = Readonly<DataOf<'freeze.started'>> & {
@@ -24,7 +26,10 @@ export type Freeze = Readonly<DataOf<'freeze.started'>> & {
 /** service, or `allServices` -> its freeze. */
 export type Freezes = ReadonlyMap<string, Freeze>;
 
-/** All that observations contribute to the place of a server in an answer. */
+/**
+ * All that observations contribute to the place of a server in an answer. Checkpoints and digests contain this form, so it keeps the words
+ * of a status. Only `holdOf` and `frozenObservationOf` use those words.
+ */
 export interface Hold {
   readonly status: (typeof healthStatuses)[number];
   readonly decidedBy: (typeof statusSources)[number];
@@ -78,7 +83,7 @@ export function evolveFreezes(state: MutableFreezeState, event: EventOf<'freeze.
   return servicesInScope(state, scope);
 }
 
-/** Also for the deadline of its expiry. */
+/** The deadline of its expiry ends a freeze in the same way. */
 export function endFreeze(state: MutableFreezeState, scope: string): readonly string[] {
   setDeadline(state.deadlines, 'freeze-expires', scope, null);
   return state.freezes.delete(scope) ? servicesInScope(state, scope) : [];
@@ -89,7 +94,7 @@ export function servicesInScope(state: Pick<FreezeState, 'configuration' | 'disc
   return scope === allServices ? [...servicesOf(state.configuration)] : [scope, ...namesDerivedFrom(state.discovered, scope)];
 }
 
-/** The narrowest one that includes the service. */
+/** Returns the narrowest freeze that includes the service. */
 export function freezeOf({ freezes, discovered }: Pick<FreezeState, 'freezes' | 'discovered'>, service: string): Freeze | undefined {
   if (freezes.size === 0) return undefined;
   return freezes.get(service) ?? freezes.get(derivedFrom(discovered, service) ?? allServices) ?? freezes.get(allServices);
@@ -101,7 +106,37 @@ export function holdOn({ holds }: Pick<FreezeState, 'holds'>, { service, address
   return holds.get(service)?.servers.get(endpointText(address, port));
 }
 
-/** A view in which real health decides. */
+const storedStatuses: Readonly<Record<Operational, Hold['status']>> = {
+  working: 'healthy',
+  failing: 'unhealthy',
+  'self-failed': 'unhealthy',
+  conflicting: 'unhealthy',
+  stale: 'stale',
+  unchecked: 'unknown',
+};
+
+export function holdOf(state: FreezeState, server: Server, { operational, source, since, causes }: Observation): Hold {
+  const [confirmed, tenths] = [isFailureConfirmed(state, server), tenthsOf(state, server)];
+  return { status: storedStatuses[operational], decidedBy: source, since, causes: [...causes], confirmed, tenths };
+}
+
+/** Returns the observation that a freeze preserves for the server. The start of the freeze is one of its causes. */
+export function frozenObservationOf(state: Pick<FreezeState, 'holds'>, server: Server): Observation | undefined {
+  const hold = holdOn(state, server);
+  if (hold === undefined) return undefined;
+  const causes = [...hold.causes, state.holds.get(server.service)?.position as number].sort((a, b) => a - b);
+  return { operational: operationalOf(hold), source: hold.decidedBy, since: hold.since, causes };
+}
+
+function operationalOf({ status, decidedBy }: Hold): Operational {
+  if (status === 'unknown') return 'unchecked';
+  if (status === 'stale') return 'stale';
+  if (status !== 'unhealthy') return 'working';
+  if (decidedBy === 'validation') return 'failing';
+  return decidedBy === 'agent-claim' ? 'self-failed' : 'conflicting';
+}
+
+/** Returns a copy of the state in which the present observations decide. */
 export function withoutHolds<S extends FreezeState>(state: S): S {
   return state.holds.size === 0 ? state : { ...state, holds: new Map() };
 }
@@ -117,10 +152,9 @@ export function isFailureConfirmed(state: FreezeState, server: Server): boolean 
 }
 
 /**
- * The time at which the slow start and the failback delay of a server that is healthy `since` have stopped; undefined: they run. Those of a
- * server that was added or returned during the freeze do, because a person wants it in the answers.
+ * A freeze pauses the slow start and the failback delay of a server that has worked `since` that time. Returns when the pause began, or
+ * undefined if the timers run. They run for a server that was added or returned during the freeze, because a person wants it answered.
  */
-export function pausedAt({ holds }: Pick<FreezeState, 'holds'>, service: string, since: number): number | undefined {
-  const at = holds.get(service)?.at;
-  return at !== undefined && since <= at ? at : undefined;
+export function pausedAt(holds: ServiceHolds | undefined, since: number): number | undefined {
+  return holds !== undefined && since <= holds.at ? holds.at : undefined;
 }

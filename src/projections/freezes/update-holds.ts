@@ -10,17 +10,18 @@
  *
  * When the last freeze of the service ends, real health applies at once.
  */
-import { runSteps, type Steps } from '../../base/steps.ts';
+
 import type { EventOf } from '../../events/event.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { isSafeToStop } from '../answers/fallback.ts';
+import { isFailure } from '../decision/condition.ts';
 import { healthOf } from '../health/health.ts';
-import { agentDrainStatusOf, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { type Endpoint, endpointText } from '../servers/endpoint.ts';
+import { sourcesOf } from '../servers/read-sources.ts';
 import { type Server, serverOf, serversOf } from '../servers/registry.ts';
-import { type EffectiveStatus, isManual } from '../servers/status.ts';
+import { flagsOf, type Sources } from '../servers/sources.ts';
 import type { MutableState, State } from '../state.ts';
-import { freezeOf, type Hold, holdOn, isFailureConfirmed, servicesInScope, tenthsOf } from './freezes.ts';
+import { freezeOf, frozenObservationOf, type Hold, holdOf, holdOn } from './freezes.ts';
 
 /**
  * Must be called after every change that may affect the answer of the service, before its failover state is updated. `only`: the one server
@@ -49,9 +50,10 @@ export function updateHolds(state: MutableState, service: string, only?: Endpoin
 }
 
 function nextHold(state: State, server: Server, isBeginning: boolean): Hold | undefined {
-  const observed = observedStatusOf(state, server);
-  if (!mayBeHeld(state, server, observed)) return undefined;
-  const isDue = isBeginning ? isKnown(state, server, observed) : observed.status === 'healthy' && observed.decidedBy === 'agent-claim';
+  const sources = sourcesOf(state, server);
+  const { observed } = sources;
+  if (!mayBeHeld(state, server, sources)) return undefined;
+  const isDue = isBeginning ? isKnown(state, server, sources) : observed.operational === 'working' && observed.source === 'agent-claim';
   return holdOn(state, server) ?? (isDue ? holdOf(state, server, observed) : undefined);
 }
 
@@ -60,55 +62,29 @@ export function holdAfterCheck(state: MutableState, { data }: EventOf<'validatio
   const holds = data.ok ? state.holds.get(data.service) : undefined;
   const server = holds && serverOf(state.registry, data.service, data.address, data.port);
   if (holds === undefined || server === undefined || holdOn(state, server) !== undefined) return;
-  const observed = observedStatusOf(state, server);
-  if (observed.status === 'healthy' && mayBeHeld(state, server, observed))
-    holds.servers.set(endpointText(server.address, server.port), holdOf(state, server, observed));
+  const sources = sourcesOf(state, server);
+  if (sources.observed.operational === 'working' && mayBeHeld(state, server, sources))
+    holds.servers.set(endpointText(server.address, server.port), holdOf(state, server, sources.observed));
 }
 
-function mayBeHeld(state: State, server: Server, observed: EffectiveStatus): boolean {
-  const effective = effectiveStatusOf(state, server);
-  return observed.decidedBy !== 'registration' && !isSafeToStop(state, server, isManual(effective) ? effective : observed);
+/** Whether the server is safe to stop depends only on requests and on the present observation. */
+function mayBeHeld(state: State, server: Server, sources: Sources): boolean {
+  const flags = { ...flagsOf(sources), frozen: undefined, isReady: true };
+  return sources.observed.source !== 'registration' && !isSafeToStop(state, server, flags);
 }
 
 /** An unconfirmed container only waits for the next heartbeat, and an unready server returns with its pods. */
-function isKnown(state: State, server: Server, { status }: EffectiveStatus): boolean {
-  if (agentDrainStatusOf(state, server)?.unready) return status === 'healthy';
-  return status !== 'unknown' && !(status === 'stale' && isUnconfirmed(state, server));
-}
-
-function holdOf(state: State, server: Server, { status, decidedBy, since, causes }: EffectiveStatus): Hold {
-  return { status, decidedBy, since, causes: [...causes], confirmed: isFailureConfirmed(state, server), tenths: tenthsOf(state, server) };
+function isKnown(state: State, server: Server, { unready, observed: { operational } }: Sources): boolean {
+  if (unready !== undefined) return operational === 'working';
+  return operational !== 'unchecked' && !(operational === 'stale' && isUnconfirmed(state, server));
 }
 
 /** A server that has recovered meanwhile has had no clients, so its slow start and its failback delay begin now. */
 function release(state: MutableState, service: string): void {
   for (const server of serversOf(state.registry, service)) {
     const health = healthOf(state.health, service, server.address, server.port);
-    if (health?.status === 'healthy' && holdOn(state, server)?.status === 'unhealthy') health.since = state.at;
+    const frozen = frozenObservationOf(state, server);
+    if (health?.status === 'healthy' && frozen !== undefined && isFailure(frozen.operational)) health.since = state.at;
   }
   state.holds.delete(service);
-}
-
-export interface HeldBack {
-  readonly server: Server;
-  /** What answers use. */
-  readonly held: EffectiveStatus['status'];
-  readonly observed: EffectiveStatus;
-}
-
-/** The servers whose status would be another one without a freeze. `scope`: a service; undefined: all. */
-export function heldBackIn(state: State, scope: string | undefined): readonly HeldBack[] {
-  return runSteps(heldBackInSteps(state, scope));
-}
-
-export function* heldBackInSteps(state: State, scope: string | undefined): Steps<readonly HeldBack[]> {
-  const found: HeldBack[] = [];
-  for (const service of servicesInScope(state, scope)) {
-    for (const server of serversOf(state.registry, service)) {
-      const { status, heldBack } = effectiveStatusOf(state, server);
-      if (heldBack !== undefined) found.push({ server, held: status, observed: observedStatusOf(state, server) });
-    }
-    yield;
-  }
-  return found;
 }

@@ -8,13 +8,13 @@ import { updateLatencySelection } from '../answers/latency-selection.ts';
 import { awaitsCheck, primariesOfService } from '../answers/primaries.ts';
 import { lacksCheckInWait } from '../answers/primary-wait.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
-import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import { noteRemoval } from '../outliers/server-records.ts';
-import { isUpWithoutAgent } from '../servers/effective-status.ts';
 import { endReplacements } from '../servers/evolve-replacements.ts';
 import { evolveFirstCheck } from '../servers/inherited-state.ts';
+import { isUpWithoutAgent } from '../servers/read-sources.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
 import { replacedPrimariesOf } from '../servers/replaced-servers.ts';
+import { traitsOf } from '../servers/traits.ts';
 import type { MutableState, State } from '../state.ts';
 import { thresholdsOf } from './check-settings.ts';
 import { evolveFamilyChecks } from './family-failures.ts';
@@ -101,14 +101,15 @@ function isReportedAsFailing(state: State, server: Server): boolean {
 }
 
 /**
- * What checks make of a server whose agent is silent; see `effective-status.ts`. One result can change that without changing the
+ * What checks make of a server whose agent is silent; see `read-sources.ts`. One result can change that without changing the
  * health status.
  */
 function standingWithoutAgent(state: State, server: Server): 'unconfirmed' | 'not-found' | 'up' | undefined {
-  if (isOfCluster(server) && failsOnlyByNotFound(state, server)) return 'not-found';
+  const { service, address, port } = server;
+  if (traitsOf(server).mayLackApplication && failsOnlyByNotFound(healthOf(state.health, service, address, port))) return 'not-found';
   const liveness = server.agent === undefined ? undefined : state.liveness.get(server.agent);
   if (liveness === undefined) return undefined;
   if (isUnconfirmed(state, server)) return 'unconfirmed';
-  const health = liveness.staleSince === null ? undefined : healthOf(state.health, server.service, server.address, server.port);
+  const health = liveness.staleSince === null ? undefined : healthOf(state.health, service, address, port);
   return health !== undefined && isUpWithoutAgent(health, liveness) ? 'up' : undefined;
 }

@@ -176,3 +176,8 @@ export function forgetHealth(health: MutableHealth, service: string, address: st
   const backends = health.get(service);
   if (backends?.delete(endpointText(address, port)) && backends.size === 0) health.delete(service);
 }
+
+/** Returns the failure that peers report for a server that passes the checks of this overwatch. */
+export function outsideFailureOf(health: BackendHealth | undefined): OutsideReport | undefined {
+  return health?.status === 'healthy' && failsOutside(health) ? health.outside : undefined;
+}

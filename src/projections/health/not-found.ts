@@ -16,8 +16,9 @@
 
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
-import { clusterNameOf, isOfCluster } from '../kubernetes/cluster-names.ts';
+import { clusterNameOf } from '../kubernetes/cluster-names.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
+import { traitsOf } from '../servers/traits.ts';
 import type { State } from '../state.ts';
 import { type BackendHealth, healthOf, type MutableBackendHealth, type NotFoundWatch } from './health.ts';
 
@@ -38,7 +39,7 @@ export interface CountedResult {
 }
 
 function isWatched(state: State, server: Server): boolean {
-  return isOfCluster(server) && server.agent !== undefined && !olderRulesOf(state).passesEveryNotFound;
+  return traitsOf(server).mayLackApplication && server.agent !== undefined && !olderRulesOf(state).passesEveryNotFound;
 }
 
 /** Implements the table above, before the result is applied. Undefined: the server is not of a cluster, or has nothing to compare with. */
@@ -69,7 +70,10 @@ function failure(result: Result, watch: NotFoundWatch, error: string): CountedRe
   return { result: { ...result, data: { ...result.data, ok: false, error } }, watch, settles: false };
 }
 
-/** It counts until it is unhealthy, so that one lost check admits no 404. Other clusters may run another version of the application. */
+/**
+ * Returns an address of the same cluster that has passed with another status than 404. That address counts until it is unhealthy, or one
+ * lost check would admit a 404. Other clusters do not count, because they may run another version of the application.
+ */
 function servingSiblingOf({ registry, health }: State, { service, agent }: Server): { address: string; status: number } | undefined {
   for (const server of serversOf(registry, service)) {
     const known = server.agent === agent ? healthOf(health, service, server.address, server.port) : undefined;
@@ -93,16 +97,15 @@ function mayConfirm({ liveness, at }: State, agent: string, since: number): bool
   return known?.staleSince === null && at < since + deliveryMs + known.limitMs;
 }
 
-/** After the result was applied. A recovering server keeps its watch, or it would leave the fallback before it is healthy. */
+/** Call it after the result was applied. A recovering server keeps its watch, or it would leave the fallback before it is healthy. */
 export function updateWatch(health: MutableBackendHealth, { watch, settles }: CountedResult): void {
   if (watch !== undefined && !(settles && health.status === 'healthy')) health.notFound = watch;
   else if (health.notFound !== undefined) delete health.notFound;
 }
 
 /** Whether the server is unhealthy, although its checks have passed since a 404 that is not confirmed. */
-export function failsOnlyByNotFound({ health }: State, { service, address, port }: Server): boolean {
-  const known = healthOf(health, service, address, port);
-  return known?.status === 'unhealthy' && (known.notFound?.since ?? null) !== null;
+export function failsOnlyByNotFound(health: BackendHealth | undefined): boolean {
+  return health?.status === 'unhealthy' && (health.notFound?.since ?? null) !== null;
 }
 
 /** Whether the result may begin, decide or end a watch, so that it must neither be skipped nor dropped. */
@@ -111,7 +114,7 @@ export function concernsWatch(
   { notFound: watch, last }: BackendHealth,
   { ok, status }: Pick<DataOf<'validation.recorded'>, 'ok' | 'status'>,
 ): boolean {
-  if (!isOfCluster(server)) return false;
+  if (!traitsOf(server).mayLackApplication) return false;
   if (watch !== undefined) return ok || watch.since !== null;
   return ok && status !== last.status;
 }

@@ -18,11 +18,10 @@ import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import type { Endpoint } from '../servers/endpoint.ts';
-import type { Server } from '../servers/registry.ts';
 import type { MutableState, State } from '../state.ts';
 import { type CheckResult, resultKindOf } from './check-results.ts';
 import { isValidationEnabled } from './check-settings.ts';
-import { type BackendHealth, failsOutside, healthOf, type OutsideReport } from './health.ts';
+import { type BackendHealth, failsOutside, healthOf } from './health.ts';
 
 export interface BalancerResult extends Endpoint {
   readonly result: CheckResult['result'];
@@ -71,17 +70,10 @@ function balancerResultOf(servers: readonly BackendHealth[], checkedAt: number, 
   return servers.every((health) => resultKindOf(health) === 'failing' && health.since < sight.newestAt) ? 'failing' : 'undecided';
 }
 
-/** Undefined: peers report no failure, or the checks of this overwatch do not pass either. */
-export function outsideFailureOf(state: State, { service, address, port }: Server): OutsideReport | undefined {
-  const health = isValidationEnabled(state.configuration) ? healthOf(state.health, service, address, port) : undefined;
-  return health?.status === 'healthy' && failsOutside(health) ? health.outside : undefined;
-}
-
-/** Also after the end of the failure, because a freeze may still hold the status that it caused. */
-export function passesOnlyInside(state: State, { service, address, port }: Server): boolean {
-  const health = healthOf(state.health, service, address, port);
+/** The result stays true after the end of the failure, because a freeze may still preserve the observation that the failure caused. */
+export function passesOnlyInside(health: BackendHealth | undefined, isFrozen: boolean): boolean {
   if (health?.status !== 'healthy' || health.outside === undefined) return false;
-  return health.outside.kind === undefined || failsOutside(health) || state.holds.has(service);
+  return health.outside.kind === undefined || failsOutside(health) || isFrozen;
 }
 
 export function evolveBalancerReport(state: MutableState, { data, at, position }: EventOf<'balancer.reported'>): readonly string[] {

@@ -18,8 +18,9 @@ import type { DataOf, EventOf } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { claimOn } from '../agents/claims.ts';
 import type { FailureReport } from '../decision/condition.ts';
-import { agentDrainStatusOf } from '../servers/effective-status.ts';
+import { drainByAgentOf } from '../servers/read-sources.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
+import { traitsOf } from '../servers/traits.ts';
 import type { FailoverState, PeerReport, State } from '../state.ts';
 import { isValidationEnabled } from './check-settings.ts';
 import { healthOf } from './health.ts';
@@ -36,11 +37,11 @@ export function failureReportOf(state: State, server: Server): FailureReport | u
       ? { source: `${ofPeers.peers.length === 1 ? 'peer' : 'peers'} ${ofPeers.peers.join(', ')}`, position: ofPeers.position }
       : undefined;
   if (ofPeers?.endedAt === null) return byPeers;
-  const drain = agentDrainStatusOf(state, server);
-  if (drain?.unready) return { source: `agent ${server.agent}`, position: drain.causes[0] as number };
+  const unready = traitsOf(server).drainsByReadiness ? drainByAgentOf(state, server) : undefined;
+  if (unready !== undefined) return { source: `agent ${server.agent}`, position: unready.position };
   const latest = claimOn(state.claims, server);
-  const isHeldBack = latest?.healthy === false && latest.since > (state.holds.get(server.service)?.at ?? Number.POSITIVE_INFINITY);
-  const claim = isHeldBack ? undefined : latest;
+  const isAfterFreeze = latest?.healthy === false && latest.since > (state.holds.get(server.service)?.at ?? Number.POSITIVE_INFINITY);
+  const claim = isAfterFreeze ? undefined : latest;
   const byAgent = claim?.healthy === false ? { source: `agent ${server.agent}`, position: claim.position } : undefined;
   if (byAgent !== undefined && staleSinceOf(state.liveness, server.agent as string) === null) return byAgent;
   const [peersAt, agentAt] = [ofPeers?.endedAt ?? -1, claim?.since ?? -1];

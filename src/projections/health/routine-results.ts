@@ -7,7 +7,7 @@
  *     it confirms the status, and no result is against that       change the status (`hysteresis.ts`)
  *     its service is not routed by latency                        change an average (`server-latencies.ts`)
  *     the server is not under observation, or is dead             make it an outlier (`outliers/server-records.ts`)
- *     the agent of the server, if any, is not stale               stand in for the agent (`effective-status.ts`)
+ *     the agent of the server, if any, is not stale               stand in for the agent (`read-sources.ts`)
  *     of a cluster: it has the HTTP status of the last result     begin or end the wait for a confirmation (`not-found.ts`)
  *     a success: no takeover waits, and no freeze for the server  decide the takeover (`failover-state.ts`), or be held
  *                                                                 by the freeze (`update-holds.ts`)

@@ -17,9 +17,8 @@ import { earliest, setDeadline } from '../deadlines.ts';
 import { deadAfterFailures, evidenceIn, lookMs, recentRemovals, removalsMs, resultsMs } from '../decision/evidence.ts';
 import { type Member, nextHolds, pooled, relapseMs, sparedOf } from '../decision/outliers.ts';
 import { type Pool, verdictsOf } from '../decision/verdicts.ts';
-import { effectiveStatusOf } from '../servers/effective-status.ts';
+import { readFlags } from '../servers/read-sources.ts';
 import { serverOf, serversOf } from '../servers/registry.ts';
-import { administrativeOf } from '../servers/status.ts';
 import type { MutableState, State } from '../state.ts';
 import { seenFromOutside } from './lossy-uplink.ts';
 import { memberOf, poolSettingsOf } from './pools.ts';
@@ -94,7 +93,7 @@ function withoutManaged(state: MutableState, service: string, result: Result): R
   const managed = new Set<string>();
   for (const record of recordsOf(state, service)) {
     const server = serverOf(state.registry, service, record.address, record.port);
-    const administrative = server && administrativeOf(effectiveStatusOf(state, server));
+    const administrative = server && readFlags(state, server).administrative;
     if (administrative === 'none' || administrative === 'self-drained') continue;
     managed.add(record.address);
     forgetRecord(state, record);

@@ -15,9 +15,9 @@ function viewOf(comparison: Comparison | undefined, allowed: ClientView['allowed
   return comparison?.views.find((view) => viewKey(view.allowed) === viewKey(allowed));
 }
 
-/** By address, for the clients with these allowed regions. Undefined: no address has one. */
-export function verdictsFor(state: State, service: string, allowed: ClientView['allowed']): ReadonlyMap<string, Verdict> | undefined {
-  const view = viewOf(state.comparisons.get(service), allowed);
+/** Returns the verdicts by address, for the clients with these allowed regions. Undefined: no address has a verdict. */
+export function verdictsFor(comparison: Comparison | undefined, allowed: ClientView['allowed']): ReadonlyMap<string, Verdict> | undefined {
+  const view = viewOf(comparison, allowed);
   return view && verdictsIn(view);
 }
 

@@ -5,7 +5,7 @@ import type { Domain } from '../../events/settings/domains.ts';
 import type { Candidate, EvaluatedServer } from '../answers/candidate-tiers.ts';
 import { hasLeft } from '../answers/fallback.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
-import { mayBeKept, summaryOf } from '../decision/condition.ts';
+import { hidesFailure, mayBeKept, summaryOf } from '../decision/condition.ts';
 import { cleanEvidence, type Evidence, evidenceIn, lookMs, resultsMs } from '../decision/evidence.ts';
 import type { Member } from '../decision/outliers.ts';
 import type { Pool } from '../decision/verdicts.ts';
@@ -40,8 +40,9 @@ export function memberOf(state: State, { address, fullWeight, servers }: Candida
   };
 }
 
-function isAvailable({ condition: { administrative, isLateForAgent }, effectiveStatus: { leaving, failing } }: EvaluatedServer): boolean {
-  if (leaving || failing) return false;
+function isAvailable({ condition }: EvaluatedServer): boolean {
+  const { administrative, isLateForAgent, isLeaving } = condition;
+  if (isLeaving || hidesFailure(condition)) return false;
   return administrative === 'none' || administrative === 'up' || (administrative === 'self-drained' && isLateForAgent);
 }
 

@@ -22,11 +22,10 @@ import { deadAfterFailures, harmOfTime, recentRemovals, resultsMs } from '../dec
 import { hasReply } from '../health/family-failures.ts';
 import { healthOf } from '../health/health.ts';
 import { needsVotes } from '../health/votes.ts';
-import { effectiveStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
+import { readFlags } from '../servers/read-sources.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
 import { isReplacedServer } from '../servers/replaced-servers.ts';
-import { administrativeOf } from '../servers/status.ts';
 import type { MutableState, State } from '../state.ts';
 import { isKept } from './comparisons.ts';
 
@@ -52,7 +51,7 @@ export function recordOf({ serverRecords }: Pick<State, 'serverRecords'>, { serv
 /** Whether the checks of the server say anything about its clients: no person, tool or agent has announced that they may fail. */
 export function isInUse(state: State, server: Server): boolean {
   if (state.holds.has(server.service) || hasLeft(state, server)) return false;
-  const administrative = administrativeOf(effectiveStatusOf(state, server));
+  const { administrative } = readFlags(state, server);
   return administrative === 'none' || (administrative === 'self-drained' && isLateForAgent(state, server));
 }
 

@@ -1,6 +1,6 @@
 /**
  * Overrides by people and tools. Both are stored for each server, so that clearing one makes the other visible again.
- * `effective-status.ts` defines which one decides.
+ * `read-sources.ts` defines which one decides.
  */
 
 import { getOrCreate } from '../../base/maps.ts';

@@ -8,6 +8,7 @@
  *     lost its servers with an agent that is still stale   the same, and that cause lasts
  *     has a server that waits for its first result         it is about to have an address, or a cause
  */
+
 import type { Steps } from '../../base/steps.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import { activeFallbackOf, leavesClientsWithUnhealthyServers } from '../answers/client-answers.ts';
@@ -15,6 +16,8 @@ import { primaryWaitOf } from '../answers/primary-wait.ts';
 import type { Cause, Causes } from '../causes/causes.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import type { KeptViews } from '../kept-views.ts';
+import { decidingOf } from '../servers/sources.ts';
+import { statusOf } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { rankingOf } from './rankings.ts';
 import { answerProblems } from './service-problems.ts';
@@ -37,12 +40,12 @@ export function* namesWithoutAddress(views: KeptViews, causes: Causes): Steps<re
     if (!hasNoServer && (causes.reachedNames.has(name) || !hasLostLastSpare(state, answer))) continue;
     const servers = answer.candidates.flatMap((candidate) => candidate.servers);
     if (servers.length === 0 && ofStaleAgents.has(name)) continue;
-    if (servers.some(({ tier, effectiveStatus }) => tier === undefined && effectiveStatus.status === 'unknown')) continue;
+    if (servers.some(({ tier, condition }) => tier === undefined && statusOf(condition) === 'unknown')) continue;
     const texts = [
-      ...answerProblems(answer, primaryWaitOf(state, answer)).map(({ text }) => text),
+      ...answerProblems(state, answer, primaryWaitOf(state, answer)).map(({ text }) => text),
       ...(servers.length === 0 ? ['it has no server'] : []),
     ];
-    const lastChange = servers.reduce((latest, { effectiveStatus }) => Math.max(latest, effectiveStatus.since), 0);
+    const lastChange = servers.reduce((latest, { sources }) => Math.max(latest, decidingOf(sources).since), 0);
     found.push({
       kind: 'name',
       key: `name:${name}`,
@@ -62,7 +65,7 @@ export function* namesWithoutAddress(views: KeptViews, causes: Causes): Steps<re
 function hasLostLastSpare(state: State, answer: ServiceAnswer): boolean {
   if (answer.behind !== undefined || state.holds.has(answer.service)) return false;
   const servers = answer.candidates.flatMap((candidate) => candidate.servers);
-  const hasSpare = servers.some(({ server, effectiveStatus }) => server.weight === 0 || effectiveStatus.status === 'draining');
+  const hasSpare = servers.some(({ server, condition }) => server.weight === 0 || statusOf(condition) === 'draining');
   return hasSpare && leavesClientsWithUnhealthyServers(answer);
 }
 

@@ -52,7 +52,7 @@ export function allProblemsOf(state: State, answer: ServiceAnswer, reachedNames?
   const own = [
     ...failingProblems(state, answer),
     ...clusterNameProblems(state, answer),
-    ...answerProblems(answer, primaryWaitOf(state, answer)),
+    ...answerProblems(state, answer, primaryWaitOf(state, answer)),
     ...moveProblems(state, answer.service),
   ];
   const problems = reachedNames?.has(answer.service) ? [reachedProblem, ...own.filter(({ severity }) => severity !== 'critical')] : own;

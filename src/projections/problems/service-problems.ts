@@ -28,12 +28,12 @@ import {
 import type { PrimaryWait } from '../answers/primary-wait.ts';
 import { isFailure } from '../decision/condition.ts';
 import type { Tier } from '../decision/ranks.ts';
+import { pauseReason } from '../explain/shift-reasons.ts';
 import { shiftTargetText } from '../explain/traffic-moves.ts';
+import { effectiveStatusOf } from '../servers/effective-status.ts';
 import { endpointText } from '../servers/endpoint.ts';
-import type { EffectiveStatus } from '../servers/status.ts';
-import { isManual } from '../servers/status.ts';
+import { bareStatusOf, type EffectiveStatus, statusOf } from '../servers/status.ts';
 import type { State } from '../state.ts';
-import { pauseReason } from '../traffic-moves/shift-targets.ts';
 import { drainOn, keptSharesOf, percentAt } from '../traffic-moves/traffic-moves.ts';
 import type { Severity } from './severities.ts';
 
@@ -61,20 +61,19 @@ function isDrainedWithoutTier({ tier, servers }: Candidate): boolean {
   return (
     tier === undefined &&
     servers.every(
-      (each) =>
-        each.effectiveStatus.status === 'draining' && !isFailure(each.condition.operational) && each.condition.identity !== 'unproven',
+      (each) => statusOf(each.condition) === 'draining' && !isFailure(each.condition.operational) && each.condition.identity !== 'unproven',
     )
   );
 }
 
 /** A freeze that began while checks failed holds that status after the servers have recovered, and their clients do not fail. */
 function fallbackProblem(fallback: readonly Candidate[], text: string): ServiceProblem {
-  const hasRecovered = ({ servers }: Candidate): boolean => servers.every(({ effectiveStatus }) => effectiveStatus.heldBack === 'healthy');
+  const hasRecovered = ({ servers }: Candidate): boolean => servers.every(({ sources }) => bareStatusOf(sources).heldBack === 'healthy');
   if (fallback.length === 0 || !fallback.every(hasRecovered)) return { severity: 'critical', text };
   return { severity: 'warning', text: 'clients receive servers that have recovered, but a freeze holds their earlier status' };
 }
 
-export function answerProblems(answer: ServiceAnswer, wait?: PrimaryWait): readonly ServiceProblem[] {
+export function answerProblems(state: State, answer: ServiceAnswer, wait?: PrimaryWait): readonly ServiceProblem[] {
   const problems: ServiceProblem[] = [];
   const tiers = shownFamilies(answer).map(([, { tier }]) => (tier === 'draining' && answer.canaries ? 'healthy' : tier));
   const withoutAddress = unavailableRegionsOf(answer);
@@ -101,15 +100,15 @@ export function answerProblems(answer: ServiceAnswer, wait?: PrimaryWait): reado
     problems.push({ severity: 'warning', text: `${idle.address} is drained, and no fallback: if it still runs, end its drain to use it` });
   // The status of a kept server changes often, and `partial-failure-rules.ts` reports it.
   const servers = answer.candidates.flatMap((candidate) => candidate.servers).filter(({ rule }) => rule !== 'kept');
-  const drained = servers.filter(({ effectiveStatus }) => effectiveStatus.decidedBy === 'region-drain');
+  const drained = servers.filter(({ sources }) => sources.requested?.source === 'region-drain');
   for (const region of inactiveRegionsOf(answer))
     if (!drained.some(({ server }) => server.region === region))
       problems.push({ severity: 'warning', text: `region ${region} has no active server, its clients receive servers of other regions` });
-  const failed = servers.filter(({ effectiveStatus }) => !isManual(effectiveStatus) && effectiveStatus.status !== 'healthy');
-  if (failed.length > 0) problems.push({ severity: 'warning', text: listed(failed) });
-  const manual = servers.filter(({ effectiveStatus }) => isManual(effectiveStatus) && effectiveStatus.decidedBy !== 'region-drain');
-  if (manual.length > 0) problems.push({ severity: 'notice', text: listed(manual) });
-  if (drained.length > 0) problems.push({ severity: 'notice', text: listed(drained), of_drain: true });
+  const failed = servers.filter(({ condition }) => condition.administrative === 'none' && statusOf(condition) !== 'healthy');
+  if (failed.length > 0) problems.push({ severity: 'warning', text: listed(state, failed) });
+  const manual = servers.filter(({ sources: { requested } }) => requested !== undefined && requested.source !== 'region-drain');
+  if (manual.length > 0) problems.push({ severity: 'notice', text: listed(state, manual) });
+  if (drained.length > 0) problems.push({ severity: 'notice', text: listed(state, drained), of_drain: true });
   return problems;
 }
 
@@ -149,10 +148,10 @@ export function firstThree(names: readonly string[]): string {
 }
 
 /** Servers with the same status and reason share a sentence. */
-function listed(servers: Candidate['servers'][number][]): string {
+function listed(state: State, servers: Candidate['servers'][number][]): string {
   const groups = new Map<string, string[]>();
-  for (const { server, effectiveStatus } of servers)
-    getOrCreate(groups, statusText(effectiveStatus), () => []).push(endpointText(server.address, server.port));
+  for (const { server } of servers)
+    getOrCreate(groups, statusText(effectiveStatusOf(state, server)), () => []).push(endpointText(server.address, server.port));
   const shown = [...groups].slice(0, namedMax);
   const texts = shown.map(([status, names]) => `${firstThree(names)} ${names.length === 1 ? 'is' : 'are'} ${status}`);
   const others = shown.reduce((rest, [, names]) => rest - names.length, servers.length);

@@ -13,10 +13,11 @@ import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answe
 import { waitingStandbyOf } from '../answers/primary-wait.ts';
 import type { Cause, Causes } from '../causes/causes.ts';
 import { groupsOf } from '../causes/failed-servers.ts';
+import { heldBackIn } from '../explain/statuses.ts';
 import { type Freeze, scopeText } from '../freezes/freezes.ts';
-import { heldBackIn } from '../freezes/update-holds.ts';
 import { type FailingChange, failingChanges, failingChangeText } from '../health/failing-changes.ts';
 import { serversOf } from '../servers/registry.ts';
+import { isOverride } from '../servers/sources.ts';
 import type { State } from '../state.ts';
 import { allProblemsOf, type Ranking } from './rankings.ts';
 import type { Description, DetailedCause, Evidence, Occurrence, Rule } from './rule.ts';
@@ -203,7 +204,7 @@ const serviceTitles = { critical: 'has no healthy server', warning: 'has a warni
 const waitRemedy = 'Restore the primary, or wait. If it will not return, end the wait with "opengslb failover".';
 
 function hasOverride({ candidates }: ServiceAnswer): boolean {
-  return candidates.some(({ servers }) => servers.some(({ effectiveStatus }) => effectiveStatus.decidedBy.endsWith('override')));
+  return candidates.some(({ servers }) => servers.some(({ sources }) => isOverride(sources.requested)));
 }
 
 function describeService({ state, causes }: Evidence, { name, rank, isOnlyDrained }: Ranking): Description {

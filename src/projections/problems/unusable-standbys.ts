@@ -16,10 +16,10 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { groupsWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
+import { isRequestedOut } from '../decision/condition.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import { serversOf } from '../servers/registry.ts';
-import { isDrainedOrDown } from '../servers/status.ts';
 import type { State } from '../state.ts';
 import { hasOnePrimary, isTarget } from '../traffic-moves/traffic-moves.ts';
 
@@ -66,8 +66,8 @@ function placeOf({ address, servers: [{ server }] }: Candidate): string {
 }
 
 function hasPlannedWork({ shifts }: State, { servers }: Candidate): boolean {
-  return servers.some(({ server, effectiveStatus }) => {
+  return servers.some(({ server, condition }) => {
     const shift = shifts.get(server.service);
-    return isDrainedOrDown(effectiveStatus) || (shift !== undefined && shift.aborted === undefined && isTarget(shift.to, server));
+    return isRequestedOut(condition) || (shift !== undefined && shift.aborted === undefined && isTarget(shift.to, server));
   });
 }

@@ -15,6 +15,7 @@ import type { Candidate } from '../answers/candidate-tiers.ts';
 import { answerForRegion, regionAnswersOf } from '../answers/client-answers.ts';
 import type { AnswerSet, AnswerVariant } from '../routing/answer-variants.ts';
 import { totalWeight } from '../routing/available-regions.ts';
+import { bareStatusOf } from '../servers/status.ts';
 
 export const totalFailures = ['dead', 'drained', 'none'] as const;
 type TotalFailure = (typeof totalFailures)[number];
@@ -41,10 +42,10 @@ export function unservedShare({ none, dead, drained }: Flow): number {
 
 /** Undefined: clients can use the address. */
 export function failureOf(
-  { regions, tier, servers: [{ server, effectiveStatus }] }: Candidate,
+  { regions, tier, servers: [{ server, sources }] }: Candidate,
   lost: string | undefined,
 ): TotalFailure | undefined {
-  const { status, failing, unready } = effectiveStatus;
+  const { status, failing, unready } = bareStatusOf(sources);
   const hasFailed = status === 'unhealthy' || failing || (unready && server.weight > 0);
   if (hasFailed || (lost !== undefined && regions.includes(lost))) return 'dead';
   return tier === 'draining' || status === 'draining' ? 'drained' : undefined;

@@ -16,6 +16,7 @@ import { evolveHealth, type MutableBackendHealth } from '../health/health.ts';
 import { regionHealthOf } from '../routing/region-health.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
+import { statusOf } from '../servers/status.ts';
 import type { MutableState, State } from '../state.ts';
 import { type Failure, type Flows, failureOf, flowFor, flowsOf, lostFamily, totalFailures, unservedShare } from './flows.ts';
 
@@ -89,7 +90,7 @@ export function serviceLossesOf(state: State, service: string): ServiceLosses | 
   );
   const regions = domain.regions.filter((region) => byRegion.has(region));
   // A server that awaits its first check is no reason to report an overload.
-  const presumed = candidates.map((each) => (each.servers[0].effectiveStatus.status === 'unknown' ? { ...each, tierRank: 0 } : each));
+  const presumed = candidates.map((each) => (statusOf(each.servers[0].condition) === 'unknown' ? { ...each, tierRank: 0 } : each));
   const health = regionHealthOf({ candidates: presumed, domain: { ...domain, overflow: 'proportional' }, regions: new Map() });
   const restricted = active.configuration.regions.flatMap(({ name, allowed_regions: allowed }) => (allowed === undefined ? [] : [name]));
 
@@ -125,7 +126,7 @@ export function serviceLossesOf(state: State, service: string): ServiceLosses | 
   };
 
   const isDown = flows.every((flow) => unservedShare(flow) > 1 - 1e-9);
-  const isUnchecked = evaluated.some(({ effectiveStatus: { status } }) => status === 'unknown' || status === 'stale');
+  const isUnchecked = evaluated.some(({ condition }) => ['unknown', 'stale'].includes(statusOf(condition)));
   const knowledge = isUnchecked ? 'unchecked' : 'known';
   return {
     ttlSeconds: answer.ttlSeconds,

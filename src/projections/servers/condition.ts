@@ -2,56 +2,84 @@
  * Reduces all sources to the condition of a server (`decision/condition.ts`). Decisions read only the condition, so they know nothing of
  * containers, clusters or status codes.
  */
+
+import type { Domain } from '../../events/settings/domains.ts';
 import { type AddedServers, isAdmitted } from '../agents/added-servers.ts';
 import { isLateForAgent } from '../agents/agent-timeouts.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { reducedWeight } from '../agents/weight-reduction.ts';
-import type { Condition, Operational, Reports, Verdict } from '../decision/condition.ts';
+import type { ClientView } from '../clients/client-views.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import type { Condition, Reports, Verdict } from '../decision/condition.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { isFailureConfirmed, tenthsOf } from '../freezes/freezes.ts';
-import { healthOf, hostReportOf } from '../health/health.ts';
-import { lastSuccessOf } from '../health/last-success.ts';
+import { isValidationEnabled } from '../health/check-settings.ts';
+import { type BackendHealth, healthOf, hostReportOf } from '../health/health.ts';
+import { hasNeverWorked } from '../health/last-success.ts';
 import { failsOnlyByNotFound } from '../health/not-found.ts';
 import { passesOnlyInside } from '../health/outside-checks.ts';
 import { failureReportOf, peersReachOther } from '../health/reports.ts';
+import { latencyOfServer, type ServerLatency } from '../health/server-latencies.ts';
+import { verdictsFor } from '../outliers/comparisons.ts';
 import type { State } from '../state.ts';
+import { sourcesOf } from './read-sources.ts';
 import type { Server } from './registry.ts';
-import { administrativeOf, type EffectiveStatus, isOverride, type Sources } from './status.ts';
+import { withReplacedServers } from './replaced-servers.ts';
+import { inAnswerOrder } from './server-order.ts';
+import { flagsOf, isOverride, type Sources } from './sources.ts';
 
 /** Signals take at most half of the weight of a server that is kept. */
 const keptTenthsMin = 5;
 
-export function conditionOf(state: State, server: Server, sources: Sources, added: AddedServers, verdict?: Verdict): Condition {
-  const { requested, unready, hold, observed } = sources;
-  const operational = operationalOf(observed);
-  const held = hold && operationalOf(hold);
+/** A server of a name, with all that is known about it for the clients of one view. */
+export interface AssessedServer {
+  readonly server: Server;
+  readonly sources: Sources;
+  readonly condition: Condition;
+  /** The weight before weight reduction, within the limits of `added-servers.ts`. */
+  readonly baseWeight: number;
+  readonly latency: ServerLatency | undefined;
+}
+
+/** Returns the servers in the order of the answer, with those that a change has replaced. `allowed`: the regions of the view. */
+export function assessServers(
+  state: State,
+  { active, domain, added }: { readonly active: ActiveConfiguration; readonly domain: Domain; readonly added: AddedServers },
+  servers: readonly Server[],
+  allowed: ClientView['allowed'],
+): AssessedServer[] {
+  const verdicts = verdictsFor(state.comparisons.get(domain.name), allowed);
+  return withReplacedServers(state, domain.name, inAnswerOrder(state.intent, active, domain, servers)).map((server) => {
+    const sources = sourcesOf(state, server);
+    const condition = conditionOf(state, server, sources, added, verdicts?.get(server.address));
+    const latency = latencyOfServer(state.serverLatencies, server, allowed);
+    return { server, sources, condition, baseWeight: baseWeightOf(server, sources, added), latency };
+  });
+}
+
+function conditionOf(state: State, server: Server, sources: Sources, added: AddedServers, verdict: Verdict | undefined): Condition {
+  const { administrative, operational, frozen, isReady, isLeaving } = flagsOf(sources);
+  const isOverridden = isOverride(sources.requested);
   const baseWeight = baseWeightOf(server, sources, added);
   const tenths = Math.max(tenthsOf(state, server), verdict === 'kept' ? keptTenthsMin : 0);
   return {
-    administrative: requested === undefined ? 'none' : administrativeOf(requested),
+    administrative,
     operational,
-    held,
-    isReady: unready === undefined,
-    identity: identityOf(state, server, !isOverride(requested) && added.isAdded(server)),
-    reports: operational === 'working' && (held ?? operational) === 'working' ? noReports : reportsOf(state, server),
+    frozen,
+    isReady,
+    isLeaving,
+    identity: identityOf(state, server, !isOverridden && added.isAdded(server)),
+    reports: operational === 'working' && (frozen ?? operational) === 'working' ? noReports : reportsOf(state, server, sources),
     isLateForAgent: isLateForAgent(state, server),
     verdict,
-    weight: isOverride(requested) ? baseWeight : reducedWeight(baseWeight, tenths),
+    weight: isOverridden ? baseWeight : reducedWeight(baseWeight, tenths),
     isDisabled: server.weight === 0,
   };
 }
 
-/** The weight before weight reduction. An override lifts the limits of `added-servers.ts`. */
-export function baseWeightOf(server: Server, { requested }: Sources, added: AddedServers): number {
+/** An override lifts the limits of `added-servers.ts`. */
+function baseWeightOf(server: Server, { requested }: Sources, added: AddedServers): number {
   return isOverride(requested) ? server.weight : added.weightOf(server);
-}
-
-function operationalOf({ status, decidedBy }: Pick<EffectiveStatus, 'status' | 'decidedBy'>): Operational {
-  if (status === 'unknown') return 'unchecked';
-  if (status === 'stale') return 'stale';
-  if (status !== 'unhealthy') return 'working';
-  if (decidedBy === 'validation') return 'failing';
-  return decidedBy === 'agent-claim' ? 'self-failed' : 'conflicting';
 }
 
 function identityOf(state: State, server: Server, needsProof: boolean): Condition['identity'] {
@@ -61,20 +89,22 @@ function identityOf(state: State, server: Server, needsProof: boolean): Conditio
 
 const noReports: Reports = { responds: undefined, isOtherReached: false, failure: undefined, isUntried: false, isFailureConfirmed: false };
 
-function reportsOf(state: State, server: Server): Reports {
-  const responds = responseOf(state, server);
+function reportsOf(state: State, server: Server, { observed }: Sources): Reports {
+  const health = healthOf(state.health, server.service, server.address, server.port);
+  const responds = responseOf(health, state.holds.has(server.service));
+  // The new addresses of a DNS name are the same server, so they are never untried.
+  const mayBeTypo = server.dnsName === undefined && !olderRulesOf(state).trustsUntried;
   return {
     responds,
     isOtherReached: responds === 'empty' && peersReachOther(state, server),
     failure: failureReportOf(state, server),
-    // The new addresses of a DNS name are the same server.
-    isUntried: server.dnsName === undefined && !olderRulesOf(state).trustsUntried && lastSuccessOf(state, server) === null,
+    isUntried: mayBeTypo && hasNeverWorked(observed, isValidationEnabled(state.configuration) ? health : undefined),
     isFailureConfirmed: isFailureConfirmed(state, server),
-    ...(hostReportOf(healthOf(state.health, server.service, server.address, server.port))?.kind === 'cut-off' && { isCutOff: true }),
+    ...(hostReportOf(health)?.kind === 'cut-off' && { isCutOff: true }),
   };
 }
 
-function responseOf(state: State, server: Server): Reports['responds'] {
-  if (failsOnlyByNotFound(state, server)) return 'empty';
-  return passesOnlyInside(state, server) ? 'inside' : undefined;
+function responseOf(health: BackendHealth | undefined, isFrozen: boolean): Reports['responds'] {
+  if (failsOnlyByNotFound(health)) return 'empty';
+  return passesOnlyInside(health, isFrozen) ? 'inside' : undefined;
 }

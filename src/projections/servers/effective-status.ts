@@ -1,159 +1,96 @@
 /**
- * Reads what each source finds about a server, for `status.ts` and `condition.ts`. The table has the highest precedence first (I4).
- * A source with lower precedence keeps its data, and decides again when the higher source ends. In the table, "it" is the server,
- * `validation` means the health checks of this overwatch, and "against `up`" means that the drain also wins over an `up` override.
- *
- *     rank  source          condition                                             status
- *     1     human-override  up / down / drain                                     healthy / unhealthy / draining
- *     2     tool-override   up / down / drain                                     healthy / unhealthy / draining
- *     3     region-drain    its region is drained completely; also against `up`   draining
- *     3     address-drain   its address is drained; also against `up`             draining
- *     3     cordon          its agent claims it, and is cordoned                  draining
- *     4     agent-drain     its agent drains it                                   draining
- *     4     agent-drain     its cluster has no serving endpoint for the name      draining, and `unready`: a failure
- *     -     a freeze        holds what the sources below had decided              as it was: `freezes/update-holds.ts`
- *     5     registration    another application has the same derived name         unhealthy: `contested-names.ts`
- *     5     agent-claim     its agent's check has a command, and fails            unhealthy
- *     5     liveness        an unconfirmed container that is not unhealthy        stale: `container-servers.ts`
- *     5     validation      healthy, but fails from outside                       unhealthy: `outside-checks.ts`, `own-host.ts`
- *     5     validation      any status, and its agent is not stale, or it has none  healthy / unhealthy
- *     5     validation      unhealthy, and its agent is stale                     unhealthy
- *     5     validation      the latest check succeeded, and its agent is stale    healthy
- *     5     validation      a check succeeded since its agent is stale or left    healthy
- *     5     validation      failed, but less often than the threshold             unknown
- *     5     validation      failed here, and vantage points repeated the check     as the majority finds: `votes.ts`
- *     6     liveness        its agent is stale                                    stale
- *     7     agent-claim     healthy / unhealthy, without check results            healthy / unhealthy
- *     7     agent-claim     healthy, added by the agent, and awaits its first check  unknown
- *     7     registration    health checks are disabled, and no agent is assigned  healthy
- *     8     nothing         not checked yet, or not claimed by its agent          unknown
+ * Completes the status of a server (`status.ts`) with its reason and its origin, for people. No rule calls this file, so no text is built
+ * on the way to an answer. Each row of the tables in `read-sources.ts` has its sentence here.
  */
 
+import { assertNever } from '../../base/assert-never.ts';
 import { formatTime } from '../../base/format-time.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { createMemo } from '../../base/memoize.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
-import { agentDrainOn, commandFailsSince } from '../agents/agent-drains.ts';
+import type { AgentDrain } from '../agents/agent-drains.ts';
 import type { Liveness } from '../agents/agent-status.ts';
-import { type ActiveClaim, claimOn } from '../agents/claims.ts';
 import { labelledOn } from '../agents/container-labels.ts';
-import { confirmedAtOf, isKeptContainer, isUnconfirmed } from '../agents/container-servers.ts';
 import { nameConflictOf, renamingOf } from '../agents/contested-names.ts';
-import { cordonText } from '../agents/cordons.ts';
-import { holdOn } from '../freezes/freezes.ts';
-import { isValidationEnabled, thresholdsOf, waitsForFirstCheck } from '../health/check-settings.ts';
-import { type BackendHealth, failsOutside, healthOf, hostReportOf, type OutsideReport } from '../health/health.ts';
+import { type Cordon, cordonText } from '../agents/cordons.ts';
+import { isFailure, type Operational } from '../decision/condition.ts';
+import { type BackendHealth, healthOf, hostReportOf, type OutsideReport } from '../health/health.ts';
 import { pendingCheckOf } from '../health/pending-checks.ts';
-import { isPassing, votesText, withVotedChecks } from '../health/votes.ts';
-import { type Entry, entriesOf, isShared, wholeEntry } from '../intent/intent.ts';
+import { votesText } from '../health/votes.ts';
+import { type Entry, entriesOf, isShared, type Subject, wholeEntry } from '../intent/intent.ts';
 import { overrideName } from '../intent/intent-subjects.ts';
 import { membersOf } from '../intent/peers.ts';
-import { isFormerLoadBalancer, isOfCluster } from '../kubernetes/cluster-names.ts';
+import { isFormerLoadBalancer } from '../kubernetes/cluster-names.ts';
 import { decidingEntry, isSet } from '../overrides/override-origin.ts';
-import { decidingOverride } from '../overrides/overrides.ts';
+import { decidingOverride, type Override } from '../overrides/overrides.ts';
 import type { State } from '../state.ts';
 import { type AddressDrain, addressDrainName, addressDrainsOn, addressDrainText } from '../traffic-moves/address-drains.ts';
-import { completesAt, drainName, drainOn, drainText, keptShare, type RegionDrain } from '../traffic-moves/traffic-moves.ts';
+import { drainName, drainOn, drainText, type RegionDrain } from '../traffic-moves/traffic-moves.ts';
+import { drainByAgentOf, observationOf, ownSourcesOf, sourcesOf } from './read-sources.ts';
 import type { Server } from './registry.ts';
 import { isKeptPrimary, isReplacedServer } from './replaced-servers.ts';
-import { type EffectiveStatus, isOverride, type Sources, statusOf } from './status.ts';
-
-const statusOfAction = { up: 'healthy', down: 'unhealthy', drain: 'draining' } as const;
+import type { CurrentObservation, Sources, Statement } from './sources.ts';
+import { bareStatusOf, type EffectiveStatus, statusOfSummary } from './status.ts';
 
 export function effectiveStatusOf(state: State, server: Server): EffectiveStatus {
-  return statusOf(sourcesOf(state, server));
+  return explained(state, server, sourcesOf(state, server));
 }
 
-/** The status without the drain of its region. */
-export function statusOfServer(state: State, server: Server): EffectiveStatus {
-  return statusOf(ownSourcesOf(state, server));
+/** Returns the status that overrides, drains and freezes hide: that of an unready server, or else the observed one. */
+export function hiddenStatusOf(state: State, server: Server): EffectiveStatus {
+  return explained(state, server, { ...ownSourcesOf(state, server), requested: undefined, frozen: undefined });
 }
 
-export function sourcesOf(state: State, server: Server): Sources {
-  const own = ownSourcesOf(state, server);
-  const drain = drainOn(state, server.region, server.service);
-  if (drain?.to !== 0 || (isOverride(own.requested) && own.requested?.status !== 'healthy')) return own;
-  if (keptShare(drain, state.at) > 0) return { ...own, isLeaving: true };
-  let known = drainedStatuses.get(state);
-  if (known?.position !== state.position) known = drainedStatuses.keep(state, { position: state.position, byDrain: new Map() });
-  return { ...own, requested: getOrCreate(known.byDrain, drain, () => drainedStatusOf(state, drain)) };
+/** Returns the status by the present observation alone. */
+export function observedStatusOf(state: State, server: Server): EffectiveStatus {
+  const observed = observationOf(state, server);
+  return explained(state, server, { requested: undefined, isLeaving: false, unready: undefined, frozen: undefined, observed });
 }
 
-function ownSourcesOf(state: State, server: Server): Sources {
-  const ofAgent = agentDrainStatusOf(state, server);
-  const hold = holdOn(state, server);
-  return {
-    requested: requestedStatusOf(state, server) ?? (ofAgent?.unready ? undefined : ofAgent),
-    isLeaving: false,
-    unready: ofAgent?.unready ? ofAgent : undefined,
-    hold: hold && { ...hold, causes: [...hold.causes, state.holds.get(server.service)?.position as number].sort((a, b) => a - b) },
-    observed: observedStatusOf(state, server),
-  };
-}
-
-/** Until the next event: a drain gives thousands of servers the same status, and its origin is slow to find with peers. */
-const drainedStatuses = createMemo<State, { readonly position: number; readonly byDrain: Map<RegionDrain, EffectiveStatus> }>();
-
-function drainedStatusOf(state: State, drain: RegionDrain): EffectiveStatus {
-  return {
-    status: 'draining',
-    decidedBy: 'region-drain',
-    since: completesAt(drain),
-    reason: drainText(drain),
-    causes: [drain.position],
-    ...originOf(state, wholeEntry(entriesOf(state.intent, { section: 'drain', name: drainName(drain) }))),
-  };
-}
-
-function addressDrainStatusOf(state: State, drain: AddressDrain): EffectiveStatus {
-  return {
-    status: 'draining',
-    decidedBy: 'address-drain',
-    since: drain.at,
-    reason: addressDrainText(drain),
-    causes: [drain.position],
-    ...originOf(state, wholeEntry(entriesOf(state.intent, { section: 'address-drain', name: addressDrainName(drain) }))),
-  };
-}
-
-/** Ranks 1 to 3, without the drain of its region. */
-export function requestedStatusOf(state: State, server: Server): EffectiveStatus | undefined {
-  const { service, address, port } = server;
-  const override = decidingOverride(state.overrides, service, address, port);
-  const ofAddress = addressDrainsOn(state, server)[0];
-  if (ofAddress !== undefined && (override === undefined || override.action === 'up')) return addressDrainStatusOf(state, ofAddress);
-  if (override !== undefined) {
-    return {
-      status: statusOfAction[override.action],
-      decidedBy: override.authority === 'human' ? 'human-override' : 'tool-override',
-      since: override.at,
-      reason: override.reason,
-      causes: [override.position],
-      ...originOf(state, decidingEntry(state, overrideName(override))),
-    };
+/** Neither a drain, nor an `up` override, nor a freeze may hide a failure from the reader. */
+function explained(state: State, server: Server, sources: Sources): EffectiveStatus {
+  const { requested, unready, observed } = sources;
+  const status = bareStatusOf(sources);
+  const imposed = requested ?? unready;
+  if (imposed === undefined) {
+    const note = status.heldBack === undefined ? '' : `held by a freeze, otherwise ${status.heldBack}: `;
+    return { ...status, reason: `${note}${observedReasonOf(state, server, observed)}` };
   }
-  const cordon = server.agent === undefined ? undefined : state.cordons.get(server.agent);
-  if (cordon !== undefined && (isOfCluster(server) || claimOn(state.claims, server) !== undefined)) {
-    const reason = cordonText(server.agent as string, cordon);
-    return {
-      status: 'draining',
-      decidedBy: 'cordon',
-      since: cordon.at,
-      reason,
-      causes: [cordon.position],
-      ...originOf(state, wholeEntry(entriesOf(state.intent, { section: 'cordon', name: server.agent ?? '' }))),
-    };
-  }
-  return undefined;
+  const shown = { ...status, ...requestTextOf(state, server, imposed) };
+  if (status.failing)
+    return { ...shown, reason: `${shown.reason}, but its health checks fail: ${observedReasonOf(state, server, observed)}` };
+  const isAlsoUnhealthy = status.status === 'draining' && isFailure(observed.operational);
+  return isAlsoUnhealthy ? { ...shown, failure: observedReasonOf(state, server, observed) } : shown;
 }
 
-/** Rank 4, also where a higher one hides it. The agent of a cluster drains for no other reason than readiness: a weight of 0 is no drain. */
-export function agentDrainStatusOf(state: State, server: Server): EffectiveStatus | undefined {
-  const drain = agentDrainOn(state.agentDrains, server.service, server.address, server.port);
-  if (drain === undefined || drain.agent !== server.agent || drain.reason === commandCheckFails) return undefined;
-  const { at: since, reason, position } = drain;
-  return { status: 'draining', decidedBy: 'agent-drain', since, reason, causes: [position], ...(isOfCluster(server) && { unready: true }) };
+type RequestText = Pick<EffectiveStatus, 'reason' | 'origin'>;
+
+function requestTextOf(state: State, server: Server, { source }: Statement): RequestText {
+  const { service, address, port, region, agent = '' } = server;
+  if (source === 'agent-drain') return { reason: (drainByAgentOf(state, server) as AgentDrain).reason };
+  if (source === 'region-drain') return regionDrainTextOf(state, drainOn(state, region, service) as RegionDrain);
+  if (source === 'cordon')
+    return withOrigin(state, cordonText(agent, state.cordons.get(agent) as Cordon), { section: 'cordon', name: agent });
+  if (source === 'address-drain') {
+    const drain = addressDrainsOn(state, server)[0] as AddressDrain;
+    return withOrigin(state, addressDrainText(drain), { section: 'address-drain', name: addressDrainName(drain) });
+  }
+  const override = decidingOverride(state.overrides, service, address, port) as Override;
+  return { reason: override.reason, ...originOf(state, decidingEntry(state, overrideName(override))) };
+}
+
+/** The texts are kept until the next event: a drain gives thousands of servers the same text, and its origin is slow to find with peers. */
+const regionDrainTexts = createMemo<State, { readonly position: number; readonly byDrain: Map<RegionDrain, RequestText> }>();
+
+function regionDrainTextOf(state: State, drain: RegionDrain): RequestText {
+  let known = regionDrainTexts.get(state);
+  if (known?.position !== state.position) known = regionDrainTexts.keep(state, { position: state.position, byDrain: new Map() });
+  return getOrCreate(known.byDrain, drain, () => withOrigin(state, drainText(drain), { section: 'drain', name: drainName(drain) }));
+}
+
+function withOrigin(state: State, reason: string, subject: Subject): RequestText {
+  return { reason, ...originOf(state, wholeEntry(entriesOf(state.intent, subject))) };
 }
 
 function originOf(state: State, entry: Entry | undefined): Pick<EffectiveStatus, 'origin'> {
@@ -164,97 +101,55 @@ function originOf(state: State, entry: Entry | undefined): Pick<EffectiveStatus,
   };
 }
 
-/** Ranks 5 to 8: the status without overrides, cordons, drains and freezes. */
-export function observedStatusOf(state: State, server: Server): EffectiveStatus {
-  const { service, address, port } = server;
-  const conflict = nameConflictOf(state, server);
-  if (conflict !== undefined)
-    return { status: 'unhealthy', decidedBy: 'registration', since: server.registeredAt, reason: conflict, causes: [server.position] };
-  const health = isValidationEnabled(state.configuration) ? healthOf(state.health, service, address, port) : undefined;
-  const drain = server.agent === undefined ? undefined : agentDrainOn(state.agentDrains, service, address, port);
-  const failingSince = drain && commandFailsSince(drain);
-  if (drain !== undefined && failingSince !== undefined && drain.agent === server.agent) {
-    return { status: 'unhealthy', decidedBy: 'agent-claim', since: failingSince, reason: commandCheckFails, causes: [drain.position] };
-  }
-  const claim = claimOn(state.claims, server);
-  const liveness = claim === undefined ? undefined : state.liveness.get(server.agent as string);
-  if (liveness !== undefined && health?.status !== 'unhealthy' && isUnconfirmed(state, server)) {
-    if (isKeptContainer(state, server)) return statusOfKept(state, server, health, liveness);
-    const cause = liveness.graced ? 'this overwatch started' : 'a check failed';
-    const reason = `no heartbeat from agent ${server.agent} since ${cause}: another container may have this address`;
-    const since = Math.max(liveness.heardAt, health?.lastFailedAt ?? 0);
-    const failed = liveness.graced || health === undefined ? [] : lastFailureOf(health);
-    return { status: 'stale', decidedBy: 'liveness', since, reason, causes: [liveness.position, ...failed] };
-  }
-  if (health?.status === 'healthy' && failsOutside(health)) return byOutsideChecks(health.outside as OutsideReport);
-  if (liveness !== undefined && liveness.staleSince !== null) return statusOfStale(state, server, health, liveness, liveness.staleSince);
-  const status = health === undefined ? withoutChecks(state, server, claim) : byValidation(state, server, health);
-  const renaming = renamingOf(labelledOn(state.labels, server));
-  return renaming === undefined ? status : { ...status, reason: `${status.reason}; ${renaming}` };
-}
-
-/** Of an unconfirmed container whose agent sends heartbeats, but does not know it. */
-function statusOfKept(state: State, server: Server, health: BackendHealth | undefined, liveness: Liveness): EffectiveStatus {
-  const confirmedAt = confirmedAtOf(state.claims.get(server.agent as string), liveness);
-  const reason = `agent ${server.agent} has not listed its containers since it started: another container may have this address`;
-  const since = Math.max(confirmedAt, health?.lastFailedAt ?? 0, server.registeredAt);
-  return { status: 'stale', decidedBy: 'liveness', since, reason, causes: [liveness.position] };
-}
-
-/**
- * Ranks 5 and 6 of a server whose agent is stale: its claims are void, and checks decide. Gossip alone may have
- * failed, for many agents at once, so a stale agent removes no server whose newest check succeeded. One failed check
- * confirms that the server is gone.
- */
-function statusOfStale(
-  state: State,
-  server: Server,
-  health: BackendHealth | undefined,
-  liveness: Liveness,
-  staleSince: number,
-): EffectiveStatus {
-  if (health?.status === 'unhealthy') return byValidation(state, server, health);
-  if (health !== undefined && isUpWithoutAgent(health, liveness)) {
-    const status = byValidation(state, server, health);
-    const causes = new Set([...status.causes, ...(health.last.ok ? [health.lastPosition] : [])]);
-    const reason = `passing, although its agent ${server.agent} is stale`;
-    return { ...status, since: Math.max(health.since, staleSince), reason, causes: [...causes] };
-  }
-  const { left, heardAt, limitMs, position } = liveness;
-  const reason = left
-    ? `agent ${server.agent} left`
-    : `no heartbeat from agent ${server.agent} for ${durationText(limitMs)}, last one at ${formatTime(heardAt)}`;
-  // Unless the agent has left, a server whose check passes would stay.
-  const failed = left || health === undefined ? [] : lastFailureOf(health);
-  const withFailure = failed.length === 0 ? reason : `${reason}, and its last check failed: ${health?.lastError}`;
-  return {
-    status: 'stale',
-    decidedBy: 'liveness',
-    since: staleSince,
-    reason: withFailure,
-    causes: [position, ...failed].sort((a, b) => a - b),
+function observedReasonOf(state: State, server: Server, { basis, operational, causes }: CurrentObservation): string {
+  const { service, address, port, agent = '' } = server;
+  // Each basis reads only the records from which it was decided, so those exist.
+  const health = healthOf(state.health, service, address, port) as BackendHealth;
+  const liveness = state.liveness.get(agent) as Liveness;
+  const withRenaming = (reason: string): string => {
+    const renaming = renamingOf(labelledOn(state.labels, server));
+    return renaming === undefined ? reason : `${reason}; ${renaming}`;
   };
+  switch (basis) {
+    case 'conflict':
+      return nameConflictOf(state, server) as string;
+    case 'command':
+      return commandCheckFails;
+    case 'unlisted':
+      return `agent ${agent} has not listed its containers since it started: another container may have this address`;
+    case 'unconfirmed':
+      return `no heartbeat from agent ${agent} since ${liveness.graced ? 'this overwatch started' : 'a check failed'}: another container may have this address`;
+    case 'outside':
+      return outsideReasonOf(health.outside as OutsideReport);
+    case 'checks':
+      return withRenaming(checksText(state, server, health));
+    case 'fails-alone':
+      return checksText(state, server, health);
+    case 'passes-alone':
+      return `passing, although its agent ${agent} is stale`;
+    case 'silence':
+      return `${silenceText(agent, liveness)}${causes.length > 1 ? `, and its last check failed: ${health.lastError}` : ''}`;
+    case 'claim':
+      return withRenaming(
+        `${isUnauthenticated(state, server) ? 'unauthenticated ' : ''}agent ${agent} reports it ${claimText(operational)}`,
+      );
+    case 'not-checked':
+      return withRenaming('not checked yet');
+    case 'not-claimed':
+      return withRenaming('no agent reports it');
+    case 'registered':
+      return withRenaming('registered, health checks are disabled');
+    default:
+      return assertNever(basis);
+  }
 }
 
-/** Position of the newest failed check of a server that is not unhealthy; empty: it no longer counts. */
-function lastFailureOf({ last, lastPosition, against }: BackendHealth): readonly number[] {
-  return last.ok ? against.slice(-1) : [lastPosition];
+function silenceText(agent: string, { left, heardAt, limitMs }: Liveness): string {
+  return left ? `agent ${agent} left` : `no heartbeat from agent ${agent} for ${durationText(limitMs)}, last one at ${formatTime(heardAt)}`;
 }
 
-/** Whether checks keep a server up although its agent is stale. An agent that left in order took its servers with it. */
-export function isUpWithoutAgent(health: BackendHealth, { left, stalePosition }: Pick<Liveness, 'left' | 'stalePosition'>): boolean {
-  return (!left && isPassing(health)) || (stalePosition !== null && health.lastOkPosition > stalePosition);
-}
-
-/**
- * The results of the server itself that decided its status. Those of a confirmed failure may contain the check of another server, which
- * only shows that the address family is reachable (`family-failures.ts`). It is the last but one, among more than the threshold.
- */
-function ownResultsOf(state: State, server: Server, health: BackendHealth): readonly number[] {
-  const { status, confirmed, decidedBy, against, lastPosition } = health;
-  if (status === 'unknown') return against.length === 0 ? [lastPosition] : against;
-  const mayContainOther = confirmed && decidedBy.length > 2 && decidedBy.length > thresholdsOf(state.configuration, server).failure;
-  return mayContainOther ? decidedBy.toSpliced(-2, 1) : decidedBy;
+function claimText(operational: Operational): string {
+  return operational === 'unchecked' ? 'healthy, no health check has succeeded yet' : statusOfSummary[operational];
 }
 
 function outsideReasonOf({ kind, fails }: OutsideReport): string {
@@ -264,21 +159,8 @@ function outsideReasonOf({ kind, fails }: OutsideReport): string {
   return `fails from ${peers}, and passes only on its own host: a firewall may block it`;
 }
 
-function byOutsideChecks(report: OutsideReport): EffectiveStatus {
-  const [{ at, position }, reason] = [report, outsideReasonOf(report)];
-  return { status: 'unhealthy', decidedBy: 'validation', since: at, reason, causes: [position] };
-}
-
-function byValidation(state: State, server: Server, health: BackendHealth): EffectiveStatus {
-  const causes = withVotedChecks(ownResultsOf(state, server, health), health.votedChecks);
-  return {
-    status: health.status,
-    decidedBy: 'validation',
-    since: health.since,
-    reason: `${reasonOf(health)}${changeNote(state, server, health)}${cutOffNote(health)}`,
-    causes: health.outside?.at === health.since ? [...causes, health.outside.position].sort((a, b) => a - b) : causes,
-    ...(health.repeated !== undefined && { votes: health.repeated.votes }),
-  };
+function checksText(state: State, server: Server, health: BackendHealth): string {
+  return `${reasonOf(health)}${changeNote(state, server, health)}${cutOffNote(health)}`;
 }
 
 function cutOffNote(health: BackendHealth): string {
@@ -311,26 +193,4 @@ function reasonOf({ status, last, lastError, repeated }: BackendHealth): string 
 /** Whether a legacy agent, which is not authenticated, is assigned to the server. */
 export function isUnauthenticated({ trust }: Pick<State, 'trust'>, { agent }: Pick<Server, 'agent'>): boolean {
   return agent !== undefined && trust.get(agent)?.legacy === true;
-}
-
-/** Ranks 7 and 8. */
-function withoutChecks(state: State, server: Server, claim: ActiveClaim | undefined): EffectiveStatus {
-  if (claim !== undefined) {
-    const awaitsCheck = claim.healthy && server.source === 'agent' && waitsForFirstCheck(state.configuration);
-    const report = `${isUnauthenticated(state, server) ? 'unauthenticated ' : ''}agent ${server.agent} reports it ${claim.healthy ? 'healthy' : 'unhealthy'}`;
-    const claimed = claim.healthy ? 'healthy' : 'unhealthy';
-    return {
-      status: awaitsCheck ? 'unknown' : claimed,
-      decidedBy: 'agent-claim',
-      since: claim.since,
-      reason: awaitsCheck ? `${report}, no health check has succeeded yet` : report,
-      causes: [claim.position],
-    };
-  }
-  const [since, causes] = [server.registeredAt, [server.position]];
-  if (isValidationEnabled(state.configuration))
-    return { status: 'unknown', decidedBy: 'nothing', reason: 'not checked yet', since, causes };
-  if (server.source === 'agent' && !isOfCluster(server))
-    return { status: 'unknown', decidedBy: 'nothing', reason: 'no agent reports it', since, causes };
-  return { status: 'healthy', decidedBy: 'registration', reason: 'registered, health checks are disabled', since, causes };
 }

@@ -6,19 +6,20 @@ import { isValidationEnabled } from '../health/check-settings.ts';
 import { forgetHealth, healthOf } from '../health/health.ts';
 import { provesChecks } from '../health/pending-checks.ts';
 import { forgetServerLatency } from '../health/server-latencies.ts';
-import { clusterNameOf, isOfCluster } from '../kubernetes/cluster-names.ts';
+import { clusterNameOf } from '../kubernetes/cluster-names.ts';
 import { forgetRecord } from '../outliers/server-records.ts';
 import type { MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { type Server, serversOf, sizeOf } from './registry.ts';
 import { noteRemoved } from './removed-servers.ts';
 import { isKeptPrimary, isWaitingSuccessor } from './replaced-servers.ts';
+import { traitsOf } from './traits.ts';
 
 /** Of a service, with the successors: each event searches them. */
 const serversMax = 1_000;
 
 function hasWaitingSuccessor(state: State, replaced: Server): boolean {
-  const mayWait = isOfCluster(replaced) ? isServing(state, replaced) : provesChecks(state.configuration);
+  const mayWait = traitsOf(replaced).isReplacedByAgent ? isServing(state, replaced) : provesChecks(state.configuration);
   if (!mayWait || sizeOf(state.registry.get(replaced.service)) > serversMax) return false;
   for (const server of serversOf(state.registry, replaced.service)) if (isWaitingSuccessor(state, server, replaced)) return true;
   return false;
@@ -35,7 +36,7 @@ export function keepOrForget(state: MutableState, removed: Server): void {
   // The messages of an agent update only the services of registered servers, so checks alone decide about a kept primary.
   const isPrimary = isKeptPrimary(state, removed);
   const replaced = { ...removed, agent: isPrimary ? undefined : agent, updatedAt: state.at };
-  const mayBeKept = isPrimary || isOfCluster(removed) || (agent === undefined && dnsName === undefined);
+  const mayBeKept = isPrimary || traitsOf(removed).isReplacedByAgent || (agent === undefined && dnsName === undefined);
   const isHealthy = mayBeKept && healthOf(state.health, service, address, port)?.status === 'healthy';
   if (isHealthy && hasWaitingSuccessor(state, replaced)) store(state, service, [...(state.replacedServers.get(service) ?? []), replaced]);
   else forget(state, { ...replaced, agent });

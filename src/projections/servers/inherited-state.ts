@@ -18,11 +18,11 @@ import { isAwaited, isUnchecked } from '../decision/contest.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
-import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { FailoverMemory, FailoverState, MutableState, State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { endpointText } from './endpoint.ts';
 import { type Server, serversOf } from './registry.ts';
+import { traitsOf } from './traits.ts';
 
 /** `removed`: it is not in the registry any more, and its `updatedAt` is the time of the removal. */
 export function withoutServer(state: State, before: FailoverState, removed: Server): FailoverState {
@@ -59,7 +59,7 @@ function replacedIn(
   const ofName = others.filter(({ servers }) => dnsName !== undefined && servers.some(({ server }) => server.dnsName === dnsName));
   const inRegion = others.filter(({ servers }) => servers.some(({ server }) => server.region === region));
   const added = inRegion.filter(({ servers }) => servers.some(({ server }) => server.registeredAt >= updatedAt));
-  const prefersCluster = isOfCluster(removed) && !olderRulesOf(state).ignoresClusterOfSuccessor;
+  const prefersCluster = traitsOf(removed).isReplacedByAgent && !olderRulesOf(state).ignoresClusterOfSuccessor;
   const ofCluster = prefersCluster ? [...added, ...inRegion].filter(({ servers }) => servers[0].server.agent === agent) : [];
   const successor =
     [...ofName, ...ofCluster, ...added].find((candidate) => candidate.tier === 'healthy' || isUnchecked(candidate)) ??

@@ -10,15 +10,15 @@
 
 import { familyOf } from '../answers/address-family.ts';
 import { healthOf } from '../health/health.ts';
-import { isOfCluster } from '../kubernetes/cluster-names.ts';
 import type { State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import type { Server } from './registry.ts';
+import { traitsOf } from './traits.ts';
 
 export function isWaitingSuccessor(state: State, server: Server, replaced: Server): boolean {
   const { service, address, port, region, registeredAt } = server;
   if (registeredAt < replaced.updatedAt || region !== replaced.region || familyOf(address) !== familyOf(replaced.address)) return false;
-  if (isOfCluster(replaced) ? server.agent !== replaced.agent : server.source === 'agent') return false;
+  if (traitsOf(replaced).isReplacedByAgent ? server.agent !== replaced.agent : server.source === 'agent') return false;
   const health = healthOf(state.health, service, address, port);
   return isKeptPrimary(state, replaced) ? health?.status !== 'healthy' : health === undefined && registeredAt === replaced.updatedAt;
 }

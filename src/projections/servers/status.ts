@@ -1,10 +1,12 @@
 /**
- * Derives the one status that users see from what was requested and what was observed. The status mixes the two, so decisions read the
- * condition instead (`condition.ts`). Clients load this file.
+ * Derives the one status that users see from the condition of a server. The status mixes what was requested with what was observed, so no
+ * rule reads it. `effective-status.ts` adds the reason. Clients load this file.
  */
+
 import type { healthStatuses, statusSources } from '../../base/values/vocabulary.ts';
 import type { Vote } from '../../events/event.ts';
-import type { Administrative } from '../decision/condition.ts';
+import { type Flags, hidesFailure, isMaskedByFreeze, type Summary, summaryOf } from '../decision/condition.ts';
+import { decidingOf, flagsOf, type Sources } from './sources.ts';
 
 export interface EffectiveStatus {
   readonly status: (typeof healthStatuses)[number];
@@ -32,45 +34,42 @@ export interface EffectiveStatus {
   readonly unready?: true;
 }
 
-/** The status by each kind of source alone, with the highest precedence first. */
-export interface Sources {
-  /** An override, a drain or a cordon. */
-  readonly requested: EffectiveStatus | undefined;
-  /** Whether a gradual drain moves clients out of its region. */
-  readonly isLeaving: boolean;
-  readonly unready: EffectiveStatus | undefined;
-  readonly hold: Pick<EffectiveStatus, 'status' | 'decidedBy' | 'since' | 'causes'> | undefined;
-  readonly observed: EffectiveStatus;
+/** The part of a status that needs no text. */
+export type BareStatus = Omit<EffectiveStatus, 'reason' | 'origin' | 'failure'>;
+
+export const statusOfSummary: Readonly<Record<Summary, EffectiveStatus['status']>> = {
+  working: 'healthy',
+  failing: 'unhealthy',
+  'self-failed': 'unhealthy',
+  conflicting: 'unhealthy',
+  down: 'unhealthy',
+  drained: 'draining',
+  unready: 'draining',
+  stale: 'stale',
+  unchecked: 'unknown',
+};
+
+export function statusOf(flags: Flags): EffectiveStatus['status'] {
+  return statusOfSummary[summaryOf(flags)];
 }
 
-export function statusOf({ requested, isLeaving, unready, hold, observed }: Sources): EffectiveStatus {
-  const imposed = requested ?? unready;
-  const status = imposed === undefined ? withHold(observed, hold) : withFailure(imposed, observed);
-  return isLeaving ? { leaving: true, ...status } : status;
-}
-
-/** Neither a drain nor an `up` override may hide a failure. */
-function withFailure(imposed: EffectiveStatus, { status, decidedBy, reason }: EffectiveStatus): EffectiveStatus {
-  if (status !== 'unhealthy') return imposed;
-  if (imposed.status === 'draining') return { ...imposed, failure: reason };
-  if (imposed.status !== 'healthy' || decidedBy !== 'validation') return imposed;
-  return { ...imposed, reason: `${imposed.reason}, but its health checks fail: ${reason}`, failing: true };
-}
-
-function withHold(observed: EffectiveStatus, hold: Sources['hold']): EffectiveStatus {
-  if (hold === undefined) return observed;
-  const { status, decidedBy, since, causes } = hold;
-  if (status === observed.status) return { ...observed, decidedBy, since, held: true };
-  const reason = `held by a freeze, otherwise ${observed.status}: ${observed.reason}`;
+export function bareStatusOf(sources: Sources): BareStatus {
+  const { requested, unready, frozen, observed } = sources;
+  const [flags, deciding] = [flagsOf(sources), decidingOf(sources)];
+  const isMasked = isMaskedByFreeze(flags);
+  // While a freeze agrees with the present observation, the newer evidence explains the status.
+  const showsObserved = requested === undefined && unready === undefined && !isMasked;
   return {
-    status,
-    decidedBy,
-    since,
-    reason,
-    causes,
-    held: true,
-    heldBack: observed.status,
-    ...(status === 'healthy' && { failing: true }),
+    status: statusOf(flags),
+    decidedBy: deciding.source,
+    since: deciding.since,
+    causes: (showsObserved ? observed : deciding).causes,
+    ...(showsObserved && observed.votes !== undefined && { votes: observed.votes }),
+    ...(deciding === frozen && { held: true }),
+    ...(isMasked && { heldBack: statusOfSummary[observed.operational] }),
+    ...(hidesFailure(flags) && { failing: true }),
+    ...(flags.isLeaving && { leaving: true }),
+    ...(deciding === unready && { unready: true }),
   };
 }
 
@@ -81,24 +80,12 @@ interface AnyStatus {
   readonly unready?: boolean;
 }
 
-export function isOverride(status: Pick<AnyStatus, 'decidedBy'> | undefined): boolean {
-  return status?.decidedBy === 'human-override' || status?.decidedBy === 'tool-override';
-}
-
-/** The request behind a status. */
-export function administrativeOf(own: AnyStatus): Administrative {
-  if (own.status === 'draining' && !own.unready) return own.decidedBy === 'agent-drain' ? 'self-drained' : 'drained';
-  if (!isOverride(own)) return 'none';
-  return own.status === 'healthy' ? 'up' : 'down';
+/** Whether a person, a tool or an agent decides the status, instead of an observation. */
+export function isManual({ status, decidedBy, unready }: AnyStatus): boolean {
+  return (status === 'draining' && !unready) || decidedBy === 'human-override' || decidedBy === 'tool-override';
 }
 
 /** Whether the server stays out of the answers until a request ends. */
 export function isDrainedOrDown(status: AnyStatus): boolean {
-  const administrative = administrativeOf(status);
-  return administrative !== 'none' && administrative !== 'up';
-}
-
-/** Whether a person, a tool or an agent decides the status, instead of an observation. */
-export function isManual(status: AnyStatus): boolean {
-  return administrativeOf(status) !== 'none';
+  return isManual(status) && status.status !== 'healthy';
 }

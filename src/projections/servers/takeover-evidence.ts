@@ -1,63 +1,60 @@
 /** Reduces checks, heartbeats and reports to the values that `decision/takeover.ts` compares. */
 
+import type { Liveness } from '../agents/agent-status.ts';
 import { type Condition, evidenceOf, summaryOf } from '../decision/condition.ts';
 import type { Failure, Proof } from '../decision/takeover.ts';
-import { checkIntervalMsOf, thresholdsOf } from '../health/check-settings.ts';
-import { type BackendHealth, healthOf } from '../health/health.ts';
-import { outsideFailureOf } from '../health/outside-checks.ts';
-import { hasPeerVotes } from '../health/peer-votes.ts';
+import { type BackendHealth, outsideFailureOf } from '../health/health.ts';
 import { isPassing } from '../health/votes.ts';
-import type { State } from '../state.ts';
-import { observedStatusOf } from './effective-status.ts';
 import type { Server } from './registry.ts';
-import type { EffectiveStatus } from './status.ts';
+import { decidingOf, type Sources } from './sources.ts';
 
-interface Port {
+export interface Port {
   readonly server: Server;
+  readonly sources: Sources;
   readonly condition: Condition;
-  readonly effectiveStatus: EffectiveStatus;
+  readonly health: BackendHealth | undefined;
+  /** The heartbeats of the agent that is assigned to the server. */
+  readonly liveness: Liveness | undefined;
 }
 
-export const takeoverMsMin = 60_000;
-
-/** The wait lasts as many checks as a recovery needs, if that is longer than the minimum. */
-export function takeoverMsOf(state: State, server: Server): number {
-  return Math.max(takeoverMsMin, (thresholdsOf(state.configuration, server).success + 2) * checkIntervalMsOf(state, server));
+interface Checks {
+  readonly now: number;
+  readonly areEnabled: boolean;
+  readonly hasPeerVotes: boolean;
 }
 
-export function failureOf(state: State, { server, condition }: Port, health: BackendHealth | undefined): Failure {
+export function failureOf(port: Port, { now, areEnabled, hasPeerVotes }: Checks): Failure {
+  const { server, condition, health } = port;
   const isUnready = summaryOf(condition) === 'unready';
   const evidence = evidenceOf(condition);
   if (evidence === 'unchecked') return { isUnready };
-  if (evidence === 'stale') return { isUnready, ...silenceOf(state, server, health) };
+  if (evidence === 'stale') return { isUnready, ...silenceOf(port, now) };
   if (evidence !== 'failing' || condition.reports.responds === 'empty') return { isCertain: true };
-  const outside = outsideFailureOf(state, server);
+  const outside = areEnabled ? outsideFailureOf(health) : undefined;
   if (outside !== undefined) return { isUnready, checks: { position: outside.position, workedAt: outside.at } };
-  if (health !== undefined && isPassing(health) && hasPeerVotes(state, server.service)) return { isUnready, awaitsVotes: true };
+  if (health !== undefined && isPassing(health) && hasPeerVotes) return { isUnready, awaitsVotes: true };
   if (health === undefined || health.last.ok) return { isUnready };
   return { isUnready, checks: { position: health.decidedBy[0] ?? 0, workedAt: health.lastOkAt ?? server.registeredAt } };
 }
 
-/** A container is also stale while it only waits for the next heartbeat, so the agent itself must be. */
-function silenceOf(state: State, server: Server, health: BackendHealth | undefined): Failure {
-  const liveness = state.liveness.get(server.agent ?? '');
+/** A container is also stale while it only waits for the next heartbeat. That is no failure, so only a stale agent counts here. */
+function silenceOf({ server, health, liveness }: Port, now: number): Failure {
   if (liveness === undefined || liveness.staleSince === null || (health !== undefined && isPassing(health))) return {};
-  // A later heartbeat of a standby may only be the first one after an interruption of both.
-  const isNew = liveness.staleSince === state.at || (health?.run === 1 && health.lastAt === state.at);
+  // Heartbeats of a standby count only when the silence begins. A later one may only mean that an interruption of both agents has ended.
+  const isNew = liveness.staleSince === now || (health?.run === 1 && health.lastAt === now);
   return {
     checks: health && { position: health.against.at(-health.run) ?? health.lastPosition, workedAt: health.lastOkAt ?? server.registeredAt },
     missedAt: isNew && !liveness.left ? liveness.heardAt + 1.5 * liveness.intervalMs : undefined,
   };
 }
 
-/** Checks count only for the ports whose status they decide. */
-export function proofOf(state: State, ports: readonly Port[], isHealthy: boolean): Proof {
+/** Checks count only for the ports whose condition they decide. */
+export function proofOf(ports: readonly Port[], isHealthy: boolean): Proof {
   const proof = { isHealthy, passedPosition: Infinity, failedAt: -Infinity, selfRegisteredAt: -Infinity, heardAt: Infinity };
-  for (const { server, effectiveStatus } of ports) {
-    proof.heardAt = Math.min(proof.heardAt, state.liveness.get(server.agent ?? '')?.heardAt ?? 0);
-    const { decidedBy } = effectiveStatus.unready ? observedStatusOf(state, server) : effectiveStatus;
-    if (decidedBy !== 'validation') continue;
-    const health = healthOf(state.health, server.service, server.address, server.port);
+  for (const { server, sources, health, liveness } of ports) {
+    proof.heardAt = Math.min(proof.heardAt, liveness?.heardAt ?? 0);
+    const deciding = decidingOf(sources);
+    if ((deciding === sources.unready ? sources.observed : deciding).source !== 'validation') continue;
     proof.passedPosition = Math.min(proof.passedPosition, health?.last.ok ? health.lastPosition : -Infinity);
     proof.failedAt = Math.max(proof.failedAt, health?.lastFailedAt ?? -Infinity);
     if (server.source === 'agent') proof.selfRegisteredAt = Math.max(proof.selfRegisteredAt, server.registeredAt);

@@ -1,5 +1,5 @@
 /**
- * Which clients cannot leave a region, or return to it. It reads the statuses of servers and computes no answer, because a region may have
+ * Which clients cannot leave a region, or return to it. It reads the flags of servers and computes no answer, because a region may have
  * thousands of names. Servers in other regions that are being drained do not count, so the result describes the end of all moves.
  */
 
@@ -7,8 +7,9 @@ import { getOrCreate } from '../../base/maps.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
 import { areFamiliesIndependent } from '../answers/family-groups.ts';
-import { effectiveStatusOf, statusOfServer } from '../servers/effective-status.ts';
-import type { EffectiveStatus } from '../servers/status.ts';
+import { type Flags, reallyWorks } from '../decision/condition.ts';
+import { ownSourcesOf, readFlags } from '../servers/read-sources.ts';
+import { flagsOf } from '../servers/sources.ts';
 import type { State } from '../state.ts';
 import { serversInUse, servicesOfDrain } from './traffic-moves.ts';
 
@@ -31,7 +32,7 @@ interface LostFamily {
   readonly services: string[];
 }
 
-const works = ({ status, failing, leaving }: EffectiveStatus) => status === 'healthy' && !failing && !leaving;
+const works = (flags: Flags): boolean => reallyWorks(flags) && !flags.isLeaving;
 
 /** `only`: null: all services. */
 export function drainReport(state: State, region: string, only: readonly string[] | null): DrainReport {
@@ -55,13 +56,15 @@ export function* drainReportInSteps(state: State, region: string, only: readonly
     for (const server of servers) {
       const family = familyOf(server.address);
       if (server.region === region || server.weight === 0 || (others.has(server.region) && otherFamilies.has(family))) continue;
-      if (!works(effectiveStatusOf(state, server))) continue;
+      if (!works(readFlags(state, server))) continue;
       others.add(server.region);
       otherFamilies.add(family);
     }
     const own = servers.filter((server) => server.region === region);
     const weighted = own.filter(({ weight }) => weight > 0);
-    const ownFamilies = new Set(weighted.flatMap((server) => (works(statusOfServer(state, server)) ? familyOf(server.address) : [])));
+    const ownFamilies = new Set(
+      weighted.flatMap((server) => (works(flagsOf(ownSourcesOf(state, server))) ? familyOf(server.address) : [])),
+    );
     if (weighted.length > 0 && ownFamilies.size === 0) withoutHealthyServer.push(service);
     const independent = hasIndependentFamilies(state, service);
     // The drained region then stays in the answers if it has one family only, and no other region has that.

@@ -1,10 +1,12 @@
 /** A host is an address, an address with a port, or an agent. This finds its servers, and all that keeps them out of the answers. */
+
 import { shellCommand } from '../../base/shell-command.ts';
 import { cordonText } from '../agents/cordons.ts';
 import { type Override, overrideOn } from '../overrides/overrides.ts';
-import { agentDrainStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { endpointText, targetText } from '../servers/endpoint.ts';
+import { drainByAgentOf, observationOf } from '../servers/read-sources.ts';
 import { allServers, type Server, serversOf, servicesAt } from '../servers/registry.ts';
+import { traitsOf } from '../servers/traits.ts';
 import type { State } from '../state.ts';
 import { addressDrainsOn, addressDrainText } from './address-drains.ts';
 import { drainOn, drainText } from './traffic-moves.ts';
@@ -71,9 +73,10 @@ function* obstaclesOfOperators(state: State, server: Server): Iterable<Obstacle>
 function* obstaclesOfAgent(state: State, server: Server): Iterable<Obstacle> {
   const { agent } = server;
   if (agent === undefined) return;
-  const drain = agentDrainStatusOf(state, server);
-  if (drain?.unready) yield { text: `cluster ${agent} is not ready: ${drain.reason}`, remedy: `in ${agent}: make the Service ready` };
+  const drain = drainByAgentOf(state, server);
+  if (drain !== undefined && traitsOf(server).drainsByReadiness)
+    yield { text: `cluster ${agent} is not ready: ${drain.reason}`, remedy: `in ${agent}: make the Service ready` };
   else if (drain !== undefined) yield { text: `host ${agent} drains itself: ${drain.reason}`, remedy: `on ${agent}: opengslb drain off` };
-  if (observedStatusOf(state, server).status === 'stale')
+  if (observationOf(state, server).operational === 'stale')
     yield { text: `the agent of ${agent} has stopped, or sends no heartbeats`, remedy: `on ${agent}: start the agent` };
 }

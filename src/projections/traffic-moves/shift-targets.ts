@@ -18,14 +18,12 @@
 import { candidatesWithin, groupsWithin } from '../answers/answers.ts';
 import { stoppedAddresses } from '../answers/fallback.ts';
 import { targetIn } from '../answers/family-groups.ts';
+import { isMaskedByFreeze, reallyWorks, summaryOf } from '../decision/condition.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
-import { withoutHolds } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
-import { outlierOf } from '../outliers/comparisons.ts';
-import { isWeak } from '../routing/region-health.ts';
-import { effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
-import { endpointText } from '../servers/endpoint.ts';
+import { readFlags, sourcesOf } from '../servers/read-sources.ts';
 import type { Server } from '../servers/registry.ts';
+import { flagsOf } from '../servers/sources.ts';
 import type { MutableState, State, StoppedAddress } from '../state.ts';
 import { drainOn, isTarget, keptShare, resolvedTarget, serversInUse, type TrafficShift } from './traffic-moves.ts';
 
@@ -35,27 +33,13 @@ export function availableTargets(state: State, service: string, to: TrafficShift
   if (resolved === undefined) return [];
   const target = groupsWithin(state, service, undefined).flatMap((group) => targetIn(group, resolved).target);
   const addresses = new Set(target.map(({ address }) => address));
-  const isAvailable = (server: Server) => addresses.has(server.address) && effectiveStatusOf(state, server).heldBack === undefined;
+  const isAvailable = (server: Server) => addresses.has(server.address) && !isMaskedByFreeze(readFlags(state, server));
   return serversInUse(state, service).filter((server) => isTarget(to, server) && isAvailable(server));
 }
 
-/** Why the target does not get the share of a step from this overwatch; undefined: it does. */
-export function pauseReason(state: State, { service, to }: Pick<TrafficShift, 'service' | 'to'>): string | undefined {
-  const drains = availableTargets(state, service, to).map(({ region }) => drainOn(state, region, service));
-  if (drains.some((drain) => keptShare(drain, state.at) === 1)) return undefined;
-  const [drain] = drains;
-  if (drain !== undefined) return `region ${drain.region} is ${drain.to === 0 ? 'being drained' : 'still returning'}`;
-  const targets = serversInUse(state, service).filter((server) => isTarget(to, server));
-  const all = targets.map((server) => ({ server, ...effectiveStatusOf(state, server) }));
-  const worst = all.find(({ status, heldBack }) => status !== 'healthy' || heldBack !== undefined);
-  const outlier = targets.find(({ address }) => outlierOf(state, service, address) !== undefined);
-  if (worst === undefined && outlier !== undefined)
-    return `${outlier.address} is held as an outlier, until its checks have passed for some minutes`;
-  if (worst === undefined) return all.length === 0 ? 'the target has no server' : 'the target has too little healthy weight';
-  const text = `${endpointText(worst.server.address, worst.server.port)} is ${worst.status}: ${worst.reason}`;
-  const isBelow = groupsWithin(state, service, undefined).some((group) => to.kind === 'region' && isWeak(group, to.name));
-  const hasHealthy = all.some(({ status }) => status === 'healthy');
-  return `${isBelow && hasHealthy ? `region ${to.name} is below min_healthy_share, ` : ''}${text}`.slice(0, 1_000);
+/** Whether an available target gets the whole share of a step. A shift is paused while none does. */
+export function receivesClients(state: State, { region, service }: Server): boolean {
+  return keptShare(drainOn(state, region, service), state.at) === 1;
 }
 
 function stoppedTargets(state: State, { service, to, stopped }: TrafficShift): readonly StoppedAddress[] {
@@ -72,27 +56,21 @@ export function updateStoppedTargets(state: MutableState, service: string): void
   state.shifts.set(service, stopped.length === 0 ? shift : { ...shift, stopped });
 }
 
-/** Why the shift must be aborted, also during a freeze; undefined: it must not. */
-export function targetFailure(current: State, shift: TrafficShift): string | undefined {
+/** Returns the server whose failure must abort the shift. A freeze does not delay that, so pass a state `withoutHolds`. */
+export function failedTargetOf(state: State, shift: TrafficShift): Server | undefined {
   const { service, to, startedAt, aborted } = shift;
-  const state = withoutHolds(current);
   if (aborted !== undefined || availableTargets(state, service, to).length > 0) return undefined;
-  const all = serversInUse(state, service).map((server) => ({ server, ...effectiveStatusOf(state, server) }));
+  const all = serversInUse(state, service).map((server) => ({ server, sources: sourcesOf(state, server) }));
   const targets = all.filter(({ server }) => isTarget(to, server));
-  const hasSource = all.some(
-    ({ server, status, failing }) => !isTarget(to, server) && status === 'healthy' && !failing && server.weight > 0,
-  );
-  if (!hasSource || targets.some(({ status }) => status === 'unknown')) return undefined;
+  const hasSource = all.some(({ server, sources }) => !isTarget(to, server) && reallyWorks(flagsOf(sources)) && server.weight > 0);
+  if (!hasSource || targets.some(({ sources }) => summaryOf(flagsOf(sources)) === 'unchecked')) return undefined;
   const stopped = new Set(stoppedTargets(state, shift).map(({ address }) => address));
-  const failed = targets.find(({ server, ...effective }) => {
-    const { address, port } = server;
-    if (stopped.has(address) || (effective.unready && olderRulesOf(state).keepsShiftToUnready)) return false;
-    if (effective.unready && effective.since >= startedAt) return true;
-    const { status, decidedBy, since } = effective.unready ? observedStatusOf(state, server) : effective;
-    if (decidedBy !== 'validation') return status === 'stale' || (status === 'unhealthy' && decidedBy === 'agent-claim');
+  return targets.find(({ server: { address, port }, sources: { requested, unready, observed } }) => {
+    if (requested !== undefined || stopped.has(address) || (unready !== undefined && olderRulesOf(state).keepsShiftToUnready)) return false;
+    if (unready !== undefined && unready.since >= startedAt) return true;
+    if (observed.operational !== 'failing') return observed.operational === 'stale' || observed.operational === 'self-failed';
     const health = healthOf(state.health, service, address, port);
-    if (health?.status === 'healthy') return status === 'unhealthy' && since >= startedAt;
-    return status === 'unhealthy' && health?.confirmed === true && !health.last.ok && health.lastAt >= startedAt;
-  });
-  return failed && `${endpointText(failed.server.address, failed.server.port)} is ${failed.status}: ${failed.reason}`.slice(0, 1_000);
+    if (health?.status === 'healthy') return observed.since >= startedAt;
+    return health?.confirmed === true && !health.last.ok && health.lastAt >= startedAt;
+  })?.server;
 }

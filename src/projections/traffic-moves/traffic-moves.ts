@@ -315,3 +315,13 @@ function putShift(state: MutableMoveState, service: string, shift: TrafficShift 
   setDeadline(state.deadlines, 'shift-step', service, isOver ? null : shiftDueAt(shift, state.at));
   return [service];
 }
+
+export interface Moves {
+  /** The share of their clients that regions keep during a gradual drain or return. */
+  readonly kept: ReadonlyMap<string, number>;
+  readonly shift: ActiveShift | undefined;
+}
+
+export function movesOf(state: MoveState, service: string): Moves {
+  return { kept: keptSharesOf(state, service), shift: shiftOf(state, service) };
+}

@@ -26,15 +26,17 @@ import { isFailing, type ServiceAnswer } from '../answers/answers.ts';
 import type { Candidate, EvaluatedServer } from '../answers/candidate-tiers.ts';
 import { variantsOf } from '../answers/client-answers.ts';
 import { delaysFailback } from '../answers/primaries.ts';
+import { isMaskedByFreeze, isRequestedOut, reallyWorks, summaryOf } from '../decision/condition.ts';
 import { pausedAt } from '../freezes/freezes.ts';
 import { healthOf } from '../health/health.ts';
 import { isPassing } from '../health/votes.ts';
 import { decidingOverride } from '../overrides/overrides.ts';
 import { contentsOf } from '../routing/answer-variants.ts';
+import { effectiveStatusOf } from '../servers/effective-status.ts';
 import { targetText } from '../servers/endpoint.ts';
 import { isReplacedServer } from '../servers/replaced-servers.ts';
 import { rampedWeight, rampMsOf } from '../servers/slow-start.ts';
-import { isDrainedOrDown } from '../servers/status.ts';
+import { decidingOf } from '../servers/sources.ts';
 import type { State } from '../state.ts';
 import { addressDrainsOn } from '../traffic-moves/address-drains.ts';
 import { completesAt, drainOn, hasOnePrimary, keptShare } from '../traffic-moves/traffic-moves.ts';
@@ -60,7 +62,7 @@ export function contentsOfAnswer({ families }: ServiceAnswer): ReadonlySet<strin
   return new Set(Object.values(families).flatMap((family) => (family === undefined ? [] : variantsOf(family).flatMap(contentsOf))));
 }
 
-const described = ({ server, effectiveStatus }: EvaluatedServer): found.ServerStatus => ({ ...server, ...effectiveStatus });
+const described = (state: State, { server }: EvaluatedServer): found.ServerStatus => ({ ...server, ...effectiveStatusOf(state, server) });
 
 function answeredCname({ state, contents, domain }: AnsweredName, { address, cname }: Candidate): string | undefined {
   const { fallback_cname: fallback } = domain;
@@ -68,18 +70,18 @@ function answeredCname({ state, contents, domain }: AnsweredName, { address, cna
   return [cname, isBehindFallback ? fallback : undefined].find((target) => target !== undefined && contents.has(target));
 }
 
-function isOnlyFailing(state: State, { server: { service, address, port }, effectiveStatus }: EvaluatedServer): boolean {
+function isOnlyFailing(state: State, { server: { service, address, port }, condition }: EvaluatedServer): boolean {
   const drain = agentDrainOn(state.agentDrains, service, address, port);
-  return effectiveStatus.decidedBy === 'agent-drain' && drain !== undefined && endsWithRecovery(drain);
+  return condition.administrative === 'self-drained' && drain !== undefined && endsWithRecovery(drain);
 }
 
 /** Implements the first table above. */
 export function leavingStatus(name: AnsweredName, candidate: Candidate): AddressStatus {
   const { address, servers, answers } = candidate;
-  const out = servers.find((each) => isDrainedOrDown(each.effectiveStatus) && !isOnlyFailing(name.state, each));
-  const server = described(out ?? servers[0]);
+  const out = servers.find((each) => isRequestedOut(each.condition) && !isOnlyFailing(name.state, each));
+  const server = described(name.state, out ?? servers[0]);
   if (out === undefined) {
-    const leaving = servers.find(({ effectiveStatus }) => effectiveStatus.leaving);
+    const leaving = servers.find(({ condition }) => condition.isLeaving);
     if (leaving !== undefined) return regionProgress(name, leaving);
     const isReplaced = servers.every((each) => isReplacedServer(name.state, each.server));
     return { finding: isReplaced ? found.awaitsSuccessor(server) : found.notDrained(server) };
@@ -92,21 +94,21 @@ export function leavingStatus(name: AnsweredName, candidate: Candidate): Address
 
 function failingOthers({ answer: { candidates } }: AnsweredName, { family }: Candidate, server: found.ServerStatus): AddressStatus {
   const isAnswered = (each: Candidate) => each.answers && each.family === family;
-  const isUnready = ({ servers }: Candidate) => servers.some(({ effectiveStatus }) => effectiveStatus.unready);
+  const isUnready = ({ servers }: Candidate) => servers.some(({ condition }) => summaryOf(condition) === 'unready');
   if (candidates.some((each) => isAnswered(each) && !isFailing(each) && !isUnready(each))) return {};
   const others = candidates.filter(isAnswered);
   if (others.length === 0) return {};
   const addresses = namesText(someNames(others.map(({ address }) => address)));
   if (others.some(isUnready)) return { finding: found.othersUnready(server, addresses) };
-  const isFrozen = others.some(({ servers }) => servers.some(({ effectiveStatus }) => effectiveStatus.heldBack !== undefined));
+  const isFrozen = others.some(({ servers }) => servers.some(({ condition }) => isMaskedByFreeze(condition)));
   return { finding: found.othersFailing(server, addresses, isFrozen) };
 }
 
 /** When the last of the drains and overrides that take the address out expires. Infinity: never, or it is not out. */
 export function drainExpiryOf(state: State, { servers }: Candidate): number {
-  const untils = servers.flatMap(({ server, effectiveStatus }) => {
-    if (!isDrainedOrDown(effectiveStatus)) return [];
-    const { decidedBy } = effectiveStatus;
+  const untils = servers.flatMap(({ server, condition, sources }) => {
+    if (!isRequestedOut(condition)) return [];
+    const decidedBy = decidingOf(sources).source;
     const override = decidedBy.endsWith('override') && decidingOverride(state.overrides, server.service, server.address, server.port);
     const ofRegion = drainOn(state, server.region, server.service);
     return [
@@ -137,53 +139,61 @@ const progress = (percent: number, leftMs: number, text: string): AddressStatus 
 export function returningStatus(name: AnsweredName, candidate: Candidate): AddressStatus {
   const { state } = name;
   const { servers } = candidate;
-  const out = servers.find(({ effectiveStatus }) => isDrainedOrDown(effectiveStatus) || effectiveStatus.leaving);
+  const out = servers.find(({ condition }) => isRequestedOut(condition) || condition.isLeaving);
   if (out !== undefined) return { finding: takenOutFinding(state, out) };
-  const unready = servers.find(({ effectiveStatus }) => effectiveStatus.unready);
-  if (unready !== undefined) return { finding: found.notReady(described(unready)) };
+  const unready = servers.find(({ condition }) => summaryOf(condition) === 'unready');
+  if (unready !== undefined) return { finding: found.notReady(described(state, unready)) };
   const failing = servers.find((each) => !works(state, each));
-  if (failing !== undefined) return { finding: found.notHealthy(described(failing)) };
+  if (failing !== undefined) return { finding: found.notHealthy(described(state, failing)) };
   const [server] = servers;
-  if (server.rule === 'outlier' && !candidate.answers) return { finding: found.heldAsOutlier(described(server)) };
+  if (server.rule === 'outlier' && !candidate.answers) return { finding: found.heldAsOutlier(described(state, server)) };
   const { moving } = regionProgress(name, server);
   if (moving !== undefined) return { moving };
   const reduced = servers.find(({ weight, baseWeight }) => weight < baseWeight);
   if (reduced !== undefined)
-    return { finding: found.weightReduced(described(reduced), Math.ceil((100 * reduced.weight) / reduced.baseWeight)) };
+    return { finding: found.weightReduced(described(state, reduced), Math.ceil((100 * reduced.weight) / reduced.baseWeight)) };
   if (name.contents.has(candidate.cname ?? candidate.address)) return slowStart(name, candidate);
-  if (server.weight === 0) return { finding: found.withoutWeight(described(server)) };
-  if (name.domain.routing_algorithm !== 'failover') return { finding: found.notSelected(described(server)) };
-  return failbackDelay(name, candidate) ?? { finding: found.standby(described(server), delaysFailback(name.domain)) };
+  if (server.weight === 0) return { finding: found.withoutWeight(described(state, server)) };
+  if (name.domain.routing_algorithm !== 'failover') return { finding: found.notSelected(described(state, server)) };
+  return failbackDelay(name, candidate) ?? { finding: found.standby(described(state, server), delaysFailback(name.domain)) };
 }
 
 function takenOutFinding(state: State, out: EvaluatedServer): Finding {
   const { service, address, port } = out.server;
-  if (!isDrainedOrDown(out.effectiveStatus))
-    return found.stillTakenOut({ ...described(out), status: 'draining', decidedBy: 'region-drain', reason: 'clients leave in steps' });
-  return found.stillTakenOut(described(out), targetText(address, decidingOverride(state.overrides, service, address, port)?.port ?? null));
+  if (!isRequestedOut(out.condition))
+    return found.stillTakenOut({
+      ...described(state, out),
+      status: 'draining',
+      decidedBy: 'region-drain',
+      reason: 'clients leave in steps',
+    });
+  return found.stillTakenOut(
+    described(state, out),
+    targetText(address, decidingOverride(state.overrides, service, address, port)?.port ?? null),
+  );
 }
 
 /** A server that was stopped a moment ago is healthy until the failure threshold. */
-function works(state: State, { server, effectiveStatus, condition }: EvaluatedServer): boolean {
-  const { status, decidedBy, failing } = effectiveStatus;
-  if (status !== 'healthy' || failing || condition.identity === 'unproven') return false;
-  const health = decidedBy === 'validation' ? healthOf(state.health, server.service, server.address, server.port) : undefined;
+function works(state: State, { server, sources, condition }: EvaluatedServer): boolean {
+  if (!reallyWorks(condition) || condition.identity === 'unproven') return false;
+  const health =
+    decidingOf(sources).source === 'validation' ? healthOf(state.health, server.service, server.address, server.port) : undefined;
   return health === undefined || isPassing(health);
 }
 
 function slowStart({ state, now, domain }: AnsweredName, { since, tier, servers }: Candidate): AddressStatus {
   const rampMs = rampMsOf(domain);
-  const frozenAt = pausedAt(state, domain.name, since);
+  const frozenAt = pausedAt(state.holds.get(domain.name), since);
   const percent = rampedWeight(100, rampMs, since, frozenAt ?? state.at);
   if (percent === 100 || tier !== 'healthy') return {};
-  if (frozenAt !== undefined) return { finding: found.frozenSlowStart(described(servers[0]), percent) };
+  if (frozenAt !== undefined) return { finding: found.frozenSlowStart(described(state, servers[0]), percent) };
   return progress(percent, since + rampMs - now, 'of the weight, in slow start');
 }
 
 /** Undefined: the address does not become the primary by itself. */
 function failbackDelay({ state, now, domain, answer, contents }: AnsweredName, candidate: Candidate): AddressStatus | undefined {
   const { since, family } = candidate;
-  if (domain.failback !== 'delay' || pausedAt(state, domain.name, since) !== undefined) return undefined;
+  if (domain.failback !== 'delay' || pausedAt(state.holds.get(domain.name), since) !== undefined) return undefined;
   const first = answer.candidates.find((each) => each.family === family && (each.answers || contents.has(each.address)));
   const dueAt = since + durationMs(domain.failback_delay);
   return first === candidate && dueAt > state.at ? progress(0, dueAt - now, 'of the clients, until failback_delay has passed') : undefined;

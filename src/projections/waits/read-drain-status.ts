@@ -2,6 +2,7 @@
  * The drain status of a scope on this overwatch. A drain is about machines: it covers every name with a server on one of their addresses,
  * whatever its agent or region. A return is about the servers of the scope. Answers are computed only for such names.
  */
+
 import type { Steps } from '../../base/steps.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
@@ -13,10 +14,10 @@ import { aliasAddressesOf } from '../configuration/alias-targets.ts';
 import { type ActiveConfiguration, namesOf, ttlSecondsOf } from '../configuration/configuration.ts';
 import { ownerName } from '../configuration/record-sets.ts';
 import { addressesOfRecord, nameserversOf } from '../configuration/removed-records.ts';
-import { effectiveStatusOf } from '../servers/effective-status.ts';
+import { isRequestedOut } from '../decision/condition.ts';
+import { readFlags } from '../servers/read-sources.ts';
 import type { Server } from '../servers/registry.ts';
 import { cacheMarginMs } from '../servers/removed-servers.ts';
-import { isDrainedOrDown } from '../servers/status.ts';
 import type { RemovedServer, State } from '../state.ts';
 import { drainReportInSteps } from '../traffic-moves/drain-report.ts';
 import { drainOn, serversInUse } from '../traffic-moves/traffic-moves.ts';
@@ -224,7 +225,7 @@ const isNoObstacle = ({ finding }: AddressStatus) => finding === undefined || fi
 
 function addOther(reading: Reading, domain: Domain, servers: readonly Server[]): void {
   const { state, totals } = reading;
-  const isAnyOut = servers.some((server) => isDrainedOrDown(effectiveStatusOf(state, server)));
+  const isAnyOut = servers.some((server) => isRequestedOut(readFlags(state, server)));
   const [name, candidates = []] = isAnyOut ? answeredName(reading, domain, servers) : [];
   if (name === undefined || candidates.some((each) => Object.keys(leavingStatus(name, each)).length > 0))
     totals.others.push(domain.name, ...namesOf(domain));
@@ -245,7 +246,7 @@ function addReturns(reading: Reading, candidates: readonly Candidate[]): void {
 
 /** A CNAME may be answered for another address of its target. */
 function mayReturn({ state }: Reading, { servers, cname }: Candidate): boolean {
-  const isDown = servers.some(({ effectiveStatus: own }) => own.status === 'unhealthy' && isDrainedOrDown(own));
+  const isDown = servers.some(({ condition }) => condition.administrative === 'down');
   return cname !== undefined || !(isDown || staysOutOfAllViews(state, servers[0].server));
 }
 

@@ -39,5 +39,5 @@ describe('records of an explanation', () => {
 
 it('does not say that clients lack an address if they receive that of a proxy', () => {
   const empty = stateOf(at(1_000, ...configured(configurationOf({ regions: [{ ...region, servers: [region.servers[0]] }], domains }))));
-  assert.equal(answerProblems(answerOf(empty, proxied))[0].text, 'its proxies have no server to send requests to');
+  assert.equal(answerProblems(empty, answerOf(empty, proxied))[0].text, 'its proxies have no server to send requests to');
 });

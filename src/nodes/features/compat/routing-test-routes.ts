@@ -2,6 +2,7 @@
  * The route of the original that tests the routing of a client. The answer is the one that `GET /services/{service}/answers` explains;
  * nothing is decided here.
  */
+
 import type { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { type backendSchema, type resultSchema, testRouting } from '../../../api/operations/compat/routing-test.ts';
@@ -13,6 +14,7 @@ import type { Candidate } from '../../../projections/answers/candidate-tiers.ts'
 import { dnsAnswerOf } from '../../../projections/answers/dns-answer.ts';
 import { clientRegionsOf } from '../../../projections/clients/geo-mappings.ts';
 import { explainCandidate } from '../../../projections/explain/candidates.ts';
+import type { State } from '../../../projections/state.ts';
 
 type Backend = z.output<typeof backendSchema>;
 type Result = z.output<typeof resultSchema>;
@@ -28,7 +30,7 @@ export function compatRoutingRoutes(api: Api, context: OverwatchContext): void {
     const decided =
       answer === undefined
         ? notFound
-        : decide(answer, family, explainForClient({ state, geography: context.geography }, answer, { network: client }));
+        : decide(state, answer, family, explainForClient({ state, geography: context.geography }, answer, { network: client }));
     const decisionUs = Math.round(1_000 * (context.host.time.monotonic() - startedAt));
     return { domain, client_ip, ...decided, decision_time_us: decisionUs, timestamp: context.generatedAt() };
   });
@@ -38,7 +40,7 @@ type Decided = Omit<Result, 'domain' | 'client_ip' | 'decision_time_us' | 'times
 
 const notFound: Decided = { algorithm: '', factors: [], decision: 'domain_not_found', ttl: 0 };
 
-function decide(answer: ServiceAnswer, family: 'A' | 'AAAA', client: ClientExplanation): Decided {
+function decide(state: State, answer: ServiceAnswer, family: 'A' | 'AAAA', client: ClientExplanation): Decided {
   const { algorithm, ttlSeconds: ttl, candidates } = answer;
   const { variants = [], selected } = client.families[family] ?? {};
   const candidateOf = (found: string) => candidates.find((candidate) => candidate.address === found) as Candidate;
@@ -58,7 +60,7 @@ function decide(answer: ServiceAnswer, family: 'A' | 'AAAA', client: ClientExpla
   if (best === undefined) return { ...known, algorithm, factors, decision: 'no_healthy_backend', ttl };
   const candidate = candidateOf(best.address);
   const impact = candidate.tier === 'healthy' ? 'positive' : 'negative';
-  factors.unshift({ name: 'health', type: 'health', value: explainCandidate(candidate, answer), weight: 1, impact });
+  factors.unshift({ name: 'health', type: 'health', value: explainCandidate(state, candidate, answer), weight: 1, impact });
   return { ...known, algorithm, selected_backend: best, alternatives: others, factors, decision: 'success', ttl };
 }
 

@@ -17,8 +17,8 @@ import type { FreezeCommand } from '../../../commands/freezes/freeze-commands.ts
 import { encodeStatus } from '../../../history/encode-answers.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { namesDerivedFrom } from '../../../projections/configuration/discovered-domains.ts';
+import { type HeldBack, heldBackInSteps } from '../../../projections/explain/statuses.ts';
 import type { Freeze } from '../../../projections/freezes/freezes.ts';
-import { type HeldBack, heldBackInSteps } from '../../../projections/freezes/update-holds.ts';
 import { entriesOf, wholeEntry } from '../../../projections/intent/intent.ts';
 import { allServices } from '../../../projections/traffic-moves/traffic-moves.ts';
 

@@ -1,4 +1,5 @@
 /** Routes that drain addresses and hosts. */
+
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { commandEnvelope, executeBoundedDryRun, executeChange } from '../../../api/execute-command.ts';
@@ -18,6 +19,7 @@ import type { Event } from '../../../events/event.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
 import { isSafeToStop } from '../../../projections/answers/fallback.ts';
+import { summaryOf } from '../../../projections/decision/condition.ts';
 import { allServers } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import { drainedAddressText } from '../../../projections/traffic-moves/address-drains.ts';
@@ -77,10 +79,10 @@ function* describeHost(state: State, host: Host, services: readonly string[] | n
   const [notDrained, answering] = [new Set<string>(), new Set<string>()];
   for (const service of new Set(allServers(state.registry).flatMap((server) => (addresses.has(server.address) ? [server.service] : [])))) {
     const candidates = answerOf(state, service)?.candidates ?? [];
-    const answersUnready = candidates.some(({ answers, servers }) => answers && servers[0].effectiveStatus.unready);
+    const answersUnready = candidates.some(({ answers, servers }) => answers && summaryOf(servers[0].condition) === 'unready');
     const lacksOther = answersUnready && !candidates.some(({ tier }) => tier === 'healthy');
     for (const candidate of candidates.filter(({ address }) => addresses.has(address))) {
-      if (!candidate.servers.some(({ server, effectiveStatus }) => isSafeToStop(state, server, effectiveStatus))) notDrained.add(service);
+      if (!candidate.servers.some(({ server, condition }) => isSafeToStop(state, server, condition))) notDrained.add(service);
       else if (candidate.answers || lacksOther) answering.add(service);
     }
     yield;

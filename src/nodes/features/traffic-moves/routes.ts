@@ -33,12 +33,13 @@ import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { answerKeptSeconds } from '../../../projections/answers/record-ttls.ts';
 import { learnedServicesOf } from '../../../projections/clients/latencies.ts';
 import { ttlSecondsOf } from '../../../projections/configuration/configuration.ts';
+import { pauseReason } from '../../../projections/explain/shift-reasons.ts';
 import { entriesOf, type Subject, wholeEntry } from '../../../projections/intent/intent.ts';
 import type { State } from '../../../projections/state.ts';
 import { shareOfDrained, shareOfTarget } from '../../../projections/traffic-moves/actual-shares.ts';
 import { type AddressDrain, addressDrainName, allAddressDrains } from '../../../projections/traffic-moves/address-drains.ts';
 import { type DrainReport, drainReport, drainReportInSteps } from '../../../projections/traffic-moves/drain-report.ts';
-import { availableTargets, pauseReason } from '../../../projections/traffic-moves/shift-targets.ts';
+import { availableTargets } from '../../../projections/traffic-moves/shift-targets.ts';
 import {
   allDrains,
   allServices,

@@ -15,11 +15,14 @@
  * Containers are the exception (`projections/agents/container-servers.ts`): a stored document with their addresses is never served, and the current
  * one has none of them before their agents send a heartbeat. It waits for these, so that a Traefik that runs keeps its configuration.
  */
+
 import type { TraefikSettings } from '../../../events/settings/traefik.ts';
 import { containerServersOf, isContainer } from '../../../projections/agents/container-servers.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
+import type { EvaluatedServer } from '../../../projections/answers/candidate-tiers.ts';
+import { summaryOf } from '../../../projections/decision/condition.ts';
 import { serversOf } from '../../../projections/servers/registry.ts';
-import type { EffectiveStatus } from '../../../projections/servers/status.ts';
+import { decidingOf } from '../../../projections/servers/sources.ts';
 import type { State } from '../../../projections/state.ts';
 import { routedDomains } from './document.ts';
 import type { PublishedDocument } from './published-document.ts';
@@ -41,7 +44,7 @@ export function describesServices(
   if (stored !== undefined && servicesIn(stored).some((name) => !found.has(name) && zones.some((zone) => name.endsWith(zone))))
     return false;
   return routedDomains(active, settings).every(({ name }) =>
-    (answerOf(state, name)?.candidates ?? []).every(({ servers }) => !servers.some(({ effectiveStatus }) => awaitsResult(effectiveStatus))),
+    (answerOf(state, name)?.candidates ?? []).every(({ servers }) => !servers.some(awaitsResult)),
   );
 }
 
@@ -66,6 +69,6 @@ function servicesIn({ document }: PublishedDocument): readonly string[] {
   return Object.values(document).flatMap(({ services = {} }) => Object.keys(services));
 }
 
-function awaitsResult({ status, decidedBy }: EffectiveStatus): boolean {
-  return status === 'unknown' && decidedBy !== 'validation';
+function awaitsResult({ condition, sources }: EvaluatedServer): boolean {
+  return summaryOf(condition) === 'unchecked' && decidingOf(sources).source !== 'validation';
 }

@@ -1,4 +1,5 @@
 /** What `explain` and `timeline` say if only some regions have IPv6. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { answerLine } from '../../../../src/cli/client/answer-text.ts';
@@ -7,10 +8,11 @@ import { shownAnswerSchema } from '../../../../src/history/shapes/answers.ts';
 import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import { shown } from '../../../../src/projections/explain/timeline.ts';
+import type { State } from '../../../../src/projections/state.ts';
 import { a, app, b, b6, c, unchecked } from '../../../support/given.ts';
 import { drain, overwatchState, shift, threeRegions } from '../../../support/traffic-moves.ts';
 
-function answerAfter(command: ReturnType<typeof drain | typeof shift>, regions = ['eu', 'us']): ServiceAnswer {
+function stateAfter(command: ReturnType<typeof drain | typeof shift>, regions = ['eu', 'us']): State {
   const domains = [{ name: app, regions, routing_algorithm: 'failover' }];
   const servers = (...addresses: string[]) => addresses.map((address) => ({ service: app, address }));
   const { state, execute } = overwatchState(
@@ -25,23 +27,25 @@ function answerAfter(command: ReturnType<typeof drain | typeof shift>, regions =
     }),
   );
   execute(command);
-  return answerOf(state, app) as ServiceAnswer;
+  return state;
 }
 
-const ofIpv6 = (answer: ServiceAnswer) =>
-  String(answer.candidates.flatMap((each) => (each.address === b6 ? explainCandidate(each, answer) : [])));
+function ofIpv6(state: State): string {
+  const answer = answerOf(state, app) as ServiceAnswer;
+  return String(answer.candidates.flatMap((each) => (each.address === b6 ? explainCandidate(state, each, answer) : [])));
+}
 
 test('explains an IPv6 address by the IPv4 servers that answer instead', () => {
-  assert.match(ofIpv6(answerAfter(drain('eu'))), /power work; clients receive A records only/);
+  assert.match(ofIpv6(stateAfter(drain('eu'))), /power work; clients receive A records only/);
   assert.match(
-    ofIpv6(answerAfter(drain('eu'), ['eu', 'us', 'ap'])),
+    ofIpv6(stateAfter(drain('eu'), ['eu', 'us', 'ap'])),
     /; healthy servers take precedence; clients receive A records only \(AAAA is NODATA\)$/,
   );
-  assert.match(ofIpv6(answerAfter(shift('us'), ['us', 'eu'])), /failover selected 192.0.2.2; clients receive A records only/);
+  assert.match(ofIpv6(stateAfter(shift('us'), ['us', 'eu'])), /failover selected 192.0.2.2; clients receive A records only/);
 });
 
 test('shows the share of the responses that are NODATA', () => {
-  const answer = shownAnswerSchema.parse(shown(answerAfter(shift('us'))));
+  const answer = shownAnswerSchema.parse(shown(answerOf(stateAfter(shift('us')), app) as ServiceAnswer));
   assert.match(shownAnswerText(answer as never), new RegExp(`\\| ${b6} 90% NODATA 10%$`));
 });
 

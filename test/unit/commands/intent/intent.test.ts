@@ -83,7 +83,7 @@ describe('an override of a peer', () => {
     const { id } = fra.run(settingOverride(a, 'drain', { reason: 'new kernel' }));
     ams.receive(fra);
     const answer = answerOf(ams.state, app);
-    assert.match(explainCandidate(answer.candidates[0], answer), new RegExp(`new kernel, set with change ${id} by kim on fra`));
+    assert.match(explainCandidate(ams.state, answer.candidates[0], answer), new RegExp(`new kernel, set with change ${id} by kim on fra`));
   });
 
   it('loses to a change that was made after it was seen, whatever the clocks show', () => {

@@ -65,7 +65,7 @@ describe('a new name below a wildcard that serves', () => {
       node[check](a);
       for (const state of [node.state, ...node.restarts(), detachedServices(node.state, [shop])]) assert.deepEqual(answeredIn(state), [d]);
       const answer = answerOf(node.state, shop);
-      for (const text of [node.status(), node.event(), explainCandidate(answer.candidates[0], answer)])
+      for (const text of [node.status(), node.event(), explainCandidate(node.state, answer.candidates[0], answer)])
         assert.match(text, /clients receive the servers of \*\.apps\.example\.com/);
       assert.doesNotMatch(node.status(), /critical/);
       node.report('eu', {});

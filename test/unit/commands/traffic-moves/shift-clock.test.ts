@@ -1,11 +1,12 @@
 /** Pauses of a shift on one overwatch, and how peers agree on them. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { advance } from '../../../../src/projections/evolve.ts';
+import { pauseReason } from '../../../../src/projections/explain/shift-reasons.ts';
 import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
 import type { State } from '../../../../src/projections/state.ts';
-import { pauseReason } from '../../../../src/projections/traffic-moves/shift-targets.ts';
 import { shiftOf, type TrafficShift } from '../../../../src/projections/traffic-moves/traffic-moves.ts';
 import { a, app, at, b, c, checked, failing, oneDomain, overridden, restated, stateOf } from '../../../support/given.ts';
 import { drain, overwatchState, regionDrained, shift, shifted, threeRegions, undrain } from '../../../support/traffic-moves.ts';

@@ -1,4 +1,5 @@
 /** The truth tables of `shifts.ts` and `projections/traffic-moves/shift-targets.ts`, and that an abort is final. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Command } from '../../../../src/commands/command.ts';
@@ -7,9 +8,9 @@ import { overviewOf } from '../../../../src/history/overview.ts';
 import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import type { Candidate } from '../../../../src/projections/answers/candidate-tiers.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
+import { targetFailure } from '../../../../src/projections/explain/shift-reasons.ts';
 import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
 import type { State } from '../../../../src/projections/state.ts';
-import { targetFailure } from '../../../../src/projections/traffic-moves/shift-targets.ts';
 import { shiftOf, type TrafficShift } from '../../../../src/projections/traffic-moves/traffic-moves.ts';
 import {
   a,
@@ -107,7 +108,7 @@ it('explains a target with weight 0 as active', () => {
   const { state, execute } = overwatchState(oneDomain([a, { address: b, weight: 0 }], {}, unchecked));
   execute(shift(b));
   const answer = answerOf(state, app) as ServiceAnswer;
-  assert.match(explainCandidate(answer.candidates[1] as Candidate, answer), /^active: .*the target of a shift$/);
+  assert.match(explainCandidate(state, answer.candidates[1] as Candidate, answer), /^active: .*the target of a shift$/);
 });
 
 describe('an abort', () => {

@@ -41,8 +41,10 @@ test('without it, the server stays out until its drain ends, also after a checkp
 });
 
 test('a name without a healthy server names the drained one that could serve it', () => {
-  const texts = (returns?: boolean) =>
-    answerProblems(answerOf(stateOf(given(returns), drained(1, a), at(2, ...failing(b))), app) as ServiceAnswer).map(({ text }) => text);
+  const texts = (returns?: boolean) => {
+    const state = stateOf(given(returns), drained(1, a), at(2, ...failing(b)));
+    return answerProblems(state, answerOf(state, app) as ServiceAnswer).map(({ text }) => text);
+  };
   const hint = `${a} is drained, and no fallback: if it still runs, end its drain to use it`;
   assert.deepEqual([texts(false).includes(hint), texts().includes(hint)], [true, false]);
 });

@@ -177,7 +177,7 @@ describe('reports, while no server passes', () => {
     evolve(restored, events(...all).at(-1));
     assert.equal(digest(restored), digest(stateOf(...all)));
     const answer = answerOf(restored, app);
-    const [ofAgent, ofPeers] = answer.candidates.map((candidate) => explainCandidate(candidate, answer));
+    const [ofAgent, ofPeers] = answer.candidates.map((candidate) => explainCandidate(restored, candidate, answer));
     assert.match(ofAgent, /^excluded: .*; agent web-1 reported that it fails$/);
     assert.match(ofPeers, /^excluded: .*; peers ns2, ns3 reported that it fails$/);
     assert(decidingEvents(restored, answer).includes(events(...moments).at(-1).position));

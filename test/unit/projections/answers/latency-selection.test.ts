@@ -120,7 +120,7 @@ describe('selection by latency', () => {
     const answer = answerOf(state, app);
     assert.ok(answer !== undefined);
     assert.deepEqual(
-      answer.candidates.map((candidate) => explainCandidate(candidate, answer)),
+      answer.candidates.map((candidate) => explainCandidate(state, candidate, answer)),
       [
         'active: healthy by health checks; latency 10.0 ms (average of 3 health checks)',
         `standby: healthy by health checks; latency 80.0 ms (average of 2 health checks); latency selected ${a}`,

@@ -55,8 +55,9 @@ it('answers the standby during the wait with failback: delay', () =>
   assert.deepEqual(published(outage({ failback: 'delay' }), at(5_000, ...up(b)), at(57_000, ...up(a))), ['', b, a]));
 
 it('explains the wait', () => {
-  const answer = answerOf(given.stateOf(...outage({}), at(5_000, ...up(b))), app);
-  const [primary, standby] = answer.candidates.map((candidate) => explainCandidate(candidate, answer));
+  const state = given.stateOf(...outage({}), at(5_000, ...up(b)));
+  const answer = answerOf(state, app);
+  const [primary, standby] = answer.candidates.map((candidate) => explainCandidate(state, candidate, answer));
   assert.match(primary, /^active: unhealthy.*the primary until a healthy standby takes over/);
   assert.match(standby, /^standby: healthy.*only the primary is answered/);
 });

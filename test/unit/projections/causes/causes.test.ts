@@ -240,9 +240,10 @@ test('a renewed drain, or weight 0, does not hide the failure that came first', 
 });
 
 test('the problems and the explanation of a drained server name its failure', () => {
-  const answer = answerOf(soloAfter(euFails, soloOut(20_000)), nameOf('solo')) as ServiceAnswer;
-  assert.match(answerProblems(answer).at(-1)?.text ?? '', /is draining: .*, and also unhealthy: status 500$/);
-  assert.match(explainCandidate(answer.candidates[0] as Candidate, answer), /; also unhealthy: status 500/);
+  const state = soloAfter(euFails, soloOut(20_000));
+  const answer = answerOf(state, nameOf('solo')) as ServiceAnswer;
+  assert.match(answerProblems(state, answer).at(-1)?.text ?? '', /is draining: .*, and also unhealthy: status 500$/);
+  assert.match(explainCandidate(state, answer.candidates[0] as Candidate, answer), /; also unhealthy: status 500/);
 });
 
 test('a name whose drained server works leaves its cause', () => {

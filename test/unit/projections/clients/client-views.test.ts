@@ -2,6 +2,7 @@
  * What clients of each region receive with `allowed_regions`, `nearest`, `coordinates` and `min_healthy_share`: one row for each row of
  * the tables in `client-views.ts`, `nearest.ts` and `region-health.ts`.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { z } from 'zod';
@@ -13,6 +14,7 @@ import { servicesByRegion } from '../../../../src/projections/clients/geo-mappin
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import { explainStages } from '../../../../src/projections/explain/routing-stages.ts';
 import { answerProblems } from '../../../../src/projections/problems/service-problems.ts';
+import type { State } from '../../../../src/projections/state.ts';
 import {
   app,
   applied,
@@ -62,8 +64,9 @@ function configurationFor({ domain, regions = {}, defaultRegion, isChecked = fal
   });
 }
 
-function answerIn(world: World, ...moments: readonly Moment[]): ServiceAnswer {
-  return answerOf(stateOf(at(0, ...configured(configurationFor(world))), ...moments), app) as ServiceAnswer;
+function answerIn(world: World, ...moments: readonly Moment[]): ServiceAnswer & { state: State } {
+  const state = stateOf(at(0, ...configured(configurationFor(world))), ...moments);
+  return { ...(answerOf(state, app) as ServiceAnswer), state };
 }
 
 /** The IPv4 answer for clients of a region; undefined: of an unknown one. */
@@ -99,7 +102,10 @@ describe('allowed_regions', () => {
   const fenced = { regions: { 'eu-west': europe, 'eu-north': europe } };
   it('without a healthy server are critical, also with a fallback tier', () => {
     const world = { ...fenced, isChecked: true, domain: { when_all_unhealthy: 'all' } };
-    const worstWith = (...results) => answerProblems(answerIn(world, at(1_000, checked(us, 'ok'), checked(west, 'failed'), ...results)))[0];
+    const worstWith = (...results) => {
+      const answer = answerIn(world, at(1_000, checked(us, 'ok'), checked(west, 'failed'), ...results));
+      return answerProblems(answer.state, answer)[0];
+    };
     const text = 'clients of eu-west, eu-north have no healthy server in their allowed regions';
     assert.deepEqual(worstWith(checked(north, 'failed')), { severity: 'critical', text });
     assert.deepEqual(worstWith(checked(north, 'ok'), overridden(north, 'drain')), { severity: 'critical', text });
@@ -182,7 +188,7 @@ describe('allowed_regions', () => {
   it('is explained, and its effect on clients is listed', () => {
     const answer = answerIn({ ...fenced, domain: { routing_algorithm: 'geolocation' } }, drained(west, north));
     assert.deepEqual(
-      answer.candidates.map((candidate) => explainCandidate(candidate, answer).replace(/:.*/, '')),
+      answer.candidates.map((candidate) => explainCandidate(answer.state, candidate, answer).replace(/:.*/, '')),
       ['active', 'active for clients of eu-west, eu-north', 'active for clients of eu-west, eu-north'],
     );
     assert.deepEqual([inactiveRegionsOf(answer), unavailableRegionsOf(answer)], [[], []]);
@@ -375,7 +381,10 @@ describe('min_healthy_share', () => {
   it('is explained, and the region is listed as inactive', () => {
     const answer = answerIn(world([1, 1, 1]), down(west, third));
     const candidate = answer.candidates.find(({ address }) => address === second) ?? assert.fail();
-    assert.match(explainCandidate(candidate, answer), /^standby: healthy, .*; only 33 % of eu-west is healthy \(min_healthy_share\)$/);
+    assert.match(
+      explainCandidate(answer.state, candidate, answer),
+      /^standby: healthy, .*; only 33 % of eu-west is healthy \(min_healthy_share\)$/,
+    );
     assert.deepEqual(inactiveRegionsOf(answer), ['eu-west']);
   });
 });

@@ -1,58 +1,56 @@
-/** Users see the status, and decisions read the condition. Both come from the same sources, and must agree for every combination. */
+/** Users see the status, and decisions read the condition. They must agree for every combination of sources. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Condition, evidenceOf, isFailure, mayBeKept, summaryOf } from '../../../../src/projections/decision/condition.ts';
-import { conditionOf } from '../../../../src/projections/servers/condition.ts';
-import { serversOf } from '../../../../src/projections/servers/registry.ts';
-import { administrativeOf, type Sources, statusOf } from '../../../../src/projections/servers/status.ts';
-import { a, app, at, configured, oneDomain, stateOf } from '../../../support/given.ts';
+import {
+  type Condition,
+  evidenceOf,
+  hidesFailure,
+  isFailedOrDown,
+  isFailure,
+  isMaskedByFreeze,
+  isRequestedOut,
+  mayBeKept,
+  operationalStates,
+  reallyWorks,
+  summaryOf,
+} from '../../../../src/projections/decision/condition.ts';
+import { flagsOf, type Sources } from '../../../../src/projections/servers/sources.ts';
+import { bareStatusOf, isDrainedOrDown, isManual } from '../../../../src/projections/servers/status.ts';
 import { combinations } from './combinations.ts';
 import { conditionWith, noReports } from './contests.ts';
 import { itFollows } from './rows.ts';
 
-const from = (status, ...sources) => sources.map((decidedBy) => ({ status, decidedBy, since: 0, reason: 'because', causes: [] }));
-const overrides = ['human-override', 'tool-override'];
-const observations = {
-  working: from('healthy', 'validation', 'agent-claim', 'registration'),
-  failing: from('unhealthy', 'validation'),
-  'self-failed': from('unhealthy', 'agent-claim'),
-  conflicting: from('unhealthy', 'registration'),
-  stale: from('stale', 'liveness'),
-  unchecked: from('unknown', 'nothing'),
-};
-const requests = {
-  working: from('healthy', ...overrides),
-  down: from('unhealthy', ...overrides),
-  drained: from('draining', ...overrides, 'region-drain', 'address-drain', 'cordon', 'agent-drain'),
-};
+const observations = operationalStates.map((operational) => ({ operational, source: 'validation', since: 1, causes: [1] }));
+const requests = [
+  { administrative: 'up', source: 'human-override' },
+  { administrative: 'down', source: 'tool-override' },
+  { administrative: 'drained', source: 'region-drain' },
+  { administrative: 'self-drained', source: 'agent-drain' },
+].map((request) => ({ ...request, since: 2, causes: [2] }));
+const shown = { up: 'healthy', down: 'unhealthy', working: 'healthy', stale: 'stale', unchecked: 'unknown' };
 
-it('derives a status and a condition that agree, with the precedence of I4', () => {
-  const state = stateOf(at(0, ...configured(oneDomain([a]))));
-  const [server] = serversOf(state.registry, app);
-  const meanings = [...Object.entries(observations), ...Object.entries(requests)];
+it('derives a status that agrees with the condition, with the precedence of I4', () => {
   for (const sources of combinations<Sources>({
-    requested: [undefined, ...Object.values(requests).flat()],
+    requested: [undefined, ...requests],
     isLeaving: [false, true],
-    unready: [undefined, { ...from('draining', 'agent-drain')[0], unready: true }],
-    hold: [undefined, ...Object.values(observations).flat()],
-    observed: Object.values(observations).flat(),
+    unready: [undefined, { source: 'agent-drain', since: 3, causes: [3] }],
+    frozen: [undefined, ...observations.map((each) => ({ ...each, since: 4 }))],
+    observed: observations,
   })) {
-    const first = sources.requested ?? sources.unready ?? sources.hold ?? sources.observed;
-    const meaning = meanings.find(([, statuses]) => statuses.includes(first))?.[0] ?? 'unready';
-    const status = statusOf(sources);
-    const condition = conditionOf(state, server, sources, { isAdded: () => false, weightOf: () => 100 } as never);
-    assert.deepEqual(
-      [status.status, status.decidedBy, summaryOf(condition), condition.administrative],
-      [first.status, first.decidedBy, meaning, administrativeOf(status)],
-    );
-    assert.ok(observations[condition.operational].includes(sources.observed));
-    assert.equal(status.failure !== undefined, status.status === 'draining' && sources.observed.status === 'unhealthy');
+    const first = sources.requested ?? sources.unready ?? sources.frozen ?? sources.observed;
+    const expected = shown[first.administrative ?? first.operational] ?? (first.operational ? 'unhealthy' : 'draining');
+    const [status, flags] = [bareStatusOf(sources), flagsOf(sources)];
+    assert.deepEqual([status.status, status.decidedBy, status.since], [expected, first.source, first.since]);
+    assert.deepEqual([isManual(status), isDrainedOrDown(status)], [flags.administrative !== 'none', isRequestedOut(flags)]);
+    assert.equal(summaryOf(flags) === 'unready', first === sources.unready);
   }
 });
 
 it('counts three values as a failure', () => {
-  const summaries = [...Object.keys(observations), 'down', 'drained', 'unready'];
+  const summaries = [...operationalStates, 'down', 'drained', 'unready'];
   assert.deepEqual(summaries.filter(isFailure), ['failing', 'self-failed', 'conflicting']);
+  assert.deepEqual(summaries.filter(isFailedOrDown), ['failing', 'self-failed', 'conflicting', 'down']);
 });
 
 describe('a server', () => {
@@ -72,7 +70,7 @@ describe('a server', () => {
       ['may be kept while it is stale', true, { operational: 'stale' }],
       ['is not kept if its agent fails it', false, { operational: 'self-failed' }],
       ['may be kept if its agent fails it only for a timeout', true, { operational: 'self-failed', ...late }],
-      ['is not kept while a freeze holds it as unchecked', false, { held: 'unchecked', ...late }],
+      ['is not kept while a freeze holds it as unchecked', false, { frozen: 'unchecked', ...late }],
     ],
   );
   itFollows(
@@ -80,6 +78,24 @@ describe('a server', () => {
     [
       ['has the evidence of its checks while it is unready', 'failing', { isReady: false, operational: 'failing' }],
       ['has its summary as evidence otherwise', 'drained', { administrative: 'drained' }],
+    ],
+  );
+});
+
+describe('a failure', () => {
+  itFollows(
+    (changes: Partial<Condition>) => [hidesFailure, reallyWorks, isMaskedByFreeze].filter((is) => is(conditionWith(changes))),
+    [
+      ['is absent from a working server', [reallyWorks], {}],
+      ['is not hidden without a request or a freeze', [], { operational: 'failing' }],
+      ['of checks is hidden by an up override', [hidesFailure], { administrative: 'up', operational: 'failing' }],
+      ['of another kind is overruled by an up override', [reallyWorks], { administrative: 'up', operational: 'stale', frozen: 'working' }],
+      ['of any kind is hidden by a freeze', [hidesFailure, isMaskedByFreeze], { frozen: 'working', operational: 'stale' }],
+      ['is masked if it began during a freeze', [hidesFailure, isMaskedByFreeze], { frozen: 'working', operational: 'failing' }],
+      ['is absent if a freeze agrees with the checks', [reallyWorks], { frozen: 'working' }],
+      ['outlasts the recovery during a freeze', [isMaskedByFreeze], { frozen: 'failing' }],
+      ['is the same for a freeze if only its kind changes', [], { frozen: 'failing', operational: 'self-failed' }],
+      ['is not masked while the server is unready', [], { isReady: false, frozen: 'working', operational: 'failing' }],
     ],
   );
 });

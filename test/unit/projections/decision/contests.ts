@@ -16,8 +16,17 @@ export const noReports = { responds: undefined, isOtherReached: false, failure: 
 
 /** Returns the condition of a working server, with these changes. */
 export function conditionWith(changes: Partial<Condition> = {}): Condition {
-  const status = { administrative: 'none', operational: 'working', held: undefined, verdict: undefined, identity: 'proven' } as const;
-  return { ...status, isReady: true, reports: noReports, isLateForAgent: false, weight: 100, isDisabled: false, ...changes };
+  const status = { administrative: 'none', operational: 'working', frozen: undefined, verdict: undefined, identity: 'proven' } as const;
+  return {
+    ...status,
+    isReady: true,
+    isLeaving: false,
+    reports: noReports,
+    isLateForAgent: false,
+    weight: 100,
+    isDisabled: false,
+    ...changes,
+  };
 }
 
 /** Returns a server of the file whose condition is ten minutes old. Only a healthy one is answered. */

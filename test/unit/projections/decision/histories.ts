@@ -123,7 +123,7 @@ function contenderOf(setup: Setup, world: World, { address, status, since, doubt
   const condition: Condition = {
     administrative: isDrained ? 'drained' : 'none',
     operational: status as Condition['operational'],
-    held: undefined,
+    frozen: undefined,
     isReady: true,
     identity: isSelfRegistered && status === 'unchecked' ? 'unproven' : 'proven',
     reports,

@@ -28,7 +28,7 @@ const allReports = combinations<Reports>({
 const servers = combinations<Omit<Condition, 'reports'>>({
   administrative: administrativeStates,
   operational: operationalStates,
-  held: [undefined, ...operationalStates],
+  frozen: [undefined, ...operationalStates],
   isReady: either,
   identity: ['proven', 'unproven', 'unconfirmed'],
   weight: [0, 100],
@@ -38,7 +38,7 @@ const servers = combinations<Omit<Condition, 'reports'>>({
 const isDrained = ({ administrative }: Condition) => administrative === 'drained' || administrative === 'self-drained';
 const isLeftAlone = ({ administrative, isReady }: Condition) => administrative === 'none' && isReady;
 /** A freeze holds only the status that is shown. */
-const seen = (server: Condition) => (isLeftAlone(server) ? (server.held ?? server.operational) : server.operational);
+const seen = (server: Condition) => (isLeftAlone(server) ? (server.frozen ?? server.operational) : server.operational);
 const isUp = (server: Condition) => server.administrative === 'up' || (isLeftAlone(server) && seen(server) === 'working');
 const fails = (server: Condition) => !isUp(server) && (seen(server) === 'failing' || seen(server) === 'self-failed');
 
@@ -50,7 +50,7 @@ function brokenAnywhere(server: Condition, { staysOut, wasHealthyLast }: Fallbac
   if (server.identity === 'unproven') return 'an unproven server is never answered';
   if (server.identity === 'unconfirmed' && !isUp(server)) return 'an unconfirmed server is no fallback';
   if (isDrained(server) && staysOut) return 'a drained server that has left stays out';
-  if (seen(server) === 'conflicting' && !isUp(server) && server.held !== 'working') return 'another application is never answered';
+  if (seen(server) === 'conflicting' && !isUp(server) && server.frozen !== 'working') return 'another application is never answered';
   if (rank <= ranks.working !== (isUp(server) || seen(server) === 'working')) return 'servers that work precede all others';
   if (rank === ranks.unready && (server.isReady || isDrained(server) || server.weight === 0)) return 'a spare server cannot take over';
   if (rank === ranks.healthyLast && (!wasHealthyLast || server.weight === 0 || server.reports.failure || server.reports.isUntried))
@@ -65,7 +65,7 @@ function brokenAlone(server: Condition, fallback: Fallback, { tier, rank }: Stan
   if (isOut || seen(server) === 'conflicting') return undefined;
   const isWanted = !fails(server) || fallback.returnsFailed || fallback.wasHealthyLast;
   if (isWanted && tier === undefined) return 'only a failure without a fallback excludes a server';
-  if (!fails(server) || server.reports.responds !== undefined || server.held === 'working') return undefined;
+  if (!fails(server) || server.reports.responds !== undefined || server.frozen === 'working') return undefined;
   if (tier !== (isWanted ? 'unhealthy' : undefined)) return 'a failed server is answered only as a configured fallback';
   return fallback.returnsFailed && rank !== ranks.failed ? 'a failed server comes last' : undefined;
 }
@@ -112,7 +112,7 @@ function brokenByVerdict(server: Condition, before: Standing, after: Standing): 
     return before.rank === ranks.healthy && after.rank === ranks.healthy + 1 ? undefined : 'an outlier stands just below healthy';
   if (after.rank !== ranks.healthy || server.weight === 0) return 'a kept server ranks as healthy, and has a weight';
   if (server.administrative === 'down' || server.administrative === 'drained') return 'no server is kept against a request';
-  const observed = server.held ?? server.operational;
+  const observed = server.frozen ?? server.operational;
   if ((server.administrative === 'self-drained' || observed === 'self-failed') && !server.isLateForAgent)
     return 'no server is kept against an explicit report of its agent';
   const lacksApplication = !server.isReady || server.identity !== 'proven' || server.reports.responds !== undefined;
@@ -150,9 +150,9 @@ const documented: readonly (readonly [string, number | undefined, string, Partia
   ['set-down', undefined, 'is set down', { administrative: 'down' }],
   ['drained-out', undefined, 'is drained, and stays out', { administrative: 'drained' }, { staysOut: true }],
   ['unready', 3, 'is unready, and works', { isReady: false, weight: 1 }],
-  ['unready-frozen', 9, 'is unready and fails during a freeze', { isReady: false, held: 'working', operational: 'failing' }],
+  ['unready-frozen', 9, 'is unready and fails during a freeze', { isReady: false, frozen: 'working', operational: 'failing' }],
   ['draining', 4, 'is drained, and works', { administrative: 'drained' }],
-  ['draining', 4, 'is unready with weight 0 during a freeze', { isReady: false, held: 'working', weight: 0 }],
+  ['draining', 4, 'is unready with weight 0 during a freeze', { isReady: false, frozen: 'working', weight: 0 }],
   ['draining-stale', 8, 'is drained and stale', { administrative: 'drained', operational: 'stale' }],
   ['draining-unchecked', 11, 'is drained and unchecked', { administrative: 'drained', operational: 'unchecked' }],
   ['conflicting', undefined, 'has the name of another application', { operational: 'conflicting' }],
@@ -163,7 +163,7 @@ const documented: readonly (readonly [string, number | undefined, string, Partia
   ['failed', undefined, 'is drained, and fails beside a silent host', { ...reporting({ isCutOff: true }), administrative: 'drained' }],
   ['unknown', 10, 'is stale beside a silent host', { ...reporting({ isCutOff: true }), operational: 'stale' }],
   ['failed', undefined, 'fails', { operational: 'failing' }],
-  ['failed', undefined, 'is drained and fails during a freeze', { administrative: 'drained', held: 'working', operational: 'failing' }],
+  ['failed', undefined, 'is drained and fails during a freeze', { administrative: 'drained', frozen: 'working', operational: 'failing' }],
   [
     'failed',
     undefined,
@@ -178,7 +178,7 @@ const documented: readonly (readonly [string, number | undefined, string, Partia
   ['healthy-last', 7, 'was healthy last', { operational: 'failing' }, healthyLast],
   ['failing-returned', 12, 'is reported, and returned', reporting({ failure }), all],
   ['failed', undefined, 'fails while a peer reaches another', reporting({ isOtherReached: true })],
-  ['failed', undefined, 'works while a freeze holds it as failing', { held: 'failing' }],
+  ['failed', undefined, 'works while a freeze holds it as failing', { frozen: 'failing' }],
   ['unready', 3, 'is unready while drained servers stay out', { isReady: false }, { staysOut: true }],
   ['failing-returned', 12, 'fails, and is returned', { operational: 'failing' }, all],
   ['weightless-stale', 8, 'is stale with weight 0', { operational: 'stale', weight: 0 }],

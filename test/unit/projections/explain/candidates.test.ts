@@ -84,9 +84,10 @@ const table: readonly Row[] = [
 describe('explainCandidate', () => {
   for (const [title, of, facts, sentences] of table) {
     it(title, () => {
-      const answer = answerOf(stateOf(at(0, ...configured(of), ...facts)), app) as ServiceAnswer;
+      const state = stateOf(at(0, ...configured(of), ...facts));
+      const answer = answerOf(state, app) as ServiceAnswer;
       assert.deepEqual(
-        answer.candidates.map((candidate) => explainCandidate(candidate, answer)),
+        answer.candidates.map((candidate) => explainCandidate(state, candidate, answer)),
         sentences,
       );
     });
@@ -97,10 +98,11 @@ describe('explainCandidate in detail', () => {
   type Words = Parameters<typeof oneDomain>;
   /** Of the first server. */
   function sentence(servers: Words[0], domain: Words[1], rest: Words[2], ...facts: readonly NewEvent[]): string {
-    const answer = answerOf(stateOf(at(0, ...configured(oneDomain(servers, domain, rest)), ...facts)), app) as ServiceAnswer;
+    const state = stateOf(at(0, ...configured(oneDomain(servers, domain, rest)), ...facts));
+    const answer = answerOf(state, app) as ServiceAnswer;
     const [candidate] = answer.candidates;
     assert.ok(candidate !== undefined);
-    return explainCandidate(candidate, answer);
+    return explainCandidate(state, candidate, answer);
   }
   const failover = { routing_algorithm: 'failover' } as const;
   const down = overridden(a, 'down', { reason: 'upgrade' });
@@ -116,10 +118,11 @@ describe('explainCandidate in detail', () => {
     assert.equal(sentence([a], {}, {}, checked(a, 'ok')), 'active: healthy by health checks');
     assert.equal(sentence([a], {}, {}), 'active: unknown, not checked yet; no better server is available');
     assert.equal(sentence([a], {}, unchecked), 'active: healthy, registered, health checks are disabled');
-    const second = answerOf(stateOf(at(0, ...configured(oneDomain([a, b], failover, unchecked)))), app) as ServiceAnswer;
+    const state = stateOf(at(0, ...configured(oneDomain([a, b], failover, unchecked))));
+    const second = answerOf(state, app) as ServiceAnswer;
     const [, other] = second.candidates;
     const words = `standby: healthy, registered, health checks are disabled; failover selected ${a}`;
-    assert.equal(other && explainCandidate(other, second), words);
+    assert.equal(other && explainCandidate(state, other, second), words);
   });
 
   it('explains claims, drains and signals of agents', () => {

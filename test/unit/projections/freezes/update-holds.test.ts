@@ -1,4 +1,5 @@
 /** What a freeze holds, what still applies, and what judges by real health. */
+
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
@@ -6,12 +7,13 @@ import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { digest } from '../../../../src/projections/digest.ts';
 import { advance, evolve } from '../../../../src/projections/evolve.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
-import { heldBackIn } from '../../../../src/projections/freezes/update-holds.ts';
+import { targetFailure } from '../../../../src/projections/explain/shift-reasons.ts';
+import { heldBackIn } from '../../../../src/projections/explain/statuses.ts';
 import { problemsOf } from '../../../../src/projections/problems/problems.ts';
 import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { drainReport } from '../../../../src/projections/traffic-moves/drain-report.ts';
-import { availableTargets, targetFailure } from '../../../../src/projections/traffic-moves/shift-targets.ts';
+import { availableTargets } from '../../../../src/projections/traffic-moves/shift-targets.ts';
 import { freezeEnded, frozen } from '../../../support/freezes.ts';
 import * as given from '../../../support/given.ts';
 import { shifted, threeRegions } from '../../../support/traffic-moves.ts';
@@ -154,7 +156,10 @@ describe('real health', () => {
       [c, 'unhealthy', 'healthy'],
     ]);
     const answer = answerOf(state, app);
-    assert.match(explainCandidate(answer.candidates[0], answer), /^active: healthy .*held by a freeze, otherwise unhealthy: status 500$/);
+    assert.match(
+      explainCandidate(state, answer.candidates[0], answer),
+      /^active: healthy .*held by a freeze, otherwise unhealthy: status 500$/,
+    );
   });
   test('makes the failed checks of all answered servers no more than a warning', () => {
     const { problems } = runSteps(problemsOf(stateOf(...start, at(2, ...failing(a), ...failing(b))), { node: 'test' }, 20));

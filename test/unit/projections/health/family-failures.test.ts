@@ -281,13 +281,17 @@ describe('address families of a name', () => {
   });
 
   it('are explained if one is withheld, or returned despite failed health checks', () => {
-    const sentences = (of: ServiceAnswer) => of.candidates.map((candidate) => explainCandidate(candidate, of));
+    const sentences = (...facts: readonly NewEvent[]) => {
+      const state = stateOf(at(0, ...given([a, a6], {}), ...facts));
+      const of = answerOf(state, app) as ServiceAnswer;
+      return of.candidates.map((candidate) => explainCandidate(state, candidate, of));
+    };
     const up = 'active: healthy by health checks';
-    assert.deepEqual(sentences(answer([a, a6], {}, [ok, down6])), [
+    assert.deepEqual(sentences(ok, down6), [
       up,
       'excluded: unhealthy by health checks: no answer within 2s (connecting); clients receive A records only (AAAA is NODATA)',
     ]);
-    assert.deepEqual(sentences(answer([a, a6], {}, [ok, failed6('network unreachable')])), [
+    assert.deepEqual(sentences(ok, failed6('network unreachable')), [
       up,
       'active: unhealthy by health checks: network unreachable; IPv6 may be unreachable from this overwatch',
     ]);

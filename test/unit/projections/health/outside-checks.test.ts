@@ -1,11 +1,12 @@
 /** What a peer finds for a load balancer, and what its report does to the answers of an overwatch that bypasses it. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decidingEvents } from '../../../../src/history/deciding-events.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
+import { targetFailure } from '../../../../src/projections/explain/shift-reasons.ts';
 import { checkResultsOf } from '../../../../src/projections/health/check-results.ts';
 import { balancerResultsOf } from '../../../../src/projections/health/outside-checks.ts';
-import { targetFailure } from '../../../../src/projections/traffic-moves/shift-targets.ts';
 import {
   a,
   app,

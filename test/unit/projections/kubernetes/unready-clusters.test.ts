@@ -8,12 +8,12 @@ import { variantsOf } from '../../../../src/projections/answers/client-answers.t
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
 import { digest } from '../../../../src/projections/digest.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
+import { targetFailure } from '../../../../src/projections/explain/shift-reasons.ts';
 import { causeOf } from '../../../../src/projections/explain/timeline.ts';
 import { isRepetition } from '../../../../src/projections/health/repetition.ts';
 import { healthIfRoutine } from '../../../../src/projections/health/routine-results.ts';
 import { serviceLossesOf } from '../../../../src/projections/readiness/service-losses.ts';
 import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
-import { targetFailure } from '../../../../src/projections/traffic-moves/shift-targets.ts';
 import { readDrainStatus } from '../../../../src/projections/waits/read-drain-status.ts';
 import { reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import { freeze } from '../../../support/freezes.ts';
@@ -234,7 +234,10 @@ describe('a 404 of a cluster', () => {
     for (const node of [rebuilt(), rebuilt({}, ({ respond }) => respond({ [b]: 503 }))]) {
       const answer = answerOf(node.state, shop);
       assert.deepEqual(node.answered(), [a]);
-      assert.match(explainCandidate(answer.candidates[1], answer), /^excluded: .*status 404 instead of 200, and the agent has not/);
+      assert.match(
+        explainCandidate(node.state, answer.candidates[1], answer),
+        /^excluded: .*status 404 instead of 200, and the agent has not/,
+      );
       assert.match(node.causes()[0].text, /status 404 instead of 200/);
     }
   });

@@ -10,8 +10,8 @@ import { encodeProblems } from '../../../../src/history/problems/problem-shapes.
 import { notifiedProblems, urgentCauses } from '../../../../src/outputs/notifications/notified-problems.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
+import { pauseReason } from '../../../../src/projections/explain/shift-reasons.ts';
 import { problemsOf } from '../../../../src/projections/problems/problems.ts';
-import { pauseReason } from '../../../../src/projections/traffic-moves/shift-targets.ts';
 import { contentsOfAnswer, returningStatus } from '../../../../src/projections/waits/address-status.ts';
 import * as given from '../../../support/given.ts';
 import { crashes, detecting, healthyPair, illness } from '../../../support/partial-failures.ts';

@@ -16,7 +16,7 @@ const status = 'status.example.net';
 const cdnServer = { service: app, dns_name: cdn, answer: 'cname' } as const;
 
 /** The region `eu` has the addresses `own`, and the region `cdn` a CNAME whose target has `resolved`. */
-function answerWith(domain: object, { own = [a], resolved = [b, c], down = [] as string[], eu = {}, ofCdn = {} } = {}): ServiceAnswer {
+function stateWith(domain: object, { own = [a], resolved = [b, c], down = [] as string[], eu = {}, ofCdn = {} } = {}) {
   const regions = [
     { name: 'eu', ...eu },
     { name: 'cdn', servers: [cdnServer], ...ofCdn },
@@ -28,8 +28,10 @@ function answerWith(domain: object, { own = [a], resolved = [b, c], down = [] as
     ...resolved.map((address) => registered(address, { region: 'cdn', dns_name: cdn, weight: weightOf(address) })),
   ];
   const overrides = [...own, ...resolved].map((address) => overridden(address, down.includes(address) ? 'down' : 'up'));
-  return answerOf(stateOf(at(1_000, applied(configuration), ...servers, ...overrides)), app) as ServiceAnswer;
+  return stateOf(at(1_000, applied(configuration), ...servers, ...overrides));
 }
+
+const answerWith = (...given: Parameters<typeof stateWith>) => answerOf(stateWith(...given), app) as ServiceAnswer;
 
 function textOf({ variants, isNodata }: AnswerSet): string {
   const total = variants.reduce((sum, { weight }) => sum + weight, 0);
@@ -103,7 +105,7 @@ describe('fallback_cname', () => {
   it('replaces SERVFAIL in both families, and stays a critical problem', () => {
     const answer = answerWith(domain, { down });
     assert.deepEqual(received(answer), [`${status} 100`, `${status} 100`]);
-    assert.deepEqual(answerProblems(answer)[0], {
+    assert.deepEqual(answerProblems(stateWith(domain, { down }), answer)[0], {
       severity: 'critical',
       text: `no server is available, clients receive a CNAME to ${status}`,
     });

@@ -1,4 +1,4 @@
-/** Which source decides the status of a server: one row for each row of the truth table of `effective-status.ts` (I4). */
+/** Which source decides the status of a server: one row for each row of the truth tables of `read-sources.ts` (I4). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { andCommandCheckFails, commandCheckFails } from '../../../../src/events/agents/heartbeats.ts';

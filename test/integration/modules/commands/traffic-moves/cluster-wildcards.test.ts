@@ -1,4 +1,5 @@
 /** What operators do and read about a wildcard that supplies the settings of the names of Kubernetes clusters. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../../src/base/steps.ts';
@@ -12,7 +13,7 @@ import { remedyOfDifferences } from '../../../../../src/history/node-differences
 import { overviewOf } from '../../../../../src/history/overview.ts';
 import { createReports } from '../../../../../src/inputs/connections/reports.ts';
 import { primariesOfService } from '../../../../../src/projections/answers/primaries.ts';
-import { heldBackIn } from '../../../../../src/projections/freezes/update-holds.ts';
+import { heldBackIn } from '../../../../../src/projections/explain/statuses.ts';
 import { problemsOf } from '../../../../../src/projections/problems/problems.ts';
 import { readinessOf } from '../../../../../src/projections/readiness/readiness.ts';
 import { cachedLosses } from '../../../../../src/projections/readiness/service-losses.ts';

@@ -5,6 +5,7 @@ import { answerOf, candidatesWithin } from '../../../../../src/projections/answe
 import { changesNothing } from '../../../../../src/projections/health/repetition.ts';
 import { healthIfRoutine } from '../../../../../src/projections/health/routine-results.ts';
 import { recordOf } from '../../../../../src/projections/outliers/server-records.ts';
+import { statusOf } from '../../../../../src/projections/servers/status.ts';
 import { freezeEnded, frozen } from '../../../../support/freezes.ts';
 import {
   a,
@@ -71,8 +72,8 @@ describe('an outlier', () => {
   it('keeps its status, and is answered as soon as nothing better is left', () => {
     const name = illName([a, b]);
     name.play(20, { [a]: fifth });
-    const { rule, effectiveStatus } = answerOf(name.state, app).candidates[0].servers[0];
-    assert.deepEqual([rule, effectiveStatus.status], ['outlier', 'healthy']);
+    const { rule, condition } = answerOf(name.state, app).candidates[0].servers[0];
+    assert.deepEqual([rule, statusOf(condition)], ['outlier', 'healthy']);
     name.record(...failing(b));
     assert.deepEqual(name.answered(), [a]);
   });
@@ -242,8 +243,8 @@ describe('a common cause', () => {
   it('keeps servers that fail their checks, and is severe', () => {
     const name = illName([a, b]);
     assert.equal(fewestIn(name, 60, { [a]: 'x.x..', [b]: '.x.x.' }), 2);
-    const [{ rule, effectiveStatus }] = answerOf(name.state, app).candidates[0].servers;
-    assert.deepEqual([rule, effectiveStatus.status], ['kept', 'unhealthy']);
+    const [{ rule, condition }] = answerOf(name.state, app).candidates[0].servers;
+    assert.deepEqual([rule, statusOf(condition)], ['kept', 'unhealthy']);
     assert.notEqual(name.comparison().common.severeAt, null);
     name.play(100);
     assert.deepEqual([name.comparison().common, name.comparison().views], [null, []]);
