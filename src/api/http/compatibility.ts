@@ -43,7 +43,7 @@ function renameParameters(parameters: unknown, renamed: Readonly<Record<string, 
 }
 
 /** Command lines up to 0.4.0 send no version. */
-export const isEarlierClient = (request: FastifyRequest): boolean => !followsMode(request) && request.headers['user-agent'] === undefined;
+const isEarlierClient = (request: FastifyRequest): boolean => !followsMode(request) && request.headers['user-agent'] === undefined;
 
 /** Whether the guards that came after 2026-12-25 are skipped. `release`: the mode of the node. */
 export function skipsLaterGuards(request: FastifyRequest, release: OldRelease | undefined): boolean {
