@@ -25,7 +25,7 @@ const leftOut = Object.values({
   'needs a name of a cluster that outlives its configured wildcard': ['answers/wildcard-answer.ts servingWildcardOf: return undefined'],
   'needs containers of two Compose projects with one name': ['rank conflicting'],
   'needs two ports at one address': ['answers/candidate-tiers.ts isWorse'],
-  'needs an overwatch without checks': ['answers/fallback.ts hasWorkedAfter: return status'],
+  'needs an overwatch without checks': ['answers/fallback.ts hasWorkedAfter: return isFailure'],
 }).flat();
 
 const sourceOf = (file: string): string => readFileSync(new URL(file, folder), 'utf8');
