@@ -42,7 +42,7 @@ import { olderRulesOf } from './decision/older-rules.ts';
 import { evolveExecutedCommands } from './executed-commands.ts';
 import { fireDeadline } from './fire-deadline.ts';
 import { evolveFreezes } from './freezes/freezes.ts';
-import { holdAfterCheck, updateHolds } from './freezes/update-holds.ts';
+import { freezeAfterCheck, updateFrozen } from './freezes/update-frozen.ts';
 import { evolveCheckResult, evolveCheckVotes } from './health/evolve-checks.ts';
 import { evolveBalancerReport } from './health/outside-checks.ts';
 import { evolveOutsideReport } from './health/own-host.ts';
@@ -135,7 +135,7 @@ const folds: { readonly [T in EventType]: (state: MutableState, event: EventOf<T
   },
   'validation.recorded'(state, event) {
     const changed = evolveCheckResult(state, event);
-    if (state.holds.size > 0) holdAfterCheck(state, event);
+    if (state.holds.size > 0) freezeAfterCheck(state, event);
     foldRecord(state, event);
     return changed;
   },
@@ -362,7 +362,7 @@ export function advanceOnce(state: MutableState, to: number): Fired | undefined 
 
 /** Records that the answer of a service may have changed; ignores services that are not served. */
 function touch(state: MutableState, service: string, only?: Endpoint): void {
-  updateHolds(state, service, only);
+  updateFrozen(state, service, only);
   if (only === undefined) compareServers(state, service);
   else requestComparison(state, service);
   if (only === undefined || !deferFailoverState(state, service)) updateFailoverState(state, service);

@@ -27,7 +27,7 @@ import { noChanges, type RuntimeChanges } from './configuration/runtime-changes.
 import { type Deadlines, type MutableDeadlines, noDeadlines } from './deadlines.ts';
 import type { PrimaryMemory } from './decision/contest.ts';
 import type { ExecutedCommands } from './executed-commands.ts';
-import type { Freezes, Holds, MutableHolds } from './freezes/freezes.ts';
+import type { Freezes, FrozenServices, MutableFrozenServices } from './freezes/freezes.ts';
 import { type Health, type MutableHealth, type Reach, unknownReach } from './health/health.ts';
 import type { ServerLatencies } from './health/server-latencies.ts';
 import { type ChangeHistory, type Intent, noHistory } from './intent/intent.ts';
@@ -161,7 +161,7 @@ export interface State {
   readonly addressDrains: AddressDrains;
   readonly shifts: Shifts;
   readonly freezes: Freezes;
-  readonly holds: Holds;
+  readonly holds: FrozenServices;
   readonly measuredDrains: MeasuredDrains;
   /** Their domains are also part of `configuration`. */
   readonly discovered: DiscoveredDomains;
@@ -223,7 +223,7 @@ export interface MutableState extends MutableMaps {
   readonly health: MutableHealth;
   readonly trust: MutableTrust;
   readonly liveness: MutableLivenesses;
-  readonly holds: MutableHolds;
+  readonly holds: MutableFrozenServices;
   readonly removedNetworks: RemovedNetworks;
   readonly deadlines: MutableDeadlines;
 }

@@ -2,9 +2,11 @@
  * Asks peers for their newest check results, to tell a server that is down from one that only this overwatch cannot reach.
  * `projections/causes/outside-evidence.ts` judges them.
  */
+
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { failsHereBy, type PeerResults } from '../../projections/causes/outside-evidence.ts';
+import { isAnyPassing } from '../../projections/decision/paths.ts';
 import { healthOf } from '../../projections/health/health.ts';
 import { hasCommonCause, isKept } from '../../projections/outliers/comparisons.ts';
 import type { Server } from '../../projections/servers/registry.ts';
@@ -55,12 +57,12 @@ export function followPeerResults(
 const isHealthy = ({ health }: State, { service, address, port }: Server): boolean =>
   healthOf(health, service, address, port)?.status === 'healthy';
 
-/** A failure counts only on a peer that reaches another server of the name. */
+/** Applies the third row of `projections/decision/paths.ts`. The success of one peer wins over the failures of others. */
 function combine(state: State, servers: readonly Server[], responses: readonly ResultsByService[], at: number): PeerResults {
   const passedAt = new Map<string, number>();
   const failing = new Set<string>();
   for (const [service, results] of responses.flatMap((response) => [...response])) {
-    if (!results.some(({ result }) => result === 'passing')) continue;
+    if (!isAnyPassing(results)) continue;
     for (const { address, port, result, checkAgeMs } of results) {
       const key = backendKey({ service, address, port });
       if (result === 'passing') passedAt.set(key, Math.max(passedAt.get(key) ?? 0, at - checkAgeMs));
@@ -70,7 +72,7 @@ function combine(state: State, servers: readonly Server[], responses: readonly R
   const combined = new Map<string, 'reached' | 'fails-elsewhere'>();
   for (const server of servers) {
     const key = backendKey(server);
-    // A server that fails in part has no first failure.
+    // A server that fails in part has no time since which it fails, so any success of a peer counts.
     const isInPart = hasCommonCause(state, server.service) && (isKept(state, server.service, server.address) || isHealthy(state, server));
     if ((passedAt.get(key) ?? 0) > (isInPart ? 0 : failsHereBy(state, server))) combined.set(key, 'reached');
     else if (failing.has(key)) combined.set(key, 'fails-elsewhere');

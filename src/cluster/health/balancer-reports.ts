@@ -7,14 +7,13 @@
  *     fail on one peer, and that peer and this node have reached each other ever since      fails
  *     have given neither result for a minute                                                works: the checks of this node decide
  *     otherwise                                                                             as before, so a restart changes nothing
- *
- * A failure counts only if the peer can connect out of its own site. A successful check of another address is no proof, because the peer
- * may bypass that address itself. Only a request from the peer to this node is proof.
  */
+
 import { z } from 'zod';
 import { getOrCreate } from '../../base/maps.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
+import { linkedResultOf } from '../../projections/decision/paths.ts';
 import { resultKinds } from '../../projections/health/check-results.ts';
 import { failsOutside, hostReportOf } from '../../projections/health/health.ts';
 import { type BalancerResult, balancerResultsOf, forEachChecked } from '../../projections/health/outside-checks.ts';
@@ -26,11 +25,9 @@ import { requestCheckResults } from './check-results.ts';
 
 const limits = {
   askEveryMs: 1_000,
-  /** Of the request back, and of the one that waits for it. */
+  /** A peer sends a request back before it responds, so the first timeout must be shorter than the second. */
   returnMsMax: 2_000,
   requestMsMax: 4_000,
-  /** A result enters the log so much after its check at most (`engine/held-results.ts`). */
-  heldMsMax: 1_000,
   silenceMsMax: 60_000,
   addressesMax: 1_024,
 } as const;
@@ -162,10 +159,11 @@ function createAsker(
       const { reachesCaller = false, results = [] } = responses[index] ?? {};
       if (reachesCaller) linkedSince.set(peer, before.get(peer) ?? clock.now());
       const linkedMs = askedAt - (linkedSince.get(peer) ?? Number.POSITIVE_INFINITY);
-      for (const { address, port, result, checkAgeMs } of results) {
-        const isDoubtful = result === 'failing' && checkAgeMs + limits.heldMsMax >= linkedMs;
-        getOrCreate(byEndpoint, endpointText(address, port), () => []).push({ peer: name, result: isDoubtful ? 'undecided' : result });
-      }
+      for (const each of results)
+        getOrCreate(byEndpoint, endpointText(each.address, each.port), () => []).push({
+          peer: name,
+          result: linkedResultOf(each, linkedMs),
+        });
     }
     return byEndpoint;
   };

@@ -5,7 +5,7 @@
  * A vote against the server stands until the peer sends another, so the check that reaches the threshold waits for nothing. But once the
  * votes have kept the server, the failures here prove nothing. Each vote then counts once, or a short restart would fill the threshold.
  *
- * A missing vote is awaited if it could change the verdict, unless the peer
+ * A missing vote is awaited if it could change the outcome, unless the peer
  *
  *     runs an earlier release
  *     was silent or out of reach before the poll began, and still is
@@ -21,7 +21,7 @@ import { vantagePointsMax } from '../../events/settings/vantage-points.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { isDecided, verdictOf } from '../../projections/decision/majority.ts';
+import { isDecided, outcomeOf } from '../../projections/decision/majority.ts';
 import { checkSettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
 import { checkedServerOf } from '../../projections/health/evolve-checks.ts';
 import { type BackendHealth, healthOf } from '../../projections/health/health.ts';
@@ -107,7 +107,7 @@ export function createPeerPolls({ engine, clock, exchange }: PollParts): { reado
     if (poll.waitedMs < Math.max(poll.waitMs, undecidedMsMax) && !isDecided(tally, awaited.length)) return;
     for (; poll.uncounted > 0; poll.uncounted -= 1) engine.observe({ type: 'vote.recorded', data: { ...poll.server, votes } });
     poll.waitedMs = 0;
-    const isKept = verdictOf(tally) !== 'fails';
+    const isKept = outcomeOf(tally) !== 'fails';
     poll.wasOutvoted ||= isKept;
     if (isKept && health.run >= poll.threshold) poll.waitMs = limits.disputeMs;
     for (const [peer, finding] of poll.findings) if (!stands(poll, finding)) poll.findings.delete(peer);

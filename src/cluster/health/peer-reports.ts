@@ -2,12 +2,13 @@
  * Asks peers what their checks find for the names of which no server passes here, and records each change as `peers.reported`. While all
  * names have a passing server, nothing is sent. A peer that does not respond, or runs an earlier release, reports nothing.
  */
+
 import { getOrCreate } from '../../base/maps.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { returnsLastHealthy } from '../../projections/answers/fallback.ts';
-import { provenAddresses } from '../../projections/health/check-results.ts';
+import { provenAddresses } from '../../projections/decision/paths.ts';
 import { hasPeerReports, unseenAddresses } from '../../projections/health/reports.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from '../peers/exchange.ts';

@@ -23,7 +23,7 @@ import type { AddedServers } from '../agents/added-servers.ts';
 import { type ActiveConfiguration, cnameTargetsOf } from '../configuration/configuration.ts';
 import { type FailureReport, summaryOf } from '../decision/condition.ts';
 import { ranks, type Standing, standingBesideOtherFamily, standingOf, type Tier } from '../decision/ranks.ts';
-import { pausedAt, type ServiceHolds } from '../freezes/freezes.ts';
+import { type FrozenService, pausedAt } from '../freezes/freezes.ts';
 import type { AssessedServer } from '../servers/condition.ts';
 import { rampedWeight, rampMsOf } from '../servers/slow-start.ts';
 import { decidingOf } from '../servers/sources.ts';
@@ -60,7 +60,7 @@ export interface CandidateContext {
   readonly domain: Domain;
   readonly added: AddedServers;
   /** Set while the service is frozen. */
-  readonly holds: ServiceHolds | undefined;
+  readonly frozen: FrozenService | undefined;
 }
 
 /** The report of an agent or a peer that has lowered the rank of the server. */
@@ -116,7 +116,7 @@ function addressRank(servers: Candidate['servers']): number {
 }
 
 function candidatesOf(
-  { now, active, domain, added, holds }: CandidateContext,
+  { now, active, domain, added, frozen }: CandidateContext,
   family: Family,
   evaluated: readonly EvaluatedServer[],
 ): Candidate[] {
@@ -154,7 +154,7 @@ function candidatesOf(
       tier,
       tierRank: rank,
       answers: tier !== undefined && rank === best,
-      weight: isRamped ? rampedWeight(weight, rampMs, since, pausedAt(holds, since) ?? now) : weight,
+      weight: isRamped ? rampedWeight(weight, rampMs, since, pausedAt(frozen, since) ?? now) : weight,
       fullWeight: servers.some((each) => each.condition.identity === 'unproven') ? undefined : baseWeight,
       since,
       regions,

@@ -65,7 +65,8 @@ export function noteDeletedPrimary(state: MutableState, removed: Server): void {
     traitsOf(removed).isReplacedByAgent && state.clusterStatuses.has(cluster) && clusterNameOf(state, removed) === undefined;
   if (!isDeleted || !hasOnePrimary(state.configuration?.domains.get(service)) || olderRulesOf(state).replacesDeletedAtOnce) return;
   const views = primariesOfService(state, service).filter((view) => leadingAddress(view) === address);
-  // A person has chosen another primary, which only waits for its check. The choice of `inherited-state.ts` lasts a millisecond.
+  // The name does not wait if a person has already chosen another primary. A choice that lasts one millisecond is no such choice:
+  // `inherited-state.ts` makes it for the successor of a removed server.
   const pending = state.failoverStates.get(service)?.choice;
   const isLeft = pending !== undefined && pending.until > state.at + 1 && leadingAddress(pending.primaries[0]) !== address;
   if (views.length === 0 || isLeft) return;
@@ -84,7 +85,7 @@ export function noteDeletedPrimary(state: MutableState, removed: Server): void {
   if (oldest !== undefined && state.deletedPrimaries.size > namesMax) state.deletedPrimaries.delete(oldest);
 }
 
-/** A choice of the awaited address, as a drain on a peer implies, changes nothing. */
+/** The choice of another address ends the wait. A drain on a peer implies a choice of the awaited address, which must not end the wait. */
 export function endDeletedPrimaries(state: MutableState, service: string, chosen: readonly ViewPrimaries[]): void {
   const stays = ({ allowed, awaited }: DeletedPrimary) => {
     const address = leadingAddress(chosen.find(isOfView(allowed)));

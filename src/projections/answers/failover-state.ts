@@ -106,7 +106,7 @@ function updatePrimaries(state: MutableState, view: View, before: PrimaryMemory 
   };
 }
 
-/** A fallback depends on the other lists of the failover state, so an address may have left the answers with their update. */
+/** The fallback depends on the other lists of the failover state. Their update may change the answer, so `answered` is computed again. */
 function updateAnswered(state: MutableState, service: string): void {
   const known = state.failoverStates.get(service) as FailoverState;
   const answeredIn = (allowed?: readonly string[]) => answeredPart(state, candidatesWithin(state, service, allowed));
@@ -114,7 +114,7 @@ function updateAnswered(state: MutableState, service: string): void {
   state.failoverStates.set(service, { ...known, ...answeredIn(), ...(views !== undefined && { views }) });
 }
 
-/** For a look ahead: the failover state as it will be when the takeovers have waited. */
+/** Updates the failover state as if the wait of each takeover had passed, so that a preview can show the final answer. */
 export function updateWithoutWait(state: MutableState, service: string): void {
   updateFailoverState(state, service);
   const known = state.failoverStates.get(service);
@@ -128,8 +128,8 @@ export function updateWithoutWait(state: MutableState, service: string): void {
 const deferredFrom = { servers: 16, delayMs: 100 } as const;
 
 /**
- * An update reads all servers of the service, so one for each of thousands of events would block the node. Returns whether it was left
- * to a deadline instead. No log of a release has `prove_checks`, so each keeps its digests.
+ * An update reads all servers of the service, so one for each of thousands of events would block the node. Returns whether the update was
+ * left to a deadline instead. That needs `prove_checks`, so that the logs from before this setting keep their digests.
  */
 export function deferFailoverState(state: MutableState, service: string): boolean {
   const { configuration: active, failoverStates, registry } = state;

@@ -31,7 +31,7 @@ export function isNeededAsFallback(state: State, server: Server, removeAfterMs: 
     return false;
   if (isUnconfirmed(state, server) || hasLeft(state, server)) return false;
   if (isSafeToStop(state, server, readFlags(state, server)) && !isListedAsLastHealthy(state, server)) return false;
-  // Another family proves nothing about a failure that may be one of this overwatch's network.
+  // Unless the failure is confirmed, this overwatch may have lost the address family. Then only servers of the same family are witnesses.
   const family = isFailureConfirmed(state, server) ? undefined : familyOf(server.address);
   const isWitness = (other: Server): boolean => {
     const health = healthOf(state.health, other.service, other.address, other.port);

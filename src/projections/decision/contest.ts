@@ -85,7 +85,7 @@ export type Primary =
   | { readonly kind: 'absent'; readonly address: string; readonly dueAt: null };
 
 /** The state in which this address has the role, and no standby waits. */
-export function heldBy(address: string | null, { contenders }: Contest): Primary {
+export function primaryAt(address: string | null, { contenders }: Contest): Primary {
   if (address === null) return { kind: 'none', address, dueAt: null };
   return { kind: contenders.some((each) => each.address === address) ? 'serving' : 'absent', address, dueAt: null };
 }

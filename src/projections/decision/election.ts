@@ -10,13 +10,13 @@ import {
   type Contender,
   type Contest,
   eligibleIn,
-  heldBy,
   isAwaited,
   isUnchecked,
   isUsable,
   ofFamily,
   type Primary,
   type PrimaryMemory,
+  primaryAt,
   sharesRegion,
 } from './contest.ts';
 import { takesOverAtOnce } from './takeover.ts';
@@ -55,7 +55,7 @@ function leadersIn({ contenders, regions, olderRules }: Contest, primary: Conten
 
 /** An IPv4 primary that was removed as stale may return while IPv6 keeps its region. */
 function withAbsentIpv4(elected: Primary, before: PrimaryMemory, contest: Contest): Primary {
-  const earlier = heldBy(before.primary.A, contest);
+  const earlier = primaryAt(before.primary.A, contest);
   const isKept = earlier.kind === 'absent' && contest.failback === 'manual' && !contest.olderRules.followsFirstIpv6;
   if (!isKept || elected.address !== null) return elected;
   return elected.kind === 'waiting' ? { ...elected, address: earlier.address } : earlier;
@@ -79,18 +79,18 @@ function electOne(primary: Contender | undefined, waitsSince: number | null, con
   if (inRegion !== undefined) return failBack(inRegion, healthy, contest);
   const [first] = healthy;
   const address = primary?.address ?? null;
-  if (first === undefined) return heldBy(address, contest);
+  if (first === undefined) return primaryAt(address, contest);
   const awaitsAddress = primary === undefined && first.followsUnresolved;
-  if (awaitsAddress && contest.failback !== 'manual') return heldBy(null, contest);
+  if (awaitsAddress && contest.failback !== 'manual') return primaryAt(null, contest);
   const earlier = contenders.slice(0, contenders.indexOf(first));
   const expected = primary ?? earlier.find((each) => isAwaited(each, healthy, olderRules));
   const isAtOnce = expected === undefined ? !awaitsAddress : takesOverAtOnce(first.proof, expected.failure, olderRules);
-  if (isAtOnce && !awaitsRegion(primary, earlier, contest)) return heldBy(first.address, contest);
+  if (isAtOnce && !awaitsRegion(primary, earlier, contest)) return primaryAt(first.address, contest);
   const since = waitsSince ?? now;
   const dueAt = since + (expected ?? first).waitMs;
   if (dueAt > now) return { kind: 'waiting', address, since, dueAt };
   if (primary?.failure.awaitsVotes) return { kind: 'waiting', address, since, dueAt: null };
-  return heldBy(first.address, contest);
+  return primaryAt(first.address, contest);
 }
 
 function awaitsRegion(primary: Contender | undefined, earlier: readonly Contender[], { olderRules }: Contest): boolean {

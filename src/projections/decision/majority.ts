@@ -8,14 +8,14 @@ export interface Tally {
   readonly fails: number;
 }
 
-export type Verdict = 'works' | 'tie' | 'fails';
+export type VoteOutcome = 'works' | 'tie' | 'fails';
 
-export function verdictOf({ works, fails }: Tally): Verdict {
+export function outcomeOf({ works, fails }: Tally): VoteOutcome {
   if (works === 0 || works < fails) return 'fails';
   return works === fails ? 'tie' : 'works';
 }
 
-/** Whether so many further votes cannot change the verdict. */
+/** Whether so many further votes cannot change the outcome. */
 export function isDecided({ works, fails }: Tally, outstanding: number): boolean {
-  return verdictOf({ works: works + outstanding, fails }) === verdictOf({ works, fails: fails + outstanding });
+  return outcomeOf({ works: works + outstanding, fails }) === outcomeOf({ works, fails: fails + outstanding });
 }

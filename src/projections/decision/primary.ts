@@ -14,7 +14,7 @@ import { addressBits } from '../../base/network-bits.ts';
 import type { Family } from '../routing/routed-service.ts';
 import { awaitAbsent, awaitDeleted } from './absence.ts';
 import { applyChoice } from './choice.ts';
-import { type ByFamily, type Contest, heldBy, isUsable, ofFamily, type Primary, type PrimaryMemory } from './contest.ts';
+import { type ByFamily, type Contest, isUsable, ofFamily, type Primary, type PrimaryMemory, primaryAt } from './contest.ts';
 import { elect } from './election.ts';
 
 export const noMemory: PrimaryMemory = { primary: { A: null, AAAA: null }, takeoverSince: { A: null, AAAA: null } };
@@ -44,7 +44,7 @@ export function memoryOf({ A, AAAA }: ByFamily<Primary>): PrimaryMemory {
 function nextManual(before: PrimaryMemory, contest: Contest): ByFamily<Primary> {
   const ordered = inAddressOrder(contest);
   const { primary, wait } = awaitDeleted(before, ordered) ?? awaitAbsent(before, contest, ordered);
-  if (wait === 'unlimited') return { A: heldBy(primary.A, contest), AAAA: heldBy(primary.AAAA, contest) };
+  if (wait === 'unlimited') return { A: primaryAt(primary.A, contest), AAAA: primaryAt(primary.AAAA, contest) };
   if (wait !== undefined)
     return { A: { kind: 'waiting', address: primary.A, ...wait }, AAAA: { kind: 'waiting', address: primary.AAAA, ...wait } };
   // A name that gets `failback: manual` while it is answered keeps its server.

@@ -6,7 +6,7 @@
  *     belongs to a name with `failback: manual`                          stays: `manual-failback`
  *     is spared                                                          stays: `spared`
  *     has no sibling that is better                                      stays: `nothing-better`
- *     is out anyway by its status                                        is ejected
+ *     is out anyway by its condition                                     is ejected
  *     would take more than half of the weight out, and is not 1 of 2     stays: `half-of-weight`
  *     would leave less than the stated `capacity` needs                  stays: `capacity`
  *     any other                                                          is ejected
@@ -59,12 +59,13 @@ export function verdictsOf(pool: Pool): Verdicts {
 }
 
 /**
- * A firewall fails all servers at once. A server with an earlier failure is then troubled, and would get the clients of all others until it
- * is dead. So failed servers count only if one of them has succeeded since the last sibling began to fail.
+ * Returns the members that still respond. A firewall fails all checks at once, but a server that had an earlier failure then looks as if it
+ * failed only in part, and would be kept with the clients of all others. So if all responding members fail, they count only if one of
+ * them has succeeded since the last of the other siblings began to fail.
  */
 function respondingOf(members: readonly Member[]): readonly Member[] {
   const responding = members.filter(responds);
-  // A sibling with a late success begins no outage by its next timeout.
+  // A sibling that has lately responded late is probably overloaded. Its timeouts are no sign of a firewall, unless it is dead.
   const lost = members.filter((member) => !responds(member) && (member.evidence.isDead || member.evidence.slow === 0));
   const lostAt = lost.reduce((last, { evidence }) => Math.max(last, evidence.failingSince), 0);
   const isSilent = ({ isWorking, evidence }: Member): boolean => !isWorking && evidence.failingSince > 0 && evidence.lastServedAt < lostAt;

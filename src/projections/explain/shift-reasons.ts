@@ -1,7 +1,7 @@
 /** The reasons for which a shift is paused or aborted, in words. `traffic-moves/shift-targets.ts` decides both. */
 
 import { groupsWithin } from '../answers/answers.ts';
-import { withoutHolds } from '../freezes/freezes.ts';
+import { unfrozen } from '../freezes/freezes.ts';
 import { outlierOf } from '../outliers/comparisons.ts';
 import { isWeak } from '../routing/region-health.ts';
 import { effectiveStatusOf } from '../servers/effective-status.ts';
@@ -31,7 +31,7 @@ export function pauseReason(state: State, { service, to }: Pick<TrafficShift, 's
 
 /** Why the shift must be aborted, also during a freeze; undefined: it must not. */
 export function targetFailure(current: State, shift: TrafficShift): string | undefined {
-  const state = withoutHolds(current);
+  const state = unfrozen(current);
   const server = failedTargetOf(state, shift);
   if (server === undefined) return undefined;
   const { status, reason } = effectiveStatusOf(state, server);

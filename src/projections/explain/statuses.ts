@@ -68,7 +68,7 @@ export function overruledClaimOf(state: State, server: Server, { status, decided
   return { ...found, text: `agent ${agent} reports it ${found.claim}, but ${sources[decidedBy]} ${takes} precedence` };
 }
 
-export interface HeldBack {
+export interface MaskedServer {
   readonly server: Server;
   /** What answers use. */
   readonly held: EffectiveStatus['status'];
@@ -76,12 +76,12 @@ export interface HeldBack {
 }
 
 /** The servers whose status would be another one without a freeze. `scope`: a service; undefined: all. */
-export function heldBackIn(state: State, scope: string | undefined): readonly HeldBack[] {
-  return runSteps(heldBackInSteps(state, scope));
+export function maskedByFreezeIn(state: State, scope: string | undefined): readonly MaskedServer[] {
+  return runSteps(maskedByFreezeInSteps(state, scope));
 }
 
-export function* heldBackInSteps(state: State, scope: string | undefined): Steps<readonly HeldBack[]> {
-  const found: HeldBack[] = [];
+export function* maskedByFreezeInSteps(state: State, scope: string | undefined): Steps<readonly MaskedServer[]> {
+  const found: MaskedServer[] = [];
   for (const service of servicesInScope(state, scope)) {
     for (const server of serversOf(state.registry, service)) {
       const { status, heldBack } = effectiveStatusOf(state, server);

@@ -1,6 +1,7 @@
 /**
- * Freezes, and what this node holds because of them. A freeze is the same on all overwatches; the held statuses are those that each of
- * them had observed. `update-holds.ts` decides which servers are held.
+ * Freezes, and the observations that they preserve. A freeze is the same on all overwatches, but each one preserves what it had observed.
+ * `update-frozen.ts` decides which servers are frozen. The code says *frozen*, because *held* is the word for outliers. Only the stored
+ * field `holds` and the public fields of a status keep the older word.
  */
 
 import type { Mutable } from '../../base/mutable.ts';
@@ -28,9 +29,9 @@ export type Freezes = ReadonlyMap<string, Freeze>;
 
 /**
  * All that observations contribute to the place of a server in an answer. Checkpoints and digests contain this form, so it keeps the words
- * of a status. Only `holdOf` and `frozenObservationOf` use those words.
+ * of a status. Only `frozenServerOf` and `frozenObservationOf` use those words.
  */
-export interface Hold {
+export interface FrozenServer {
   readonly status: (typeof healthStatuses)[number];
   readonly decidedBy: (typeof statusSources)[number];
   readonly since: number;
@@ -41,21 +42,21 @@ export interface Hold {
   readonly tenths: number;
 }
 
-export interface ServiceHolds {
+export interface FrozenService {
   /** When the service was frozen on this node, and by which event. A longer freeze that replaces that one changes neither. */
   readonly at: number;
   readonly position: number;
   /** By endpoint. */
-  readonly servers: ReadonlyMap<string, Hold>;
+  readonly servers: ReadonlyMap<string, FrozenServer>;
 }
 
-export interface MutableServiceHolds extends ServiceHolds {
-  readonly servers: Map<string, Hold>;
+export interface MutableFrozenService extends FrozenService {
+  readonly servers: Map<string, FrozenServer>;
 }
 
-/** service -> its holds. Exactly the frozen services have an entry. */
-export type Holds = ReadonlyMap<string, ServiceHolds>;
-export type MutableHolds = Map<string, MutableServiceHolds>;
+/** service -> its frozen servers. Exactly the frozen services have an entry. */
+export type FrozenServices = ReadonlyMap<string, FrozenService>;
+export type MutableFrozenServices = Map<string, MutableFrozenService>;
 
 /** The part of the state that freezes use. */
 interface FreezeState {
@@ -66,7 +67,7 @@ interface FreezeState {
   readonly health: Health;
   readonly weightReductions: WeightReductions;
   readonly freezes: Freezes;
-  readonly holds: Holds;
+  readonly holds: FrozenServices;
 }
 
 interface MutableFreezeState extends FreezeState {
@@ -102,11 +103,11 @@ export function freezeOf({ freezes, discovered }: Pick<FreezeState, 'freezes' | 
 
 export const scopeText = (scope: string = allServices): string => (scope === allServices ? 'all services' : scope);
 
-export function holdOn({ holds }: Pick<FreezeState, 'holds'>, { service, address, port }: Server): Hold | undefined {
+export function frozenOn({ holds }: Pick<FreezeState, 'holds'>, { service, address, port }: Server): FrozenServer | undefined {
   return holds.get(service)?.servers.get(endpointText(address, port));
 }
 
-const storedStatuses: Readonly<Record<Operational, Hold['status']>> = {
+const storedStatuses: Readonly<Record<Operational, FrozenServer['status']>> = {
   working: 'healthy',
   failing: 'unhealthy',
   'self-failed': 'unhealthy',
@@ -115,20 +116,20 @@ const storedStatuses: Readonly<Record<Operational, Hold['status']>> = {
   unchecked: 'unknown',
 };
 
-export function holdOf(state: FreezeState, server: Server, { operational, source, since, causes }: Observation): Hold {
+export function frozenServerOf(state: FreezeState, server: Server, { operational, source, since, causes }: Observation): FrozenServer {
   const [confirmed, tenths] = [isFailureConfirmed(state, server), tenthsOf(state, server)];
   return { status: storedStatuses[operational], decidedBy: source, since, causes: [...causes], confirmed, tenths };
 }
 
 /** Returns the observation that a freeze preserves for the server. The start of the freeze is one of its causes. */
 export function frozenObservationOf(state: Pick<FreezeState, 'holds'>, server: Server): Observation | undefined {
-  const hold = holdOn(state, server);
-  if (hold === undefined) return undefined;
-  const causes = [...hold.causes, state.holds.get(server.service)?.position as number].sort((a, b) => a - b);
-  return { operational: operationalOf(hold), source: hold.decidedBy, since: hold.since, causes };
+  const frozen = frozenOn(state, server);
+  if (frozen === undefined) return undefined;
+  const causes = [...frozen.causes, state.holds.get(server.service)?.position as number].sort((a, b) => a - b);
+  return { operational: operationalOf(frozen), source: frozen.decidedBy, since: frozen.since, causes };
 }
 
-function operationalOf({ status, decidedBy }: Hold): Operational {
+function operationalOf({ status, decidedBy }: FrozenServer): Operational {
   if (status === 'unknown') return 'unchecked';
   if (status === 'stale') return 'stale';
   if (status !== 'unhealthy') return 'working';
@@ -137,24 +138,24 @@ function operationalOf({ status, decidedBy }: Hold): Operational {
 }
 
 /** Returns a copy of the state in which the present observations decide. */
-export function withoutHolds<S extends FreezeState>(state: S): S {
+export function unfrozen<S extends FreezeState>(state: S): S {
   return state.holds.size === 0 ? state : { ...state, holds: new Map() };
 }
 
 /** What the signals of its agent leave of the weight of a server. */
 export function tenthsOf(state: FreezeState, server: Server): number {
-  return holdOn(state, server)?.tenths ?? remainingTenths(state.weightReductions, server.agent);
+  return frozenOn(state, server)?.tenths ?? remainingTenths(state.weightReductions, server.agent);
 }
 
 /** Whether the server itself has failed, and not only its address family. */
 export function isFailureConfirmed(state: FreezeState, server: Server): boolean {
-  return (holdOn(state, server) ?? healthOf(state.health, server.service, server.address, server.port))?.confirmed === true;
+  return (frozenOn(state, server) ?? healthOf(state.health, server.service, server.address, server.port))?.confirmed === true;
 }
 
 /**
  * A freeze pauses the slow start and the failback delay of a server that has worked `since` that time. Returns when the pause began, or
  * undefined if the timers run. They run for a server that was added or returned during the freeze, because a person wants it answered.
  */
-export function pausedAt(holds: ServiceHolds | undefined, since: number): number | undefined {
-  return holds !== undefined && since <= holds.at ? holds.at : undefined;
+export function pausedAt(frozen: FrozenService | undefined, since: number): number | undefined {
+  return frozen !== undefined && since <= frozen.at ? frozen.at : undefined;
 }

@@ -1,18 +1,11 @@
 /**
- * Decides whether a failed check means a failed server, or only that this overwatch cannot reach the address family. Resolvers
- * cache a NODATA and ask no other overwatch, so a family is withheld only after confirmed failures:
- *
- *     the failed check  since its failure before this one  other services of the family     confirmed
- *     got a reply       -                                  -                                yes
- *     had no route      -                                  -                                no
- *     got no reply      a check of the family got one      -                                yes
- *     got no reply      none did                           none: nothing to compare with    yes
- *     got no reply      none did                           some: all of them fail together  no
+ * Records which failures are confirmed as those of the server, and not of its address family (the first row of `decision/paths.ts`).
+ * Resolvers cache a NODATA and ask no other overwatch, so a family is withheld only after confirmed failures.
  *
  * A reply is anything that the remote end sends: an HTTP status, a refused or closed connection, a TLS error. A timeout is no
  * reply, even on an open connection: a path that drops large packets still passes the small ones of a TCP handshake.
  *
- * A failure is confirmed by the next failed check that meets these conditions, so an overwatch that loses or regains a family
+ * A failure is confirmed by the next failed check that meets the conditions of that row, so an overwatch that loses or regains a family
  * withholds no family. It stays confirmed until the server is healthy again.
  */
 
@@ -20,6 +13,7 @@ import { createMemo } from '../../base/memoize.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { connectionRejected, firstReason, isTimeout, isWithoutRoute, noAnswer } from '../../events/health/health.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
+import { confirmsFailure } from '../decision/paths.ts';
 import { type Registry, serversOf } from '../servers/registry.ts';
 import type { MutableState, State } from '../state.ts';
 import { type BackendHealth, healthOf, type Reach } from './health.ts';
@@ -32,10 +26,10 @@ export function evolveFamilyChecks(state: MutableState, { data, position }: Even
   const { lastSuccess, services } = state.reach[family];
   if (gotReply) evolveReply(state, family, position);
   const health = ok ? undefined : healthOf(state.health, service, address, port);
-  if (health?.status !== 'unhealthy' || health.confirmed || isWithoutRoute(error)) return false;
+  if (health?.status !== 'unhealthy' || health.confirmed) return false;
   const before = health.run > 1 ? health.decidedBy.findLast((failure) => failure < position) : undefined;
   const othersReply = !gotReply && before !== undefined && lastSuccess > before;
-  if (!gotReply && !othersReply && services > 1) return false;
+  if (!confirmsFailure({ gotReply, reachesOther: othersReply }, !isWithoutRoute(error), services)) return false;
   health.confirmed = true;
   health.decidedBy = [...new Set([...health.decidedBy, ...(othersReply ? [lastSuccess] : []), position])].sort((a, b) => a - b);
   return true;
@@ -94,7 +88,7 @@ export function evolveFamilyServices(state: MutableState, family: Family, change
   setReach(state, family, { services: services + change, lastSuccess });
 }
 
-/** The check at this position got a reply. */
+/** Records that the check at this position got a reply. */
 export function evolveReply(state: MutableState, family: Family, position: number): void {
   setReach(state, family, { services: state.reach[family].services, lastSuccess: position });
 }

@@ -1,14 +1,7 @@
 /**
  * Inside a Kubernetes cluster, kube-proxy sends connections for the address of a load balancer straight to the pods (KEP-1860). The check
  * of an overwatch in the cluster therefore *bypasses* the load balancer, and passes even if the load balancer is dead. So peers outside the
- * cluster judge each port of the address, by their checks of all servers at that address and port ("there" in the table). The first row
- * that applies is the result of one peer:
- *
- *     the peer                                                                                 result
- *     bypasses the address too, or has no server there                                         none
- *     has a server there that passes                                                           passing
- *     finds all servers there unhealthy, between successes of another address of the family    failing
- *     otherwise                                                                                undecided
+ * cluster judge each port of the address, by their checks of all servers at that address and port (the fifth row of `decision/paths.ts`).
  *
  * `cluster/health/balancer-reports.ts` records the failures. A server behind a failing load balancer is unhealthy, but
  * `decision/ranks.ts` keeps that server in the answers unless another server works.
@@ -17,6 +10,7 @@
 import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { type Family, familyOf } from '../answers/address-family.ts';
+import { balancerResultOf, type Sight } from '../decision/paths.ts';
 import type { Endpoint } from '../servers/endpoint.ts';
 import type { MutableState, State } from '../state.ts';
 import { type CheckResult, resultKindOf } from './check-results.ts';
@@ -29,45 +23,32 @@ export interface BalancerResult extends Endpoint {
   readonly checkAgeMs: number;
 }
 
-/** Successes of the addresses of one family. */
-interface Sight {
-  /** The earliest time since which one of them has not failed. */
-  since: number;
-  newestAt: number;
-}
-
-/** The health of each server that is checked, with its endpoint as text. */
+/** Visits the health of each server that is checked, with its endpoint as text. */
 export function forEachChecked({ configuration, health }: State, visit: (health: BackendHealth, endpoint: string) => void): void {
   if (!isValidationEnabled(configuration)) return;
   for (const [service, servers] of health) if (configuration?.domains.has(service)) servers.forEach(visit);
 }
 
-/** Implements the table above. `addresses`: without those that this overwatch bypasses. */
+/** Returns a result for each port at which this overwatch checks a server. `addresses` omits those that this overwatch bypasses too. */
 export function balancerResultsOf(state: State, addresses: ReadonlySet<string>, now: number): BalancerResult[] {
   const byEndpoint = new Map<string, BackendHealth[]>();
   const sights = new Map<Family, Sight>();
   forEachChecked(state, (health, endpoint) => {
+    const family = familyOf(health.last.address);
     if (addresses.has(health.last.address)) getOrCreate(byEndpoint, endpoint, () => []).push(health);
-    else if (resultKindOf(health) === 'passing') addSuccess(sights, health);
+    else if (resultKindOf(health) === 'passing') sights.set(family, sightWith(health, sights.get(family)));
   });
   return Array.from(byEndpoint.values(), (servers) => {
     const { address, port } = (servers[0] as BackendHealth).last;
     const checkedAt = servers.reduce((latest, { lastAt, last }) => Math.max(latest, lastAt - last.totalUs / 1_000), 0);
-    return { address, port, result: balancerResultOf(servers, checkedAt, sights.get(familyOf(address))), checkAgeMs: now - checkedAt };
+    const results = servers.map((health) => ({ result: resultKindOf(health), since: health.since }));
+    return { address, port, result: balancerResultOf(results, checkedAt, sights.get(familyOf(address))), checkAgeMs: now - checkedAt };
   });
 }
 
-function addSuccess(sights: Map<Family, Sight>, { last, since, lastFailedAt, lastAt }: BackendHealth): void {
-  const sight = getOrCreate(sights, familyOf(last.address), () => ({ since: Number.POSITIVE_INFINITY, newestAt: 0 }));
-  sight.since = Math.min(sight.since, Math.max(since, lastFailedAt ?? 0));
-  sight.newestAt = Math.max(sight.newestAt, lastAt);
-}
-
-/** While a peer loses or regains its network, the statuses of working servers change one after another. */
-function balancerResultOf(servers: readonly BackendHealth[], checkedAt: number, sight: Sight | undefined): BalancerResult['result'] {
-  if (servers.some((health) => resultKindOf(health) === 'passing')) return 'passing';
-  if (sight === undefined || sight.since >= checkedAt) return 'undecided';
-  return servers.every((health) => resultKindOf(health) === 'failing' && health.since < sight.newestAt) ? 'failing' : 'undecided';
+function sightWith({ since, lastFailedAt, lastAt }: BackendHealth, sight: Sight | undefined): Sight {
+  const worksSince = Math.max(since, lastFailedAt ?? 0);
+  return { since: Math.min(sight?.since ?? worksSince, worksSince), newestAt: Math.max(sight?.newestAt ?? 0, lastAt) };
 }
 
 /** The result stays true after the end of the failure, because a freeze may still preserve the observation that the failure caused. */

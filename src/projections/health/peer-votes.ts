@@ -2,10 +2,12 @@
  * With `confirm_takeovers`, peers are the vantage points of names with `failback: manual`: a failed check counts as their majority finds
  * (`decision/majority.ts`). They vote on standbys too, so that all overwatches select the same one.
  */
+
 import type { Vote } from '../../events/event.ts';
 import { abstentions } from '../../events/health/health.ts';
 import { familyOf } from '../answers/address-family.ts';
 import type { Tally } from '../decision/majority.ts';
+import { isFaultOfServer } from '../decision/paths.ts';
 import { membersOf } from '../intent/peers.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
@@ -15,7 +17,7 @@ import { type BackendHealth, healthOf } from './health.ts';
 
 export type VotedServer = Pick<Server, 'service' | 'address' | 'port'>;
 
-/** Where vantage points are configured, they decide instead. */
+/** Peers do not vote if vantage points are configured, because those decide instead. */
 export function hasPeerVotes(state: State, service: string): boolean {
   const validation = state.configuration?.configuration.overwatch.validation;
   if (validation?.confirm_takeovers !== true || validation.vantage_points !== undefined) return false;
@@ -31,9 +33,9 @@ export function reachedSiblingOf({ registry, health }: State, { service, address
   return undefined;
 }
 
-/** Whether the failed check of this overwatch is a vote. An overwatch that reaches no server of the name abstains. */
+/** Whether the failed check of this overwatch is a vote. Otherwise this overwatch abstains: `decision/paths.ts`. */
 export function hasOwnVote(state: State, { last }: BackendHealth): boolean {
-  return hasReply(last) || reachedSiblingOf(state, last) !== undefined;
+  return isFaultOfServer({ gotReply: hasReply(last), reachesOther: reachedSiblingOf(state, last) !== undefined });
 }
 
 export function tallyOf(state: State, health: BackendHealth, votes: readonly Vote[]): Tally {

@@ -14,7 +14,7 @@
 import type { DataOf, NewEvent } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { awaitsCheck, delaysFailback } from '../answers/primaries.ts';
-import { holdOn } from '../freezes/freezes.ts';
+import { frozenOn } from '../freezes/freezes.ts';
 import { mayChangeRecord } from '../outliers/server-records.ts';
 import { type Server, serverOf } from '../servers/registry.ts';
 import type { State, StoppedAddress } from '../state.ts';
@@ -47,7 +47,7 @@ function repeatsLast(state: State, known: BackendHealth, data: DataOf<'validatio
 
 /** Whether a passed check makes a freeze hold the server, or lets `last_healthy` return it again. */
 function awaitsSuccess(state: State, server: Server): boolean {
-  if (state.holds.has(server.service) && holdOn(state, server) === undefined) return true;
+  if (state.holds.has(server.service) && frozenOn(state, server) === undefined) return true;
   for (const { address, endedAt } of state.failoverStates.get(server.service)?.stopped ?? noneStopped) {
     if (address === server.address && endedAt !== null)
       return (healthOf(state.health, server.service, address, server.port)?.lastOkAt ?? 0) <= endedAt;

@@ -10,7 +10,7 @@
  *     the agent of the server, if any, is not stale               stand in for the agent (`read-sources.ts`)
  *     of a cluster: it has the HTTP status of the last result     begin or end the wait for a confirmation (`not-found.ts`)
  *     a success: no takeover waits, and no freeze for the server  decide the takeover (`failover-state.ts`), or be held
- *                                                                 by the freeze (`update-holds.ts`)
+ *                                                                 by the freeze (`update-frozen.ts`)
  *     a failure: it is confirmed, without agent or vantage point  confirm the failure (`family-failures.ts`), or wait for a heartbeat
  *                                                                 or votes
  *
@@ -21,7 +21,7 @@ import type { DataOf, EventOf } from '../../events/event.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
 import { type Family, families, familyOf } from '../answers/address-family.ts';
 import { awaitsCheck } from '../answers/primaries.ts';
-import { holdOn } from '../freezes/freezes.ts';
+import { frozenOn } from '../freezes/freezes.ts';
 import { mayChangeRecord } from '../outliers/server-records.ts';
 import { serverOf } from '../servers/registry.ts';
 import type { MutableState } from '../state.ts';
@@ -44,7 +44,7 @@ export function healthIfRoutine(state: MutableState, outcome: Outcome): MutableB
   if (concernsWatch(server, health, outcome) || mayChangeRecord(state, outcome)) return undefined;
   if (!ok) return health.confirmed && server.agent === undefined && !needsVotes(state, service) ? health : undefined;
   if (server.agent !== undefined && staleSinceOf(state.liveness, server.agent) !== null) return undefined;
-  const awaitsHold = state.holds.has(service) && holdOn(state, server) === undefined;
+  const awaitsHold = state.holds.has(service) && frozenOn(state, server) === undefined;
   return awaitsHold || awaitsCheck(state, service) ? undefined : health;
 }
 

@@ -14,7 +14,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { EventOf, Vote } from '../../events/event.ts';
-import { verdictOf } from '../decision/majority.ts';
+import { outcomeOf } from '../decision/majority.ts';
 import type { MutableState, State } from '../state.ts';
 import { hasReply } from './family-failures.ts';
 import { type BackendHealth, healthOf, type VotedCheck } from './health.ts';
@@ -46,7 +46,7 @@ export function evolveVotes(state: MutableState, { data, at, position }: EventOf
   const isOfPeers = hasPeerVotes(state, data.service);
   if (backend?.repeated === undefined || (sites.length === 0 && !isOfPeers)) return false;
   const { repeated: before } = backend;
-  const majority = isOfPeers ? verdictOf(tallyOf(state, backend, data.votes)) !== 'fails' : majorityOf(sites, data.votes);
+  const majority = isOfPeers ? outcomeOf(tallyOf(state, backend, data.votes)) !== 'fails' : majorityOf(sites, data.votes);
   const undecidedSince = majority === undefined ? (before.undecidedSince ?? at) : null;
   const isUndecided = undecidedSince !== null && at - undecidedSince < undecidedMsMax;
   const ok = isUndecided ? before.ok : (majority ?? false);

@@ -118,14 +118,14 @@ function endObservations(state: MutableState, service: string, { outliers }: Res
   }
 }
 
-/** When the record loses its results, or else its removals. Null: it only remembers that the server is dead. */
+/** Returns when the results of the record expire, or else its removals. A record that only marks a dead server never expires. */
 function endOf({ results, failedRun, noticedAt, removals }: ServerRecord): number | null {
   if (results.length > 0 || (failedRun > 0 && failedRun < deadAfterFailures)) return noticedAt + resultsMs;
   if (removals.length > 0) return (removals.at(-1) as number) + removalsMs;
   return failedRun === 0 ? noticedAt : null;
 }
 
-/** A dead server keeps its record, so that its further failures begin no observation. */
+/** A dead server keeps its record. Otherwise each of its failed checks would start a new observation. */
 function endObservation(state: MutableState, record: ServerRecord, isDead = false): void {
   const removals = recentRemovals(record, state.at);
   if (removals.length === 0 && !isDead) forgetRecord(state, record);
@@ -140,7 +140,7 @@ function nextDueAt(state: State, service: string, { outliers, former, views, com
     ...outliers.map(({ until }) => until),
     ...former.flatMap(({ endedAt, sparedUntil }) => [endedAt + relapseMs, sparedUntil]),
     ...records.map((record) => (held.has(record.address) ? null : endOf(record))),
-    // Trouble ends without a result if the interval is long.
+    // With a long check interval, the last bad result may expire before the next result triggers a comparison.
     ...(isDecided ? records.map(({ results }) => (results.findLast(({ harm }) => harm > 0)?.at ?? 0) + lookMs) : []),
     common && common.seenAt + commonMs,
     recoveringUntil,
@@ -203,7 +203,7 @@ function decideView(
   return { view, common: ofFamilies.map(({ common }) => common) };
 }
 
-/** Two failures of each server may be noise. */
+/** A few failed checks of each server may be noise, so a common cause is reported only with a pattern, a failed server or shed weight. */
 function isReported(common: readonly Member[]): boolean {
   return common.some(({ evidence, isWorking, isShedding }) => evidence.pattern !== undefined || !isWorking || isShedding);
 }

@@ -19,13 +19,13 @@ import type { State } from '../state.ts';
 import { hasOnePrimary } from '../traffic-moves/traffic-moves.ts';
 import { recordOf } from './server-records.ts';
 
-/** Undefined: the address takes no clients from a sibling, whatever its checks find. */
+/** Returns undefined for an address that cannot take over the clients of a sibling, such as a drained one or one with weight 0. */
 export function memberOf(state: State, { address, fullWeight, servers }: Candidate, spanMs: number): Member | undefined {
   if (!fullWeight || !servers.every(isAvailable)) return undefined;
   const isLateForAgent = servers.some(({ condition }) => condition.isLateForAgent);
   const ofPorts = servers.map((each) => evidenceOf(state, each, spanMs));
   const worst = ofPorts.reduce((one, other) => (other.isDead || (!one.isDead && other.harm > one.harm) ? other : one));
-  // The results of the agent are not known here. It fails the backend only after timeouts in a row.
+  // The results of the agent are not known here. An agent fails a backend only after timeouts in a row, so all checks count as harmed.
   const checks = Math.max(worst.checks, lookMs / 1_000);
   return {
     address,

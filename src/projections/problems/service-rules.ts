@@ -13,7 +13,7 @@ import { answerOf, hasHealthyServer, type ServiceAnswer } from '../answers/answe
 import { waitingStandbyOf } from '../answers/primary-wait.ts';
 import type { Cause, Causes } from '../causes/causes.ts';
 import { groupsOf } from '../causes/failed-servers.ts';
-import { heldBackIn } from '../explain/statuses.ts';
+import { maskedByFreezeIn } from '../explain/statuses.ts';
 import { type Freeze, scopeText } from '../freezes/freezes.ts';
 import { type FailingChange, failingChanges, failingChangeText } from '../health/failing-changes.ts';
 import { serversOf } from '../servers/registry.ts';
@@ -187,7 +187,7 @@ function serviceOccurrences(evidence: Evidence, code: ServiceCode): readonly Occ
 }
 
 function describeFreeze(state: State, { service, reason, actor, at, until }: Freeze): Description {
-  const count = heldBackIn(state, service).length;
+  const count = maskedByFreezeIn(state, service).length;
   const held = `it holds back the status of ${count} ${count === 1 ? 'server' : 'servers'}`;
   return {
     subject: `freeze of ${scopeText(service)}`,

@@ -5,7 +5,7 @@ import { candidatesWithin } from '../answers/answers.ts';
 import { isLeaving } from '../answers/candidate-tiers.ts';
 import { failoverTarget } from '../answers/primaries.ts';
 import { isUsable } from '../decision/contest.ts';
-import { verdictOf } from '../decision/majority.ts';
+import { outcomeOf } from '../decision/majority.ts';
 import { thresholdsOf } from '../health/check-settings.ts';
 import { type BackendHealth, healthOf } from '../health/health.ts';
 import { hasPeerVotes, tallyOf } from '../health/peer-votes.ts';
@@ -48,7 +48,7 @@ function manualNames({ failoverStates, configuration }: State): readonly string[
 /** At most one: a tie, or else any other dispute. */
 function disputesOf(state: State, service: string): readonly Occurrence[] {
   const disputed = [...(state.health.get(service)?.values() ?? [])].filter((health) => isDisputedPrimary(state, health));
-  const tied = disputed.find((health) => verdictOf(tallyOf(state, health, health.repeated?.votes ?? [])) === 'tie');
+  const tied = disputed.find((health) => outcomeOf(tallyOf(state, health, health.repeated?.votes ?? [])) === 'tie');
   const health = tied ?? disputed[0];
   return health === undefined
     ? []

@@ -15,7 +15,7 @@ import { noteRemoved } from './removed-servers.ts';
 import { isKeptPrimary, isWaitingSuccessor } from './replaced-servers.ts';
 import { traitsOf } from './traits.ts';
 
-/** Of a service, with the successors: each event searches them. */
+/** Each event searches the servers of a service for successors, so a service with more servers keeps no replaced ones. */
 const serversMax = 1_000;
 
 function hasWaitingSuccessor(state: State, replaced: Server): boolean {
@@ -30,7 +30,7 @@ function isServing(state: State, server: Server): boolean {
   return isValidationEnabled(state.configuration) && clusterNameOf(state, server)?.draining === null;
 }
 
-/** After a server was removed from the registry. Other agents and DNS names have rules of their own. */
+/** Call it after a server was removed from the registry. The servers of DNS names and of the agents of hosts are never kept here. */
 export function keepOrForget(state: MutableState, removed: Server): void {
   const { service, address, port, agent, dnsName } = removed;
   // The messages of an agent update only the services of registered servers, so checks alone decide about a kept primary.

@@ -11,13 +11,13 @@
  *     agent-drain     its agent drains it                                           self-drained
  *     agent-drain     its cluster has no serving endpoint for the name              none, but it is unready
  *
- * A freeze comes next, and preserves an earlier observation (`freezes/update-holds.ts`). `validation` means the checks of this overwatch.
+ * A freeze comes next, and preserves an earlier observation (`freezes/update-frozen.ts`). `validation` means the checks of this overwatch.
  *
  *     basis         source        observation                                                operational
  *     conflict      registration  another application has the same derived name              conflicting: `contested-names.ts`
  *     command       agent-claim   the check of its agent has a command, and fails            self-failed
  *     unlisted      liveness      an unconfirmed container that its agent has not listed     stale: `container-servers.ts`
- *     unconfirmed   liveness      another unconfirmed container whose checks have not failed   stale
+ *     unconfirmed   liveness      any other unconfirmed container, unless it is failing      stale
  *     outside       validation    it passes here, but fails from outside                     failing: `decision/paths.ts`
  *     checks        validation    it has results, and no stale agent                         by the thresholds, or by `votes.ts`
  *     fails-alone   validation    its agent is stale, and its checks have failed             failing

@@ -23,12 +23,12 @@ export function isWaitingSuccessor(state: State, server: Server, replaced: Serve
   return isKeptPrimary(state, replaced) ? health?.status !== 'healthy' : health === undefined && registeredAt === replaced.updatedAt;
 }
 
-/** Whether the server stays by the rule for primaries if it is replaced. Agents and DNS names replace their servers by themselves. */
+/** Whether the second paragraph above applies. It does not to servers of agents and DNS names, which have their own rules for successors. */
 export function isKeptPrimary(state: State, server: Server): boolean {
   return server.source !== 'agent' && server.dnsName === undefined && isManualPrimary(state, server);
 }
 
-/** For any clients of a name with `failback: manual`. */
+/** Whether the server is the primary of a name with `failback: manual`, in any view. */
 export function isManualPrimary({ configuration, failoverStates }: State, { service, address }: Server): boolean {
   const known = hasOnePrimary(configuration?.domains.get(service)) ? failoverStates.get(service) : undefined;
   return known !== undefined && [known, ...(known.views ?? [])].some(({ primary }) => primary[familyOf(address)] === address);

@@ -19,7 +19,11 @@ const returnStatement = /(?<=^ *)return\b.*/gm;
 /** The beginnings of rows that the search cannot reach, by the reason. */
 const leftOut = Object.values({
   'needs the log of an earlier release': ['decision/older-rules.ts', 'decision/election.ts leadersIn: if (olderRules'],
-  'needs an overwatch inside a cluster, as in bypassed-balancers.test.ts': ['servers/takeover-evidence.ts failureOf: if (outside'],
+  'needs an overwatch inside a cluster, as in bypassed-balancers.test.ts': [
+    'servers/takeover-evidence.ts failureOf: if (outside',
+    'decision/paths.ts balancerResultOf',
+    'decision/paths.ts linkedResultOf',
+  ],
   'needs a server with a DNS name': ['decision/election.ts electOne: if (awaitsAddress'],
   'needs a name of a cluster whose standbys have only IPv6': ['decision/only-primary.ts answeredWhileDeleted: if (!isWaiting && ofFamily'],
   'needs a name of a cluster that outlives its configured wildcard': ['answers/wildcard-answer.ts servingWildcardOf: return undefined'],

@@ -17,7 +17,7 @@ import type { FreezeCommand } from '../../../commands/freezes/freeze-commands.ts
 import { encodeStatus } from '../../../history/encode-answers.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { namesDerivedFrom } from '../../../projections/configuration/discovered-domains.ts';
-import { type HeldBack, heldBackInSteps } from '../../../projections/explain/statuses.ts';
+import { type MaskedServer, maskedByFreezeInSteps } from '../../../projections/explain/statuses.ts';
 import type { Freeze } from '../../../projections/freezes/freezes.ts';
 import { entriesOf, wholeEntry } from '../../../projections/intent/intent.ts';
 import { allServices } from '../../../projections/traffic-moves/traffic-moves.ts';
@@ -27,7 +27,7 @@ export function freezeRoutes(api: Api, context: RouteContext): void {
   function* encodeAll(): Steps<z.output<typeof freezeSchema>[]> {
     const encoded: z.output<typeof freezeSchema>[] = [];
     for (const freeze of [...state.freezes.values()])
-      encoded.push(encodeFreeze(context, freeze, yield* heldBackInSteps(state, freeze.service)));
+      encoded.push(encodeFreeze(context, freeze, yield* maskedByFreezeInSteps(state, freeze.service)));
     return encoded;
   }
   const listed = () => runInSlices(context.host.time, encodeAll());
@@ -55,7 +55,7 @@ export function freezeRoutes(api: Api, context: RouteContext): void {
 function encodeFreeze(
   { engine: { state }, clock }: RouteContext,
   { service, reason, actor, at, until }: Freeze,
-  heldBack: readonly HeldBack[],
+  heldBack: readonly MaskedServer[],
 ): z.output<typeof freezeSchema> {
   const change = wholeEntry(entriesOf(state.intent, { section: 'freeze', name: service ?? allServices }))?.change;
   const derived = namesDerivedFrom(state.discovered, service ?? allServices);

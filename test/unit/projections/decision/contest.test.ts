@@ -3,9 +3,9 @@ import {
   type Contender,
   type Contest,
   eligibleIn,
-  heldBy,
   isAwaited,
   isTakenOut,
+  primaryAt,
   sharesRegion,
 } from '../../../../src/projections/decision/contest.ts';
 import {
@@ -32,7 +32,7 @@ import { itFollows } from './rows.ts';
 
 describe('the role', () => {
   itFollows(
-    (address: string | null) => heldBy(address, contestOf([failing(eu), up(us)])),
+    (address: string | null) => primaryAt(address, contestOf([failing(eu), up(us)])),
     [
       ['is open without an address', none, null],
       ['is served by one of the servers', serving(eu), eu],

@@ -1,7 +1,7 @@
-import { isDecided, verdictOf } from '../../../../src/projections/decision/majority.ts';
+import { isDecided, outcomeOf } from '../../../../src/projections/decision/majority.ts';
 import { itFollows } from './rows.ts';
 
-itFollows(verdictOf, [
+itFollows(outcomeOf, [
   ['fails a server without any vote', 'fails', { works: 0, fails: 0 }],
   ['fails a server if most votes are against it', 'fails', { works: 1, fails: 2 }],
   ['reports a tie', 'tie', { works: 1, fails: 1 }],

@@ -3,7 +3,7 @@
  * The comparison of takeovers is an event of its own, so failures also meet overwatches that have not followed yet.
  */
 import type { Takeover } from '../../../../src/events/traffic-moves/primaries.ts';
-import { verdictOf } from '../../../../src/projections/decision/majority.ts';
+import { outcomeOf } from '../../../../src/projections/decision/majority.ts';
 import { generationOf, reactionTo } from '../../../../src/projections/decision/succession.ts';
 import { a, a6, b, b6 } from '../../../support/given.ts';
 import {
@@ -51,7 +51,7 @@ function passes(fleet: Fleet, node: number, address: string): boolean {
   if (reaches(fleet, node, address)) return true;
   const voters = [node, ...peersOf(fleet, node)].filter((each) => reaches(fleet, each, address) || reaches(fleet, each, siblings[address]));
   const working = voters.filter((each) => reaches(fleet, each, address)).length;
-  return verdictOf({ works: working, fails: voters.length - working }) !== 'fails';
+  return outcomeOf({ works: working, fails: voters.length - working }) !== 'fails';
 }
 
 const hasWitness = (fleet: Fleet, node: number, { A, AAAA }: Takeover['from']) =>

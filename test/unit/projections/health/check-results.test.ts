@@ -1,7 +1,9 @@
 /** What the check results of a peer prove. `answers/fallback.test.ts` has the effects of reports. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkResultsOf, provenAddresses } from '../../../../src/projections/health/check-results.ts';
+import { provenAddresses } from '../../../../src/projections/decision/paths.ts';
+import { checkResultsOf } from '../../../../src/projections/health/check-results.ts';
 import { a, a6, app, at, b, checked, configured, failing, oneDomain, stateOf, times, unchecked } from '../../../support/given.ts';
 
 const given = at(0, ...configured(oneDomain([a, b, a6])), checked(a, 'ok'), checked(b, 'ok'));

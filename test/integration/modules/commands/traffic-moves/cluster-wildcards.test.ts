@@ -13,7 +13,7 @@ import { remedyOfDifferences } from '../../../../../src/history/node-differences
 import { overviewOf } from '../../../../../src/history/overview.ts';
 import { createReports } from '../../../../../src/inputs/connections/reports.ts';
 import { primariesOfService } from '../../../../../src/projections/answers/primaries.ts';
-import { heldBackIn } from '../../../../../src/projections/explain/statuses.ts';
+import { maskedByFreezeIn } from '../../../../../src/projections/explain/statuses.ts';
 import { problemsOf } from '../../../../../src/projections/problems/problems.ts';
 import { readinessOf } from '../../../../../src/projections/readiness/readiness.ts';
 import { cachedLosses } from '../../../../../src/projections/readiness/service-losses.ts';
@@ -59,7 +59,7 @@ describe('the freeze of a wildcard', () => {
     node.record(checked(a, 'ok', of(blog)), checked(b, 'ok', of(blog)), ...failing(a, of(blog)));
     assert.deepEqual([...node.answered(), ...node.answered(blog)], [a, b, a, b]);
     assert.deepEqual(
-      heldBackIn(node.state, apps).map(({ server }) => server.service),
+      maskedByFreezeIn(node.state, apps).map(({ server }) => server.service),
       [shop, blog],
     );
     node.wait(1_800_000);

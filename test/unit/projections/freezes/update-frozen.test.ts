@@ -8,7 +8,7 @@ import { digest } from '../../../../src/projections/digest.ts';
 import { advance, evolve } from '../../../../src/projections/evolve.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import { targetFailure } from '../../../../src/projections/explain/shift-reasons.ts';
-import { heldBackIn } from '../../../../src/projections/explain/statuses.ts';
+import { maskedByFreezeIn } from '../../../../src/projections/explain/statuses.ts';
 import { problemsOf } from '../../../../src/projections/problems/problems.ts';
 import { decodeState, encodeState } from '../../../../src/projections/snapshot.ts';
 import { initialState } from '../../../../src/projections/state.ts';
@@ -150,7 +150,7 @@ describe('real health', () => {
   });
   test('is shown beside the held status', () => {
     const state = stateOf(...swapped);
-    const shown = heldBackIn(state, undefined).map(({ server, held, observed }) => [server.address, held, observed.status]);
+    const shown = maskedByFreezeIn(state, undefined).map(({ server, held, observed }) => [server.address, held, observed.status]);
     assert.deepEqual(shown, [
       [a, 'healthy', 'unhealthy'],
       [c, 'unhealthy', 'healthy'],

@@ -1,12 +1,12 @@
 /**
- * Decides which servers of a frozen service keep their status:
+ * Decides which servers of a frozen service keep their observation:
  *
- *     the server                                                         its status
- *     is declared safe to stop, or checks no longer decide it            is not held: it may really stop
- *     is unready, and fails its checks when the freeze begins            is not held: as one that is back from a drain
- *     has a known status when the freeze begins                          is held
- *     is new, unknown, or back from a drain, and no check has passed     is not held: its first checks apply
- *     the same, and a check passes (without checks: its agent says so)   is held as healthy
+ *     the server                                                         its observation
+ *     is declared safe to stop, or checks no longer decide it            is not frozen: it may really stop
+ *     is unready, and fails its checks when the freeze begins            is not frozen: as one that is back from a drain
+ *     has a known condition when the freeze begins                       is frozen
+ *     is new, unknown, or back from a drain, and no check has passed     is not frozen: its first checks apply
+ *     the same, and a check passes (without checks: its agent says so)   is frozen as healthy
  *
  * When the last freeze of the service ends, real health applies at once.
  */
@@ -21,13 +21,13 @@ import { sourcesOf } from '../servers/read-sources.ts';
 import { type Server, serverOf, serversOf } from '../servers/registry.ts';
 import { flagsOf, type Sources } from '../servers/sources.ts';
 import type { MutableState, State } from '../state.ts';
-import { freezeOf, frozenObservationOf, type Hold, holdOf, holdOn } from './freezes.ts';
+import { type FrozenServer, freezeOf, frozenObservationOf, frozenOn, frozenServerOf } from './freezes.ts';
 
 /**
  * Must be called after every change that may affect the answer of the service, before its failover state is updated. `only`: the one server
  * that the change is about.
  */
-export function updateHolds(state: MutableState, service: string, only?: Endpoint): void {
+export function updateFrozen(state: MutableState, service: string, only?: Endpoint): void {
   const before = state.holds.get(service);
   const freeze = freezeOf(state, service);
   if (freeze === undefined || !state.configuration?.domains.has(service)) {
@@ -36,39 +36,39 @@ export function updateHolds(state: MutableState, service: string, only?: Endpoin
   }
   if (before !== undefined && only !== undefined) {
     const server = serverOf(state.registry, service, only.address, only.port);
-    const hold = server && nextHold(state, server, false);
-    if (hold === undefined) before.servers.delete(endpointText(only.address, only.port));
-    else before.servers.set(endpointText(only.address, only.port), hold);
+    const frozen = server && nextFrozen(state, server, false);
+    if (frozen === undefined) before.servers.delete(endpointText(only.address, only.port));
+    else before.servers.set(endpointText(only.address, only.port), frozen);
     return;
   }
-  const servers = new Map<string, Hold>();
+  const servers = new Map<string, FrozenServer>();
   for (const server of serversOf(state.registry, service)) {
-    const hold = nextHold(state, server, before === undefined);
-    if (hold !== undefined) servers.set(endpointText(server.address, server.port), hold);
+    const frozen = nextFrozen(state, server, before === undefined);
+    if (frozen !== undefined) servers.set(endpointText(server.address, server.port), frozen);
   }
   state.holds.set(service, { at: before?.at ?? state.at, position: before?.position ?? freeze.position, servers });
 }
 
-function nextHold(state: State, server: Server, isBeginning: boolean): Hold | undefined {
+function nextFrozen(state: State, server: Server, isBeginning: boolean): FrozenServer | undefined {
   const sources = sourcesOf(state, server);
   const { observed } = sources;
-  if (!mayBeHeld(state, server, sources)) return undefined;
+  if (!mayBeFrozen(state, server, sources)) return undefined;
   const isDue = isBeginning ? isKnown(state, server, sources) : observed.operational === 'working' && observed.source === 'agent-claim';
-  return holdOn(state, server) ?? (isDue ? holdOf(state, server, observed) : undefined);
+  return frozenOn(state, server) ?? (isDue ? frozenServerOf(state, server, observed) : undefined);
 }
 
 /** The last row of the table above. It changes no answer. */
-export function holdAfterCheck(state: MutableState, { data }: EventOf<'validation.recorded'>): void {
+export function freezeAfterCheck(state: MutableState, { data }: EventOf<'validation.recorded'>): void {
   const holds = data.ok ? state.holds.get(data.service) : undefined;
   const server = holds && serverOf(state.registry, data.service, data.address, data.port);
-  if (holds === undefined || server === undefined || holdOn(state, server) !== undefined) return;
+  if (holds === undefined || server === undefined || frozenOn(state, server) !== undefined) return;
   const sources = sourcesOf(state, server);
-  if (sources.observed.operational === 'working' && mayBeHeld(state, server, sources))
-    holds.servers.set(endpointText(server.address, server.port), holdOf(state, server, sources.observed));
+  if (sources.observed.operational === 'working' && mayBeFrozen(state, server, sources))
+    holds.servers.set(endpointText(server.address, server.port), frozenServerOf(state, server, sources.observed));
 }
 
 /** Whether the server is safe to stop depends only on requests and on the present observation. */
-function mayBeHeld(state: State, server: Server, sources: Sources): boolean {
+function mayBeFrozen(state: State, server: Server, sources: Sources): boolean {
   const flags = { ...flagsOf(sources), frozen: undefined, isReady: true };
   return sources.observed.source !== 'registration' && !isSafeToStop(state, server, flags);
 }
