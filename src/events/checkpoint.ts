@@ -490,7 +490,10 @@ const version13 = {
   health: z.array(
     version12.health.element.extend({
       /** With `kind`, the report is about a host, and not about a load balancer. */
-      outside: version12.health.element.shape.outside.unwrap().extend({ kind: hostReportKind.optional() }).optional(),
+      outside: version12.health.element.shape.outside
+        .unwrap()
+        .extend({ kind: hostReportKind.optional(), error: z.string().optional() })
+        .optional(),
     }),
   ),
   comparisons: z.array(comparison).optional(),

@@ -13,6 +13,7 @@ import {
   failureReportFor,
   type HostReport,
   isBroken,
+  isOverloaded,
   type SilentPeer,
   startMs,
 } from '../../projections/health/host-reports.ts';
@@ -31,6 +32,8 @@ import { requestOutliers } from './peer-outliers.ts';
 
 /** A peer shows its first failed check seconds before its threshold, so the slow pace delays no report. */
 const paceMs = { quiet: 3_000, alert: 1_000, afterChange: 50 } as const;
+/** After a report has overloaded the other servers, the next one waits for this time. */
+const sparedMs = 600_000;
 
 export interface HostReportParts {
   readonly engine: Pick<Engine, 'state' | 'observe' | 'sync'>;
@@ -52,6 +55,7 @@ export interface HostReports {
 export function createHostReports({ engine, clock, exchange, results, ownAddresses }: HostReportParts): HostReports {
   const { state } = engine;
   const renewedAt = new Map<string, number>();
+  const sparedUntil = new Map<string, number>();
   const adopted = new Set<string>();
   /** The names in which a server has a report, or one on the own host fails. Any change there may begin or end a report. */
   let watched = new Set<string>();
@@ -89,7 +93,11 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
     const failedAt = findings.flatMap(({ result, checkedAt }) => (result === 'failing' ? checkedAt : []));
     const server = takesReports(state, last.service) ? serverOf(state.registry, last.service, last.address, last.port) : undefined;
     const newestAt = Math.max(renewedAt.get(key) ?? startedAt, ...failedAt);
-    const report = server && failureReportFor(state, server, findings, newestAt, { now: clock.now(), startedAt, own });
+    const now = clock.now();
+    if (renewedAt.has(key) && isOverloaded(state, last.service)) sparedUntil.set(key, now + sparedMs);
+    else if (now >= (sparedUntil.get(key) ?? now)) sparedUntil.delete(key);
+    const around = { now, startedAt, own, findingsOf: results.findingsOf };
+    const report = server === undefined || sparedUntil.has(key) ? undefined : failureReportFor(state, server, newestAt, around);
     if (report === undefined) renewedAt.delete(key);
     else renewedAt.set(key, newestAt);
     return report;
@@ -117,7 +125,10 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
       if (report !== undefined || resultKindOf(health) !== 'passing') watched.add(service);
       const { kind, peers } = report ?? { kind: before?.kind, peers: [] };
       if (kind !== undefined && report?.kind !== before?.kind)
-        engine.observe({ type: 'outside.reported', data: { service, address, port, kind, peers: [...peers] } });
+        engine.observe({
+          type: 'outside.reported',
+          data: { service, address, port, kind, peers: [...peers], ...(report?.error !== undefined && { error: report.error }) },
+        });
     }
     return checked.filter(({ last }) => own.has(last.address));
   }

@@ -22,6 +22,7 @@ const result = z.object({
   result: z.enum(resultKinds),
   checkAgeMs: z.number(),
   passedAgeMs: z.number(),
+  error: z.string().max(200).nullable(),
 });
 
 /** The response has the addresses of the peer's host, and the results of the families that it reaches. Releases before 0.6 lack the operation. */
@@ -78,8 +79,8 @@ export function shareOutsideResults({ state, clock, channel, ownAddresses }: Out
       try {
         const request = { addresses: asked.slice(0, limits.addressesMax), withFailures };
         const response = await peer.request(outsideResults, request, limits.requestMsMax);
-        const findings = response.results.map(({ result, checkAgeMs, passedAgeMs, ...server }) => {
-          return [backendKey(server), { peer: name, result, checkedAt: at - checkAgeMs, passedAt: at - passedAgeMs }] as const;
+        const findings = response.results.map(({ result, error, checkAgeMs, passedAgeMs, ...server }) => {
+          return [backendKey(server), { peer: name, result, error, checkedAt: at - checkAgeMs, passedAt: at - passedAgeMs }] as const;
         });
         responses.set(peer, { at, addresses: response.addresses, findings: new Map(findings) });
       } catch (error) {

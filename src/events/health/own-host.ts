@@ -25,6 +25,8 @@ export const outsideReported = defineEvent({
     kind: hostReportKind,
     /** The names of the peers. Empty: the report has ended. */
     peers: z.array(z.string()),
+    /** Why the check of the first peer has failed. */
+    error: z.string().max(200).optional(),
   }),
 });
 

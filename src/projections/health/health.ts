@@ -39,6 +39,7 @@ export interface MutableBackendHealth extends SteadyStatus {
 export interface OutsideReport {
   /** Omitted: the report is about a load balancer. */
   readonly kind?: HostReportKind | undefined;
+  readonly error?: string | undefined;
   /** The names of the peers; empty: the failure has ended. */
   readonly fails: string[];
   readonly at: number;

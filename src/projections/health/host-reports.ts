@@ -10,8 +10,9 @@
  *     cut-off   the own host is answered, and refuses connections or responds    one of these conditions ends
  *               with 5xx; another host fell silent together with its overwatch
  *
- * The first two reports need an alternative for as long as they last, and the stated `capacity` must allow them. So two overwatches that
- * reach only their own hosts answer those. Trouble that the own check sees too is left to outlier detection, which protects small standbys.
+ * The first two reports need an alternative for as long as they last, so two overwatches that reach only their own hosts answer those.
+ * A report may be no more than the ban of one peer, so it must not drown a small standby: the stated `capacity` must allow it, and an
+ * overload of the name ends it. Trouble that the own check sees too is left to outlier detection.
  */
 
 import { connectionRejected, firstReason } from '../../events/health/health.ts';
@@ -27,7 +28,7 @@ import { isSelected } from '../explain/candidates.ts';
 import { isKept, outlierOf } from '../outliers/comparisons.ts';
 import { memberOf, poolSettingsOf } from '../outliers/pools.ts';
 import { recordOf, type ServerKey } from '../outliers/server-records.ts';
-import type { Server } from '../servers/registry.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { type CheckResult, resultKindOf } from './check-results.ts';
 import { checkIntervalMsOf } from './check-settings.ts';
@@ -44,6 +45,8 @@ const togetherMs = 30_000;
 export interface HostReport {
   readonly kind: HostReportKind;
   readonly peers: readonly string[];
+  /** Why the check of the first peer has failed. */
+  readonly error?: string | undefined;
 }
 
 /** The result of a peer that counts, with the times of this overwatch. */
@@ -51,6 +54,7 @@ export interface PeerFinding extends Pick<CheckResult, 'result'> {
   readonly peer: string;
   readonly checkedAt: number;
   readonly passedAt: number;
+  readonly error: string | null;
 }
 
 export interface Surroundings {
@@ -58,20 +62,16 @@ export interface Surroundings {
   readonly startedAt: number;
   /** The addresses of the host of this overwatch. */
   readonly own: ReadonlySet<string>;
+  findingsOf(server: ServerKey): readonly PeerFinding[];
 }
 
 /**
  * The first two rows. `renewedAt`: when the newest failed check began that peers have shown for the present report.
  * Undefined: the server has neither report.
  */
-export function failureReportFor(
-  state: State,
-  server: Server,
-  findings: readonly PeerFinding[],
-  renewedAt: number,
-  around: Surroundings,
-): HostReport | undefined {
+export function failureReportFor(state: State, server: Server, renewedAt: number, around: Surroundings): HostReport | undefined {
   const { now, startedAt, own } = around;
+  const findings = around.findingsOf(server);
   const health = healthOf(state.health, server.service, server.address, server.port);
   if (health === undefined || findings.some(({ result }) => result === 'passing')) return undefined;
   const report = failsOutside(health) ? hostReportOf(health) : undefined;
@@ -80,17 +80,29 @@ export function failureReportFor(
   const lasts = report !== undefined && isRecent(renewedAt);
   const mayBegin = failsForAll && health.status === 'healthy' && !state.holds.has(server.service);
   const alternatives = lasts || mayBegin ? alternativesTo(state, server, own) : [];
-  if (alternatives.length === 0) return undefined;
-  const peers = lasts ? report.fails : findings.map(({ peer }) => peer);
+  if (alternatives.length === 0 || isOverloaded(state, server.service)) return undefined;
+  const source = { peers: lasts ? report.fails : findings.map(({ peer }) => peer), error: findings[0]?.error ?? undefined };
   if (own.has(server.address)) {
-    if (lasts && report.kind === 'outside') return { kind: 'outside', peers };
-    if (mayBegin && failsOnlyOutside(state, server, health, findings, alternatives, around)) return { kind: 'outside', peers };
+    if (lasts && report.kind === 'outside') return { kind: 'outside', ...source };
+    if (mayBegin && failsOnlyOutside(state, server, health, findings, alternatives, around)) return { kind: 'outside', ...source };
   }
   // The report about the own host must not lapse before the checks of the alternatives can confirm it.
   const awaitsCheck = (health.lastOkAt ?? 0) < startedAt || (lasts && own.has(server.address) && now < startedAt + startMs);
   // The end of a report sets `since`, so a start has at most one report for each server.
   const isStarting = lasts || (now < startedAt + startMs && health.since < startedAt && !isKept(state, server.service, server.address));
-  return awaitsCheck && isStarting && health.status === 'healthy' ? { kind: 'start', peers } : undefined;
+  if (!awaitsCheck || !isStarting || health.status !== 'healthy') return undefined;
+  return lasts || failsInOtherFamily(state, server, around) ? { kind: 'start', ...source } : undefined;
+}
+
+/** Whether all servers that the name uses are slow, or were so in the last minutes. */
+export function isOverloaded({ comparisons, at }: State, service: string): boolean {
+  return (comparisons.get(service)?.recoveringUntil ?? 0) > at;
+}
+
+/** A peer that has lost one address family still passes the check of its own host, and no check here shows that yet. */
+function failsInOtherFamily({ registry }: State, { service, address, region }: Server, { findingsOf }: Surroundings): boolean {
+  const others = [...serversOf(registry, service)].filter((each) => each.region === region && familyOf(each.address) !== familyOf(address));
+  return others.length === 0 || others.some((other) => findingsOf(other).some(({ result }) => result === 'failing'));
 }
 
 function alternativesTo(state: State, { service, address }: Server, own: ReadonlySet<string>): readonly Candidate[] {

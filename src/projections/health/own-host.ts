@@ -29,6 +29,7 @@ export interface OutsideResult extends ServerKey, Pick<CheckResult, 'result'> {
   /** The time since the newest check began, and since the last success. */
   readonly checkAgeMs: number;
   readonly passedAgeMs: number;
+  readonly error: string | null;
 }
 
 /**
@@ -42,13 +43,21 @@ export function outsideResultsOf(state: State, addresses: ReadonlySet<string>, w
     const { service, address, port } = last;
     if (lastOkAt === null || !(addresses.has(address) || (withFailures && resultKindOf(health) === 'failing'))) return;
     const result = isKept(state, service, address) ? 'passing' : resultKindOf(health);
-    results.push({ service, address, port, result, checkAgeMs: now - lastAt + last.totalUs / 1_000, passedAgeMs: now - lastOkAt });
+    results.push({
+      service,
+      address,
+      port,
+      result,
+      error: last.error,
+      checkAgeMs: now - lastAt + last.totalUs / 1_000,
+      passedAgeMs: now - lastOkAt,
+    });
   });
   return results;
 }
 
 export function evolveOutsideReport(state: MutableState, { data, at, position }: EventOf<'outside.reported'>): readonly string[] {
-  const { service, address, port, kind, peers } = data;
+  const { service, address, port, kind, peers, error } = data;
   const health = healthOf(state.health, service, address, port);
   // A what-if may replay the event without the setting.
   if (health === undefined || (peers.length > 0 ? !takesReports(state, service) : hostReportOf(health) === undefined)) return [];
@@ -58,7 +67,8 @@ export function evolveOutsideReport(state: MutableState, { data, at, position }:
     health.decidedBy = [health.lastOkPosition, position].filter((each) => each > 0);
   }
   // A freeze may still hold the status that the report has caused.
-  if (peers.length > 0 || state.holds.has(service)) health.outside = { fails: peers, at, position, kind };
+  if (peers.length > 0 || state.holds.has(service))
+    health.outside = { fails: peers, at, position, kind, ...(error !== undefined && { error }) };
   else delete health.outside;
   return [service];
 }

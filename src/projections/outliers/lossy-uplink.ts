@@ -19,6 +19,9 @@ import { detectsOutliers, isInUse, recordOf } from './server-records.ts';
 /** Lost packets cause timeouts and delays, and no replies with an error. */
 const mayLosePackets = ({ isDead, errors, harm }: Evidence): boolean => !isDead && errors < 2 && harm > errors;
 
+/** Despite a loss, some checks lose no packet. A server that is always slow has another illness. */
+const hasCleanResults = ({ checks, failed, slow }: Evidence): boolean => 10 * (checks - failed - slow) >= checks;
+
 /** The addresses of a name whose trouble may be that of the own uplink. Empty: there is no such doubt. */
 export function doubtedAddresses(state: State, service: string, own: ReadonlySet<string>): readonly string[] {
   if (!takesReports(state, service) || !detectsOutliers(state.configuration, service)) return [];
@@ -31,7 +34,7 @@ export function doubtedAddresses(state: State, service: string, own: ReadonlySet
       const record = recordOf(state, server);
       const evidence = record && evidenceIn(record, state.at);
       if (own.has(server.address) || evidence?.isDead || !isInUse(state, server)) continue;
-      if (!evidence?.isTroubled || !mayLosePackets(evidence)) return [];
+      if (!evidence?.isTroubled || !mayLosePackets(evidence) || !hasCleanResults(evidence)) return [];
       doubted.push(server.address);
     }
     return doubted;

@@ -152,11 +152,11 @@ function claimText(operational: Operational): string {
   return operational === 'unchecked' ? 'healthy, no health check has succeeded yet' : statusOfSummary[operational];
 }
 
-function outsideReasonOf({ kind, fails }: OutsideReport): string {
+function outsideReasonOf({ kind, fails, error = 'failing' }: OutsideReport): string {
   const peers = fails.join(', ');
   if (kind === undefined) return `its load balancer fails from ${peers}; the checks of this overwatch bypass it`;
-  if (kind === 'start') return `fails from ${peers}, and this overwatch has only just started`;
-  return `fails from ${peers}, and passes only on its own host: a firewall may block it`;
+  if (kind === 'start') return `${error} from ${peers}; this overwatch has only just started`;
+  return `${error} from ${peers}; only the check on its own host passes, so look at its firewall and network`;
 }
 
 function checksText(state: State, server: Server, health: BackendHealth): string {

@@ -4,7 +4,8 @@
  *
  *     at the public address    at the local address                     the result, and later checks
  *     passes                   any                                      those of the public address, until the next start
- *     fails                    passes, and the public one seems to work those of the local address, until the next start
+ *     fails                    passes, and a peer reaches the public    those of the local address, until the next start
+ *     fails                    passes, and no other server does         that of the local address, and both are tried again
  *     fails                    any other                                that of the public address, and both are tried again
  */
 import { isIP } from 'node:net';
@@ -41,17 +42,21 @@ export interface CheckBehindNat {
   isUnreached(port: number): boolean;
 }
 
-/** Implements the table above. `seemsToWork`: whether clients probably reach this port of the public address. */
-export function checkBehindNat(check: Check, nat: () => Nat | undefined, seemsToWork: (port: number) => boolean): CheckBehindNat {
+/** Why a success at the local address may count for a port of the public one. Undefined: it may not. */
+export type LocalReason = 'peer-reaches' | 'no-alternative' | undefined;
+
+/** Implements the table above. */
+export function checkBehindNat(check: Check, nat: () => Nat | undefined, reasonFor: (port: number) => LocalReason): CheckBehindNat {
   const ways = new Map<number, 'public' | 'local'>();
 
   async function atEither(target: CheckTarget, local: CheckTarget, signal: AbortSignal): ReturnType<Check> {
     const atLocal = check(local, signal);
     const [ofPublic, ofLocal] = await Promise.all([check(target, signal), atLocal]);
     if (ofPublic.ok) ways.set(target.port, 'public');
-    if (ofPublic.ok || !ofLocal.ok || !seemsToWork(target.port)) return ofPublic;
-    ways.set(target.port, 'local');
-    return ofLocal;
+    const reason = ofPublic.ok || !ofLocal.ok ? undefined : reasonFor(target.port);
+    // Without a peer, the uplink may only be down, and the router may forward the port to another machine.
+    if (reason === 'peer-reaches') ways.set(target.port, 'local');
+    return reason === undefined ? ofPublic : ofLocal;
   }
 
   return {

@@ -55,7 +55,7 @@ export function createTrialChecks(
       checkBehindNat(
         (target, stop) => byType[target.type](target, stop),
         () => nat,
-        () => true,
+        () => 'no-alternative',
       ).check,
     );
     const build = targetBuilder(configuration, secrets.current);

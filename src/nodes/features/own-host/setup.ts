@@ -9,7 +9,13 @@ import type { DelegationChecker } from '../../../dns/delegation/checker.ts';
 import { dnsPort } from '../../../dns/dnssec/keys/parent-check.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { CheckingParts } from '../../../inputs/health/servers/checking.ts';
-import { type CheckBehindNat, checkBehindNat, natOf, ownAddressesOf } from '../../../inputs/health/servers/own-address.ts';
+import {
+  type CheckBehindNat,
+  checkBehindNat,
+  type LocalReason,
+  natOf,
+  ownAddressesOf,
+} from '../../../inputs/health/servers/own-address.ts';
 import { createWitnesses, type Witness } from '../../../inputs/health/servers/witnesses.ts';
 import { parseListenAddress } from '../../../platform/listen.ts';
 import type { BackendHealth } from '../../../projections/health/health.ts';
@@ -97,15 +103,15 @@ function followNat(
   const passesForPeer = ({ last }: BackendHealth): boolean => results.findingsOf(last).some(({ result }) => result === 'passing');
 
   /** While nothing else passes, as when the only peer is down, the local check can take no clients from a better server. */
-  function seemsToWork(port: number): boolean {
-    if (checkedWhere((health) => isPublic(health) && health.last.port === port).some(passesForPeer)) return true;
-    return membersOf(state).length > 1 && checkedWhere((health) => !isPublic(health) && health.last.ok).length === 0;
+  function reasonFor(port: number): LocalReason {
+    if (checkedWhere((health) => isPublic(health) && health.last.port === port).some(passesForPeer)) return 'peer-reaches';
+    return checkedWhere((health) => !isPublic(health) && health.last.ok).length === 0 ? 'no-alternative' : undefined;
   }
 
   return {
     behindNat: {
       wrap(check) {
-        checks = checkBehindNat(check, nat, seemsToWork);
+        checks = checkBehindNat(check, nat, reasonFor);
         return checks.check;
       },
       publicAddress: () => nat()?.publicAddress,

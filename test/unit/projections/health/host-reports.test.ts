@@ -7,7 +7,22 @@ import { cutOffReportsOf, failureReportFor } from '../../../../src/projections/h
 import { outsideResultsOf } from '../../../../src/projections/health/own-host.ts';
 import { serverOf } from '../../../../src/projections/servers/registry.ts';
 import { frozen } from '../../../support/freezes.ts';
-import { a, app, at, b, checked, configured, failing, oneDomain, overridden, restated, stateOf, times } from '../../../support/given.ts';
+import {
+  a,
+  a6,
+  app,
+  at,
+  b,
+  checked,
+  configured,
+  failing,
+  oneDomain,
+  overridden,
+  restated,
+  stateOf,
+  times,
+} from '../../../support/given.ts';
+import { resultOf } from '../../../support/ill-servers.ts';
 
 const now = 600_000;
 const own = new Set([a]);
@@ -24,9 +39,10 @@ const finding = (result, more = {}) => ({ peer: 'web2', result, checkedAt: now -
 const timeout = { status: null, error: 'no answer within 4s (connecting)', firstByteUs: null, totalUs: 4_000_000 };
 const refused = { status: null, error: 'connection refused', firstByteUs: null };
 
-function reportOf(moments, findings, { address = a, renewedAt = now, startedAt = 0 } = {}) {
+function reportOf(moments, findings, { address = a, renewedAt = now, startedAt = 0, ofOthers = [] } = {}) {
   const state = stateOf(...moments);
-  return failureReportFor(state, serverOf(state.registry, app, address, 80), findings, renewedAt, { now, startedAt, own })?.kind;
+  const findingsOf = (server) => (server.address === address ? findings : ofOthers);
+  return failureReportFor(state, serverOf(state.registry, app, address, 80), renewedAt, { now, startedAt, own, findingsOf })?.kind;
 }
 
 const variantsOf = (...moments) =>
@@ -81,6 +97,17 @@ test('a starting overwatch takes a failure once, until its own check passes or r
   assert.equal(reportOf([installed()], fails, { address: b, startedAt: now - 11_000 }), undefined);
 });
 
+test('a starting overwatch takes no failure of one address family alone', () => {
+  const dualStack = [installed(oneDomain([...servers, a6], {}, settings))];
+  assert.equal(reportOf(dualStack, fails, { startedAt: now - 1_000, ofOthers: fails }), 'start');
+  assert.equal(reportOf(dualStack, fails, { startedAt: now - 1_000 }), undefined);
+});
+
+test('a report ends when its alternative is overloaded', () => {
+  const slow = Array.from({ length: 20 }, (_, second) => at(now - 20_000 + 1_000 * second, resultOf(b, 's', true)));
+  assert.equal(reportOf([installed(), at(now - 60_000, reported(a, 'outside', 'web2')), ...slow, bothPass], fails), undefined);
+});
+
 test('the report of a start about the own host lasts until the checks of the alternatives confirm it', () => {
   const taken = [installed(), at(now, reported(a, 'start', 'web2'), checked(a, 'ok'))];
   assert.equal(reportOf(taken, fails, { startedAt: now - 1_000 }), 'start');
@@ -105,7 +132,7 @@ test('a peer shows nothing of a server that has never passed there', () => {
   const resultsOf = (...results) => outsideResultsOf(stateOf(at(1_000, ...configured(failover()), ...results)), own, false, 3_000);
   assert.deepEqual(resultsOf(...failing(a), checked(b, 'ok')), []);
   assert.deepEqual(resultsOf(checked(a, 'ok'), ...failing(a, { totalUs: 500_000 }), checked(b, 'ok')), [
-    { service: app, address: a, port: 80, result: 'failing', checkAgeMs: 2_500, passedAgeMs: 2_000 },
+    { service: app, address: a, port: 80, result: 'failing', error: 'status 500', checkAgeMs: 2_500, passedAgeMs: 2_000 },
   ]);
 });
 

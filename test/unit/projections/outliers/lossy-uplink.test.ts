@@ -33,6 +33,7 @@ test('there is a doubt only while all other hosts have timeouts or delays', () =
   assert.deepEqual(doubtOf({ [b]: 't.s.', [c]: 's.' }), [b, c]);
   assert.deepEqual(doubtOf({ [b]: 't.s.', [c]: 't' }), [b]);
   assert.deepEqual(doubtOf({ [b]: 't.s.' }), []);
+  assert.deepEqual(doubtOf({ [b]: 's' }, nameWith()), []);
   assert.deepEqual(doubtOf({ [b]: 'x.', [c]: 'x.' }), []);
   assert.deepEqual(doubtOf({ [b]: 't.s.' }, nameWith(), new Set([c])), []);
   assert.deepEqual(doubtOf({ [b]: 't.s.' }, illName([a, b])), []);

@@ -6,7 +6,7 @@ import { configurationOf } from '../../../../support/given.ts';
 
 const [publicAddress, localAddress] = ['203.0.113.1', '10.0.0.1'];
 
-function behindNat(passing: Set<string>, seemsToWork = true) {
+function behindNat(passing: Set<string>, reason = 'peer-reaches') {
   const tried = [];
   const inner = async ({ address }) => {
     tried.push(address);
@@ -15,7 +15,7 @@ function behindNat(passing: Set<string>, seemsToWork = true) {
   const { check, isUnreached } = checkBehindNat(
     inner,
     () => ({ publicAddress, localAddress }),
-    () => seemsToWork,
+    () => reason ?? undefined,
   );
   const run = async (address = publicAddress) => [(await check({ address, port: 443 }, undefined)).ok, tried.splice(0).sort()];
   return { run, isUnreached };
@@ -40,10 +40,16 @@ test('never uses the local address once the public one has passed, because that 
 });
 
 test('goes on trying both addresses while the local one fails, or no peer reaches the public one', async () => {
-  for (const { run, isUnreached } of [behindNat(new Set()), behindNat(new Set([localAddress]), false)]) {
+  for (const { run, isUnreached } of [behindNat(new Set()), behindNat(new Set([localAddress]), null)]) {
     await run();
     assert.deepEqual([await run(), isUnreached(443)], [[false, [localAddress, publicAddress]], true]);
   }
+});
+
+test('does not keep to the local address only because no other server passed', async () => {
+  const { run } = behindNat(new Set([localAddress]), 'no-alternative');
+  await run();
+  assert.deepEqual(await run(), [true, [localAddress, publicAddress]]);
 });
 
 test('finds NAT only with the setting, and if no interface has the public address', () => {
