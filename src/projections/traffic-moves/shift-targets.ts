@@ -56,7 +56,7 @@ export function updateStoppedTargets(state: MutableState, service: string): void
   state.shifts.set(service, stopped.length === 0 ? shift : { ...shift, stopped });
 }
 
-/** Returns the server whose failure must abort the shift. A freeze does not delay that, so pass a state `withoutHolds`. */
+/** Returns the server whose failure must abort the shift. A freeze does not delay that, so pass an `unfrozen` state. */
 export function failedTargetOf(state: State, shift: TrafficShift): Server | undefined {
   const { service, to, startedAt, aborted } = shift;
   if (aborted !== undefined || availableTargets(state, service, to).length > 0) return undefined;
