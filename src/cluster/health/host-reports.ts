@@ -34,6 +34,8 @@ import { requestOutliers } from './peer-outliers.ts';
 const paceMs = { quiet: 3_000, alert: 1_000, afterChange: 50 } as const;
 /** After a report has overloaded the other servers, the next one waits for this time. */
 const sparedMs = 600_000;
+/** A peer responds again before the checks of its host have passed, so it counts as silent for this time more. */
+const returnMs = 15_000;
 
 export interface HostReportParts {
   readonly engine: Pick<Engine, 'state' | 'observe' | 'sync'>;
@@ -56,6 +58,9 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
   const { state } = engine;
   const renewedAt = new Map<string, number>();
   const sparedUntil = new Map<string, number>();
+  /** The servers that have had the report `outside`, and have passed for no peer since. */
+  const closed = new Set<string>();
+  const lastSilence = new WeakMap<Peer, SilentPeer & { readonly seenAt: number }>();
   const adopted = new Set<string>();
   /** The names in which a server has a report, or one on the own host fails. Any change there may begin or end a report. */
   let watched = new Set<string>();
@@ -74,8 +79,11 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
   function silentHosts(): ReadonlyMap<string, SilentPeer> {
     const entries = exchange.views().flatMap(({ peer, name, connection, syncedAt }) => {
       const { isRefusing, silentMs } = peer.contact();
-      const silent = { name, heardAt: syncedAt === null ? undefined : clock.now() - silentMs };
-      return connection === 'unreachable' && !isRefusing ? hostOf(peer).map((address) => [address, silent] as const) : [];
+      const now = clock.now();
+      if (connection === 'unreachable' && !isRefusing)
+        lastSilence.set(peer, { name, heardAt: syncedAt === null ? undefined : now - silentMs, seenAt: now });
+      const silent = lastSilence.get(peer);
+      return silent !== undefined && now - silent.seenAt < returnMs ? hostOf(peer).map((address) => [address, silent] as const) : [];
     });
     return new Map(entries);
   }
@@ -96,8 +104,10 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
     const now = clock.now();
     if (renewedAt.has(key) && isOverloaded(state, last.service)) sparedUntil.set(key, now + sparedMs);
     else if (now >= (sparedUntil.get(key) ?? now)) sparedUntil.delete(key);
-    const around = { now, startedAt, own, findingsOf: results.findingsOf };
+    if (sparedUntil.has(key) || findings.some(({ result }) => result === 'passing')) closed.delete(key);
+    const around = { now, startedAt, own, findingsOf: results.findingsOf, wasReported: closed.has(key) };
     const report = server === undefined || sparedUntil.has(key) ? undefined : failureReportFor(state, server, newestAt, around);
+    if (report?.kind === 'outside') closed.add(key);
     if (report === undefined) renewedAt.delete(key);
     else renewedAt.set(key, newestAt);
     return report;

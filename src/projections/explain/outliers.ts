@@ -67,7 +67,7 @@ export function outlierText(state: State, comparison: Comparison, outlier: Outli
     others.servers === 1 ? `the ${third === undefined ? '' : 'best '}other server` : `the ${others.servers} best other servers`;
   const results = `${resultsText(own)} in ${spanText(spanMs)}`;
   const evidence = uplink
-    ? `an outlier: its host, which is that of this overwatch, loses packets to witnesses, and from there another server ${results}`
+    ? `an outlier: the uplink of its host loses packets, also to other nameservers. Over that uplink, the other server ${results}`
     : `an outlier${peer === undefined ? '' : ` for ${peer}`}: ${results}, ${siblings} ${shareText(others)}`;
   const stay = stayOf(comparison, address);
   const clients = stay?.allowed === undefined ? '' : ` for clients that may use only ${stay.allowed.join(', ')}`;

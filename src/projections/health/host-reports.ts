@@ -63,6 +63,8 @@ export interface Surroundings {
   /** The addresses of the host of this overwatch. */
   readonly own: ReadonlySet<string>;
   findingsOf(server: ServerKey): readonly PeerFinding[];
+  /** Whether the server has had the report `outside`, and has passed for no peer since. */
+  readonly wasReported?: boolean;
 }
 
 /**
@@ -84,7 +86,9 @@ export function failureReportFor(state: State, server: Server, renewedAt: number
   const source = { peers: lasts ? report.fails : findings.map(({ peer }) => peer), error: findings[0]?.error ?? undefined };
   if (own.has(server.address)) {
     if (lasts && report.kind === 'outside') return { kind: 'outside', ...source };
-    if (mayBegin && failsOnlyOutside(state, server, health, findings, alternatives, around)) return { kind: 'outside', ...source };
+    // A short failure of the only alternative interrupts a report, and must not keep clients at the closed host afterwards.
+    if (mayBegin && (around.wasReported || failsOnlyOutside(state, server, health, findings, alternatives, around)))
+      return { kind: 'outside', ...source };
   }
   // The report about the own host must not lapse before the checks of the alternatives can confirm it.
   const awaitsCheck = (health.lastOkAt ?? 0) < startedAt || (lasts && own.has(server.address) && now < startedAt + startMs);
@@ -175,7 +179,9 @@ export function cutOffReportsOf(
   const fellSilent = (candidate: Candidate): boolean => {
     const [peer, { server }] = [silent.get(candidate.address), candidate.servers[0]];
     const health = healthOfServer(server);
-    if (peer === undefined || health?.status !== 'unhealthy' || health.lastOkAt === null || hasReply(health.last)) return false;
+    if (peer === undefined || health?.status !== 'unhealthy' || health.lastOkAt === null) return false;
+    // The first success after the partition must not leave clients with only the broken host.
+    if (hasReply(health.last)) return health.last.ok && hasReport(candidate);
     return Math.abs(health.lastOkAt - (peer.heardAt ?? health.lastOkAt)) <= togetherMs + checkIntervalMsOf(state, server);
   };
   const inFamily = (family: Family): readonly (readonly [Server, HostReport])[] => {

@@ -165,7 +165,7 @@ function describeOutlier(state: State, held: Held, names: string): Description {
 function flappingIn(state: State): readonly ServerRecord[] {
   return [...state.serverRecords].flatMap(([service, records]) => {
     const comparison = state.comparisons.get(service);
-    if (comparison?.common) return [];
+    if (comparison?.common || comparison?.uplink) return [];
     return [...records.values()].filter((record) => {
       const { address, port, results, removals } = record;
       if ((results.length === 0 && removals.length < 2) || outlierOf(state, service, address) !== undefined) return false;

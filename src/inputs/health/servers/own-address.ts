@@ -38,7 +38,7 @@ export function natOf(network: Network, { overwatch, dns }: Configuration): Nat 
 
 export interface CheckBehindNat {
   readonly check: Check;
-  /** Whether checks of this port of the public address have passed at neither address since the start. */
+  /** Whether checks of this port of the public address have never passed there since the start. */
   isUnreached(port: number): boolean;
 }
 
@@ -67,6 +67,6 @@ export function checkBehindNat(check: Check, nat: () => Nat | undefined, reasonF
       const local = { ...target, address: localAddress };
       return ways.has(target.port) ? check(local, signal) : atEither(target, local, signal);
     },
-    isUnreached: (port) => !ways.has(port),
+    isUnreached: (port) => ways.get(port) !== 'public',
   };
 }

@@ -100,11 +100,13 @@ function followNat(
   }
 
   const isPublic = ({ last }: BackendHealth): boolean => last.address === nat()?.publicAddress;
-  const passesForPeer = ({ last }: BackendHealth): boolean => results.findingsOf(last).some(({ result }) => result === 'passing');
+  const passesForPeer = ({ last }: BackendHealth, after = 0): boolean =>
+    results.findingsOf(last).some(({ result, checkedAt }) => result === 'passing' && checkedAt > after);
 
   /** While nothing else passes, as when the only peer is down, the local check can take no clients from a better server. */
   function reasonFor(port: number): LocalReason {
-    if (checkedWhere((health) => isPublic(health) && health.last.port === port).some(passesForPeer)) return 'peer-reaches';
+    if (checkedWhere((health) => isPublic(health) && health.last.port === port).some((health) => passesForPeer(health)))
+      return 'peer-reaches';
     return checkedWhere((health) => !isPublic(health) && health.last.ok).length === 0 ? 'no-alternative' : undefined;
   }
 
@@ -119,7 +121,7 @@ function followNat(
     unreachedBehindNat() {
       const addresses = nat();
       if (addresses === undefined) return [];
-      const failing = checkedWhere((health) => isPublic(health) && health.status === 'unhealthy' && passesForPeer(health));
+      const failing = checkedWhere((health) => isPublic(health) && health.status === 'unhealthy' && passesForPeer(health, health.since));
       return [...new Set(failing.map(({ last }) => last.port))].flatMap((port) =>
         checks?.isUnreached(port) ? { ...addresses, port } : [],
       );

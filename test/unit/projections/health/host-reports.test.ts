@@ -39,10 +39,11 @@ const finding = (result, more = {}) => ({ peer: 'web2', result, checkedAt: now -
 const timeout = { status: null, error: 'no answer within 4s (connecting)', firstByteUs: null, totalUs: 4_000_000 };
 const refused = { status: null, error: 'connection refused', firstByteUs: null };
 
-function reportOf(moments, findings, { address = a, renewedAt = now, startedAt = 0, ofOthers = [] } = {}) {
+function reportOf(moments, findings, { address = a, renewedAt = now, startedAt = 0, ofOthers = [], wasReported = false } = {}) {
   const state = stateOf(...moments);
   const findingsOf = (server) => (server.address === address ? findings : ofOthers);
-  return failureReportFor(state, serverOf(state.registry, app, address, 80), renewedAt, { now, startedAt, own, findingsOf })?.kind;
+  return failureReportFor(state, serverOf(state.registry, app, address, 80), renewedAt, { now, startedAt, own, findingsOf, wasReported })
+    ?.kind;
 }
 
 const variantsOf = (...moments) =>
@@ -101,6 +102,13 @@ test('a starting overwatch takes no failure of one address family alone', () => 
   const dualStack = [installed(oneDomain([...servers, a6], {}, settings))];
   assert.equal(reportOf(dualStack, fails, { startedAt: now - 1_000, ofOthers: fails }), 'start');
   assert.equal(reportOf(dualStack, fails, { startedAt: now - 1_000 }), undefined);
+});
+
+test('an interrupted report resumes as soon as its alternative is healthy', () => {
+  const moments = [installed(), at(now - 5_000, ...failing(b)), at(now - 2_000, checked(b, 'ok'))];
+  assert.equal(reportOf(moments, fails, { wasReported: true }), undefined);
+  assert.equal(reportOf([...moments, bothPass], fails, { wasReported: true }), 'outside');
+  assert.equal(reportOf([...moments, bothPass], fails), undefined);
 });
 
 test('a report ends when its alternative is overloaded', () => {
@@ -165,4 +173,5 @@ test('one answer has the broken own host and the silent one, until a server work
     [a, b],
   ]);
   assert.deepEqual(variantsOf(...moments, at(now, ...times(2, checked(a, 'ok')))), [[a]]);
+  assert.equal(cutOffReportsOf(stateOf(...moments, at(now, checked(b, 'ok'))), app, silent(3_000), own).length, 2);
 });

@@ -28,14 +28,15 @@ test('uses the local address from the first check that passes only there', async
   passing.clear();
   assert.deepEqual(await run(), [false, [localAddress]]);
   assert.deepEqual(await run('198.51.100.1'), [false, ['198.51.100.1']]);
-  assert.equal(isUnreached(443), false);
+  assert.equal(isUnreached(443), true);
 });
 
 test('never uses the local address once the public one has passed, because that check sees a firewall', async () => {
   const passing = new Set([localAddress, publicAddress]);
-  const { run } = behindNat(passing);
+  const { run, isUnreached } = behindNat(passing);
   await run();
   passing.delete(publicAddress);
+  assert.equal(isUnreached(443), false);
   assert.deepEqual(await run(), [false, [publicAddress]]);
 });
 
