@@ -5,6 +5,7 @@
 
 import { hasOldFailover, type OldRelease } from '../../base/compatibility/mode.ts';
 import { isAtLeast, type Release } from '../../base/compatibility/versions.ts';
+import { memoize } from '../../base/memoize.ts';
 
 /** Each rule with the first release that no longer has it. */
 const endedWith = {
@@ -36,6 +37,8 @@ const endedWith = {
   leavesUncheckedRegion: '0.4',
   /** A chosen primary that fails gets no takeover wait. */
   skipsWaitOfChoice: '0.4',
+  /** An outage counts twice towards an outlier if the overwatch is off for two minutes of it. */
+  splitsUnobservedOutage: '0.6',
 } as const satisfies Record<string, Release>;
 
 /** The rules of the compatibility mode of 0.3.0. No version selects those that the table above lacks. */
@@ -57,8 +60,9 @@ function rulesWhere(applies: (endedWith: Release) => boolean): OlderRules {
 export const noOlderRules = rulesWhere(() => false);
 
 const before03 = rulesWhere(() => true);
-const of03 = rulesWhere((release) => release === '0.4');
-const inMode: OlderRules = { ...noOlderRules, ...restoredByMode };
+const of03 = rulesWhere((release) => release !== '0.3');
+const of04 = rulesWhere((release) => release === '0.6');
+const withMode = memoize((rules: OlderRules): OlderRules => ({ ...rules, ...restoredByMode }));
 
 /** These parts of the state select the rules. */
 interface RuleSelection {
@@ -68,7 +72,8 @@ interface RuleSelection {
 
 /** The current rules also apply to a new state, which has no version until its node has started. */
 export function olderRulesOf({ version, configuration: active }: RuleSelection): OlderRules {
-  if (version === undefined || isAtLeast(version, '0.4'))
-    return hasOldFailover(active?.configuration.compatibility) ? inMode : noOlderRules;
-  return isAtLeast(version, '0.3') ? of03 : before03;
+  const isCurrent = version === undefined || isAtLeast(version, '0.6');
+  if (!isCurrent && !isAtLeast(version, '0.4')) return isAtLeast(version, '0.3') ? of03 : before03;
+  const rules = isCurrent ? noOlderRules : of04;
+  return hasOldFailover(active?.configuration.compatibility) ? withMode(rules) : rules;
 }

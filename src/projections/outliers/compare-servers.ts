@@ -15,8 +15,10 @@ import { type ClientView, clientViewsOf } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { earliest, setDeadline } from '../deadlines.ts';
 import { deadAfterFailures, evidenceIn, lookMs, recentRemovals, removalsMs, resultsMs } from '../decision/evidence.ts';
+import { olderRulesOf } from '../decision/older-rules.ts';
 import { type Member, nextHolds, pooled, relapseMs, sparedOf } from '../decision/outliers.ts';
 import { type Pool, verdictsOf } from '../decision/verdicts.ts';
+import { healthOf } from '../health/health.ts';
 import { readFlags } from '../servers/read-sources.ts';
 import { serverOf, serversOf } from '../servers/registry.ts';
 import type { MutableState, State } from '../state.ts';
@@ -114,8 +116,15 @@ function endObservations(state: MutableState, service: string, { outliers }: Res
   const held = new Set(outliers.map(({ address }) => address));
   for (const record of recordsOf(state, service)) {
     const endsAt = held.has(record.address) ? null : endOf(record);
-    if (endsAt !== null && endsAt <= state.at) endObservation(state, record, record.failedRun >= deadAfterFailures);
+    if (endsAt !== null && endsAt <= state.at) endObservation(state, record, staysDead(state, record));
   }
+}
+
+/** The results of an outage also expire while the overwatch is off. Its later failures must not count as another outage. */
+function staysDead(state: State, { service, address, port, failedRun }: ServerRecord): boolean {
+  if (failedRun >= deadAfterFailures) return true;
+  const isOut = failedRun > 0 && healthOf(state.health, service, address, port)?.status === 'unhealthy';
+  return isOut && !olderRulesOf(state).splitsUnobservedOutage;
 }
 
 /** Returns when the results of the record expire, or else its removals. A record that only marks a dead server never expires. */
@@ -129,7 +138,7 @@ function endOf({ results, failedRun, noticedAt, removals }: ServerRecord): numbe
 function endObservation(state: MutableState, record: ServerRecord, isDead = false): void {
   const removals = recentRemovals(record, state.at);
   if (removals.length === 0 && !isDead) forgetRecord(state, record);
-  else storeRecord(state, { ...record, results: [], failedRun: isDead ? record.failedRun : 0, removals });
+  else storeRecord(state, { ...record, results: [], failedRun: isDead ? Math.max(record.failedRun, deadAfterFailures) : 0, removals });
 }
 
 function nextDueAt(state: State, service: string, { outliers, former, views, common, recoveringUntil }: Result): number | null {

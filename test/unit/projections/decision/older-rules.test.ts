@@ -10,6 +10,7 @@ import { initialState, type State } from '../../../../src/projections/state.ts';
 import { apps, inviting, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import * as given from '../../../support/given.ts';
 import { a, app, at, b, b6, c, checked, deregistered, failing, overridden, registered } from '../../../support/given.ts';
+import { detecting } from '../../../support/ill-servers.ts';
 import { up } from '../../commands/primaries/overwatches.ts';
 
 const startedAs = (version: string): NewEvent => ({ type: 'node.started', data: { version, configuration: '0'.repeat(64) } });
@@ -163,10 +164,29 @@ const cases: Record<keyof OlderRules, Case> = {
     older: [b],
     current: [a],
   },
+  splitsUnobservedOutage: {
+    play: (start) =>
+      ofFile(
+        [a, b],
+        {},
+        up(a, b),
+        failing(a),
+        ...given.times(13, []),
+        failing(a),
+        [checked(a, 'failed')],
+        [checked(a, 'failed')],
+        up(a, b),
+        [checked(b, 'ok')],
+      )(start, detecting()),
+    older: [b],
+    current: [a, b],
+  },
 };
 
+const releasesOf = { returnsStopped: ['0.2.0', '0.3.0'], splitsUnobservedOutage: ['0.5.0', '0.6.0'] };
+
 for (const rule of new Set([...Object.keys(noOlderRules), ...Object.keys(cases)])) {
-  const [last, next] = rule === 'returnsStopped' ? ['0.2.0', '0.3.0'] : ['0.3.0', '0.4.0'];
+  const [last, next] = releasesOf[rule] ?? ['0.3.0', '0.4.0'];
   it(`applies ${rule} to a log of ${last}, and not to one of ${next}`, () => {
     const { play, ...expected } = cases[rule];
     assert.deepEqual({ older: play(startedAs(last)), current: play(startedAs(next)) }, expected);
@@ -201,6 +221,6 @@ it('applies no older rule to a new state, or after its checkpoint', () =>
   assert.deepEqual([rulesAfter(), rulesAfter(given.restated(initialState()))], [noOlderRules, noOlderRules]));
 
 it('restores three rules in the mode of 0.3.0', () => {
-  const rules = olderRulesOf({ version: '0.5.0', configuration: { configuration: { compatibility: '2026-12-29' } } });
+  const rules = olderRulesOf({ version: '0.6.0', configuration: { configuration: { compatibility: '2026-12-29' } } });
   assert.deepEqual(rules, { ...noOlderRules, replacesDeletedAtOnce: true, answersStandbys: true, keepsShiftToUnready: true });
 });
