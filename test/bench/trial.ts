@@ -60,7 +60,7 @@ async function measure(names, each) {
     const planning = guardSeconds((planned) => (plan = planned)) - guardSeconds(undefined);
     const [sample, sampling] = cpuOf(() => trialSample(plan));
     const startedAt = performance.now();
-    const tryChecks = createTrialChecks(machine.time, { current: new Map() }, createChecks);
+    const tryChecks = createTrialChecks(machine, { current: new Map() }, createChecks);
     const found = await tryChecks(plan.configuration, sample, new AbortController().signal);
     const checking = (performance.now() - startedAt) / 1_000;
     const [rejection, judging] = cpuOf(() => trialRejection(plan, trialOf(plan, found)));

@@ -6,7 +6,7 @@ import { simulate } from '../../src/simulation/simulation.ts';
 
 export const service = 'www.example.com';
 export const [primary, standby] = ['10.0.1.1', '10.0.2.1'];
-export const hosts = [{ address: primary }, { address: standby }];
+const hosts = [{ address: primary }, { address: standby }];
 export const spread = { routing_algorithm: 'round-robin' };
 
 export interface Incident {
