@@ -3,6 +3,7 @@
  * See README.md. Progress is written to standard error.
  *
  *     npm run world -- SCENARIO|all|what-if|peers|idle-drain|readiness|traffic-moves [--json] [--seed N] [--keep]
+ *     npm run world -- two-hosts [--seconds N] [--incidents A,B] [--contenders A,B] [--parallel N] [--json] [--keep]
  *
  *     0   all expectations are met
  *     1   an expectation is not met
@@ -18,11 +19,14 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { ownNetwork } from '../e2e/network-namespaces.ts';
-import { typeScriptOptions } from '../support/programs.ts';
+import { missing, typeScriptOptions } from '../support/programs.ts';
 import type { Figures } from './figures.ts';
 import { scenarios } from './scenarios.ts';
 import { summaryOf, tableOf } from './tables.ts';
 import { whyNoWorld } from './tools.ts';
+import { compare } from './two-hosts/compare.ts';
+import { contenders } from './two-hosts/contenders.ts';
+import { incidents } from './two-hosts/incidents.ts';
 import { predict, predictionText, type Run } from './what-if.ts';
 
 const exitCodes = { violations: 1, usage: 2, noWorld: 69 } as const;
@@ -33,25 +37,36 @@ function fail(code: number, ...lines: readonly string[]): never {
 }
 
 const { values, positionals } = parseArgs({
-  options: { json: { type: 'boolean', default: false }, keep: { type: 'boolean', default: false }, seed: { type: 'string', default: '1' } },
+  options: {
+    json: { type: 'boolean', default: false },
+    keep: { type: 'boolean', default: false },
+    seed: { type: 'string', default: '1' },
+    seconds: { type: 'string', default: '600' },
+    parallel: { type: 'string', default: '20' },
+    incidents: { type: 'string' },
+    contenders: { type: 'string' },
+  },
   allowPositionals: true,
 });
 const isWhatIf = positionals.join() === 'what-if';
+const isTwoHosts = positionals.join() === 'two-hosts';
 /** Programs of this folder that assert and measure by themselves. */
 const measurement = ['peers', 'idle-drain', 'readiness', 'traffic-moves'].find((name) => name === positionals.join());
 const chosen = positionals.includes('all') ? Object.keys(scenarios) : positionals;
 const unknown = chosen.find((name) => !Object.hasOwn(scenarios, name));
-if (!isWhatIf && measurement === undefined && (unknown !== undefined || chosen.length === 0)) {
+if (!isWhatIf && !isTwoHosts && measurement === undefined && (unknown !== undefined || chosen.length === 0)) {
   const names = Object.entries(scenarios).map(([name, { about }]) => `  ${name.padEnd(20)} ${about}`);
   fail(
     exitCodes.usage,
     unknown === undefined
-      ? 'name a scenario, all, what-if, peers, idle-drain, readiness, or traffic-moves:'
+      ? 'name a scenario, all, what-if, peers, idle-drain, readiness, traffic-moves, or two-hosts:'
       : `there is no scenario ${unknown}, only:`,
     ...names,
   );
 }
 if (!/^\d{1,9}$/.test(values.seed)) fail(exitCodes.usage, `--seed requires a whole number, not ${values.seed}`);
+for (const option of ['seconds', 'parallel'] as const)
+  if (!/^[1-9]\d{0,4}$/.test(values[option])) fail(exitCodes.usage, `--${option} requires a number from 1 to 99999, not ${values[option]}`);
 const reasons = whyNoWorld(chosen.some((name) => scenarios[name]?.clocks));
 if (reasons.length > 0) fail(exitCodes.noWorld, ...reasons);
 
@@ -114,5 +129,30 @@ async function playWhatIf(): Promise<void> {
   if (predictions.some(({ isMet }) => !isMet)) process.exitCode = exitCodes.violations;
 }
 
+/** Returns the entries that the option lists, or all entries without the option. */
+function selected<Name extends string>(option: 'incidents' | 'contenders', all: readonly Name[]): readonly Name[] {
+  const listed = values[option]?.split(',') ?? all;
+  const stranger = listed.find((name) => !all.includes(name as Name));
+  if (stranger !== undefined) fail(exitCodes.usage, `--${option} has no ${stranger}, only ${all.join(', ')}`);
+  return all.filter((name) => listed.includes(name));
+}
+
+async function playTwoHosts(): Promise<void> {
+  const selection = { incidents: selected('incidents', Object.keys(incidents)), contenders: selected('contenders', contenders) };
+  const reason = selection.contenders.some((name) => name.startsWith('gdnsd')) && missing('gdnsd');
+  if (reason) fail(exitCodes.noWorld, reason);
+  const folder = folderOnDisk('two-hosts');
+  if (values.keep) console.error(`configurations and logs are in ${folder}`);
+  const isMet = await compare({
+    ...selection,
+    seconds: Number(values.seconds),
+    parallel: Number(values.parallel),
+    folder,
+    json: values.json,
+  });
+  if (!isMet) process.exitCode = exitCodes.violations;
+}
+
 if (isWhatIf) await playWhatIf();
+else if (isTwoHosts) await playTwoHosts();
 else await (measurement === undefined ? playScenarios() : measure(measurement));

@@ -1,0 +1,43 @@
+/** The computed clients and the targets of `npm run world -- two-hosts`. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { type Answers, outageSecondsOf } from '../../world/two-hosts/outage.ts';
+import { missedTargetsOf } from '../../world/two-hosts/results.ts';
+
+describe('the outage of computed clients, when server a is dead for 600 s', () => {
+  const rows: readonly (readonly [string, (second: number) => Answers, number])[] = [
+    ['is the whole time if the answers stay', () => [['a'], ['a']], 600],
+    ['is the detection and half a TTL if both nameservers move', (second) => (second < 10 ? [['a'], ['a']] : [['b'], ['b']]), 25],
+    ['is the same if only one nameserver responds', (second) => (second < 10 ? [['a']] : [['b']]), 25],
+    ['is about half if one nameserver stays', () => [['a'], ['b']], 307],
+    ['is about half if the answers have both addresses', () => [['a', 'b']], 307],
+    ['includes the time without any answer', (second) => (second < 100 ? [] : [['b']]), 100],
+  ];
+  for (const [title, answersAt, seconds] of rows) {
+    test(title, () => {
+      const ticks = Array.from({ length: 1_400 }, (_, tick) => (tick < 200 ? [['a'], ['a']] : answersAt((tick - 200) / 2)));
+      assert.equal(Math.round(outageSecondsOf(ticks, 200, (address) => address === 'b')), seconds);
+    });
+  }
+});
+
+describe('the targets of two hosts', () => {
+  const result = (computedSeconds: number) => ({
+    computedSeconds,
+    unboundSeconds: 0,
+    bindSeconds: 0,
+    failedShareOfPrimary: 1,
+    answers: {},
+  });
+  const rows = [
+    ['closed-firewall', 300, 38],
+    ['lossy-uplink', 90, 30],
+    ['blind-peer', 100, 115],
+  ] as const;
+  for (const [name, old, most] of rows) {
+    test(`allow ${most} s for ${name} if release 0.5.0 has ${old} s`, () => {
+      const missedWith = (own: number) => missedTargetsOf(name, { build: result(own), '0.5.0': result(old) }, 600).length;
+      assert.deepEqual([missedWith(most), missedWith(most + 1)], [0, 1]);
+    });
+  }
+});

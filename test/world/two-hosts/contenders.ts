@@ -1,0 +1,89 @@
+/** The nameservers that are compared. Each installs itself on both hosts, with a name that fails over from the primary to the standby. */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Machine } from '../../../src/demo/agents/machines.ts';
+import { buildCommit, checkout, moduleOf } from '../../releases/programs.ts';
+import { until } from '../../support/until.ts';
+import type { Programs } from '../programs.ts';
+import { www, zone } from '../sites.ts';
+import { hosts, localAddressOf, primary, standby } from './network.ts';
+import { ttlSeconds } from './outage.ts';
+
+export const contenders = ['build', '0.5.0', 'gdnsd', 'gdnsd-tuned'] as const;
+export type Contender = (typeof contenders)[number];
+
+/** Release 0.5.0 is the last one that trusts the check of its own host. */
+export const buildBaseline = () => buildCommit('af05b093');
+
+export interface Installation {
+  readonly folder: string;
+  /** The nameserver of a host has the name of the host. */
+  readonly programs: Programs;
+  readonly hasNat: boolean;
+  readonly hasOlderPeer: boolean;
+}
+
+export const installers: Readonly<Record<Contender, (installation: Installation) => Promise<void>>> = {
+  build: async (installation) => installOverwatches(installation, [checkout, installation.hasOlderPeer ? await buildBaseline() : checkout]),
+  '0.5.0': async (installation) => installOverwatches(installation, [await buildBaseline(), await buildBaseline()]),
+  gdnsd: (installation) => installGdnsd(installation, ''),
+  'gdnsd-tuned': (installation) => installGdnsd(installation, 'interval => 2, timeout => 1, down_thresh => 3'),
+};
+
+/** Types the commands of the README. */
+async function installOverwatches({ folder, programs, hasNat }: Installation, versions: readonly (typeof checkout)[]): Promise<void> {
+  const commandOf = (host: Machine) => [process.execPath, moduleOf(versions[hosts.indexOf(host)] ?? checkout, 'cli/main')];
+  const type = (host: Machine, ...words: readonly string[]) => programs.run(host.name, [...commandOf(host), ...words]);
+  const install = async (host: Machine, ...words: readonly string[]) => {
+    const { name, address } = host;
+    const home = join(folder, name);
+    const configuration = ['--config', join(home, 'node.yaml')];
+    await mkdir(home);
+    // All runs share the compiled code, which shortens each start.
+    const environment = { HOME: home, NODE_COMPILE_CACHE: join(folder, '..', 'compiled') };
+    programs.add(name, { machine: host, command: [...commandOf(host), 'overwatch', ...configuration], environment });
+    const listen = hasNat ? ['--listen', localAddressOf(host, hasNat)] : [];
+    await type(
+      host,
+      ...words,
+      '--address',
+      address,
+      ...listen,
+      '--name',
+      name,
+      ...configuration,
+      '--data-dir',
+      join(home, 'data'),
+      '--no-start',
+    );
+    programs.start(name);
+    await until(`${name} serves`, () => programs.output(name).includes('"serving"'), { withinMs: 180_000, pause: 200 });
+  };
+  const patiently = ['--timeout', '60s'];
+  await install(primary, 'init', '--zone', zone);
+  const { tokens } = JSON.parse(await type(primary, 'invite', 'overwatch', '--json', ...patiently)) as { tokens: string[] };
+  await install(standby, 'join', ...tokens);
+  await type(standby, 'add', `http://${www}/healthz`, primary.address, standby.address, '--failover', ...patiently);
+}
+
+/** The TTL is fixed, so that all contenders have the same one. By default, gdnsd lowers it to as little as half. */
+async function installGdnsd({ folder, programs, hasNat }: Installation, monitoring: string): Promise<void> {
+  for (const host of hosts) {
+    const home = join(folder, host.name);
+    const settings = [
+      `options => { listen => ${localAddressOf(host, hasNat)}, udp_threads => 1, tcp_threads => 1, run_dir => ${home}/run, state_dir => ${home}/state }`,
+      `service_types => { web => { plugin => http_status, url_path => /healthz, vhost => ${www}, ${monitoring} } }`,
+      `plugins => { simplefo => { www => { service_types => web, primary => ${primary.address}, secondary => ${standby.address} } } }`,
+    ];
+    const records = [
+      '@ SOA ns1 hostmaster 1 7200 1800 259200 30',
+      ...hosts.flatMap(({ address }, index) => [`@ NS ns${index + 1}`, `ns${index + 1} A ${address}`]),
+      `www ${ttlSeconds}/${ttlSeconds} DYNA simplefo!www`,
+    ];
+    await mkdir(join(home, 'zones'), { recursive: true });
+    await writeFile(join(home, 'config'), `${settings.join('\n')}\n`);
+    await writeFile(join(home, 'zones', zone), `${records.join('\n')}\n`);
+    programs.add(host.name, { machine: host, command: ['gdnsd', '-c', home, 'start'] });
+    programs.start(host.name);
+  }
+}

@@ -1,0 +1,156 @@
+/**
+ * Plays one incident with one contender, in a network of its own: `play.ts INCIDENT CONTENDER SECONDS FOLDER CLIENT`, where CLIENT is the compiled
+ * `client.c`. It prints an empty line when the nameservers are installed, and its `Result` as JSON at the end.
+ */
+import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { renameSync, writeFileSync } from 'node:fs';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { decode, encode } from 'dns-packet';
+import type { Machine } from '../../../src/demo/agents/machines.ts';
+import { startParentZone } from '../../support/parent-zone.ts';
+import { until } from '../../support/until.ts';
+import { nowMs, type Request, startClient } from '../clients.ts';
+import { createPrograms } from '../programs.ts';
+import { hintsText, resolvers } from '../resolvers.ts';
+import { clientHost, resolverMachines, rootServer, www, zone } from '../sites.ts';
+import { type Contender, installers } from './contenders.ts';
+import { type Condition, type Incident, incidents, type Stage, siteOf } from './incidents.ts';
+import { connectHosts, hosts, outside, primary, router, setFirewall, shell, standby } from './network.ts';
+import { outageSecondsOf, sharesOf, tickMs, ttlSeconds } from './outage.ts';
+import type { Result } from './results.ts';
+
+const [name = '', contender = '', secondsText = '', folder = '', compiledClient = ''] = process.argv.slice(2);
+const incident = incidents[name] as Incident;
+const seconds = Number(secondsText);
+const programs = createPrograms(folder);
+const resolverNames = ['unbound', 'bind'] as const;
+/** The overwatches learn the usual response times, and the caches of the resolvers fill. */
+const warmUpSeconds = 90;
+
+function setCondition(host: Machine, condition: Condition): void {
+  const file = join(folder, `${siteOf(host)}.json`);
+  writeFileSync(`${file}.new`, JSON.stringify(condition));
+  renameSync(`${file}.new`, file);
+}
+
+async function startSites(): Promise<void> {
+  const site = fileURLToPath(new URL('site.mjs', import.meta.url));
+  for (const host of hosts) {
+    setCondition(host, {});
+    programs.add(siteOf(host), { machine: host, command: [process.execPath, site, `${siteOf(host)}.json`] });
+    programs.start(siteOf(host));
+  }
+  await until('both sites listen', () => hosts.every((host) => programs.output(siteOf(host)).includes('listening')));
+}
+
+/** The root has no DS record for the zone, because gdnsd does not sign. The hosts use unbound to find the root. */
+async function startResolvers(): Promise<void> {
+  const nameservers = { ns1: [primary.address], ns2: [standby.address] };
+  const root = { folder: join(folder, 'root'), zone: '.', children: [zone], ttlSeconds: 3_600, dsTtlSeconds: 3_600 };
+  const parent = await startParentZone({ ...root, nameservers, machine: outside(rootServer) }, {});
+  const anchor = parent.anchor.replace(/^.*DS /, '').split(' ') as [string, string, string, string];
+  const hints = join(folder, 'root.hints');
+  await writeFile(hints, hintsText);
+  for (const resolver of resolverNames) {
+    const { configuration, command } = resolvers[resolver];
+    const [own, file] = [join(folder, resolver), join(folder, `${resolver}.conf`)];
+    await mkdir(own);
+    await writeFile(file, `${configuration({ folder: own, hints, anchor }).join('\n')}\n`);
+    programs.add(resolver, { machine: outside(resolverMachines[resolver]), command: command(file, own) });
+    programs.start(resolver);
+  }
+  await writeFile(join(folder, 'resolv.conf'), `nameserver ${resolverMachines.unbound.address}\n`);
+  await shell({ within: [] }, [`mount --bind '${folder}/resolv.conf' /etc/resolv.conf`]);
+}
+
+/** Each resolver has one client. The `probe` requests both addresses directly, and so tells when a computed client would fail. */
+async function startRequests(): Promise<readonly Request[]> {
+  const requests: Request[] = [];
+  const common = { library: 'glibc', host: outside(clientHost), seed: 1, everyMs: tickMs };
+  await symlink(compiledClient, join(folder, 'client-glibc'));
+  for (const resolver of resolverNames)
+    await startClient(folder, { ...common, name: resolver, resolver: resolverMachines[resolver], asked: [www] }, requests);
+  await startClient(folder, { ...common, name: 'probe', resolver: clientHost, asked: hosts.map(({ address }) => address) }, requests);
+  return requests;
+}
+
+/** Queries both nameservers in each tick. A response counts only within its tick, because a resolver then asks the other nameserver. */
+function recordAnswers(): readonly Map<string, readonly string[]>[] {
+  const ticks: Map<string, readonly string[]>[] = [];
+  const socket = createSocket('udp4').on('message', (message, { address }) => {
+    const { id, answers = [] } = decode(message);
+    const addresses = answers.flatMap((record) => (record.type === 'A' ? [record.data] : []));
+    if (id === ticks.length % 65_536 && addresses.length > 0) ticks.at(-1)?.set(address, addresses);
+  });
+  const startedMs = nowMs();
+  const tick = () => {
+    ticks.push(new Map());
+    const query = encode({ type: 'query', id: ticks.length % 65_536, questions: [{ type: 'A', name: www }] });
+    for (const { address } of hosts) socket.send(query, 53, address);
+    globalThis.setTimeout(tick, Math.max(0, startedMs + ticks.length * tickMs - nowMs()));
+  };
+  tick();
+  return ticks;
+}
+
+const succeeded = ({ outcome }: Request) => outcome.startsWith('ok:');
+const failedShareOf = (requests: readonly Request[]) => requests.filter((request) => !succeeded(request)).length / requests.length;
+
+async function play(): Promise<Result> {
+  const { hasNat = false, hasOlderPeer = false, standingRules = [] } = incident;
+  await connectHosts(hasNat);
+  await setFirewall(router, standingRules);
+  await startSites();
+  await startResolvers();
+  await installers[contender as Contender]({ folder, programs, hasNat, hasOlderPeer });
+  console.log();
+
+  const ticks = recordAnswers();
+  const answersUntil = (end: number) => ticks.slice(0, end).map((answers) => [...answers.values()]);
+  await until('both nameservers answer', () => ticks.at(-2)?.size === hosts.length);
+  const requests = await startRequests();
+  await setTimeout((warmUpSeconds - ttlSeconds) * 1_000);
+  const isServed = (client: string) => requests.slice(-20).some((request) => request.client === client && succeeded(request));
+  assert(resolverNames.every(isServed), 'requests fail before the incident');
+
+  let endMs = Number.POSITIVE_INFINITY;
+  const shareOf = ({ address }: Machine) => sharesOf(answersUntil(-1)).at(-1)?.get(address) ?? 0;
+  const stage: Stage = { programs, seconds, setCondition, shareOf, isOver: () => nowMs() >= endMs };
+  await incident.before?.(stage);
+  await setTimeout(ttlSeconds * 1_000);
+  const [startMs, from] = [nowMs(), ticks.length];
+  endMs = startMs + seconds * 1_000;
+  console.error(`${name} with ${contender} begins at ${new Date().toISOString()}`);
+  // The last requests may wait for their resolver.
+  await Promise.all([incident.act(stage), setTimeout((seconds + 12) * 1_000)]);
+
+  const during = requests.filter(({ startedMs }) => startedMs >= startMs && startedMs < endMs).sort((a, b) => a.startedMs - b.startedMs);
+  const probes = new Map(hosts.map(({ address }) => [address, during.filter((request) => request.name === address)]));
+  const works = (address: string, tick: number) => {
+    const probe = probes.get(address)?.[tick - from] ?? probes.get(address)?.at(-1);
+    return probe !== undefined && succeeded(probe);
+  };
+  const answers = answersUntil(from + (seconds * 1_000) / tickMs);
+  const realOf = (client: string) => seconds * failedShareOf(during.filter((request) => request.client === client));
+  const changesOf = ({ address }: Machine) =>
+    ticks
+      .flatMap((each, tick) =>
+        each.has(address) ? [{ at: ((tick - from) * tickMs) / 1_000, answer: each.get(address)?.toSorted().join() }] : [],
+      )
+      .filter(({ answer }, index, all) => answer !== all[index - 1]?.answer)
+      .map(({ at, answer }) => `${at} s: ${answer}`);
+  return {
+    computedSeconds: outageSecondsOf(answers, from, works),
+    unboundSeconds: realOf('unbound'),
+    bindSeconds: realOf('bind'),
+    failedShareOfPrimary: failedShareOf(probes.get(primary.address)?.filter(({ startedMs }) => startedMs < startMs + 20_000) ?? []),
+    answers: Object.fromEntries(hosts.map((host) => [host.name, changesOf(host)])),
+  };
+}
+
+// The kernel ends all programs of the network with this process.
+process.stdout.write(`${JSON.stringify(await Promise.race([play(), programs.broken]))}\n`, () => process.exit());
