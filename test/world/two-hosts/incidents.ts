@@ -24,8 +24,10 @@ export interface Stage {
 }
 
 export interface Incident {
-  /** How a check from outside fails, which decides the time of its detection. Omitted: DNS can do nothing better than to stay at the primary. */
+  /** How a check from outside fails, which decides the time of its detection. Omitted: the incident requires no failover. */
   readonly checksFailBy?: 'error' | 'timeout';
+  /** This share of the requests fails with any answer. Default: 0. */
+  readonly unavoidableShare?: number;
   /** The incident tests that a rule of the overwatch does no harm, so gdnsd does not play it. */
   readonly isAboutHarm?: boolean;
   readonly hasNat?: boolean;
@@ -114,7 +116,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
     checksFailBy: 'timeout',
     act: () => setFirewall(router, [`ip daddr ${rootServer.address} drop`, ...lossyUplink]),
   },
-  'overload-tiny-standby': { isAboutHarm: true, act: overload },
+  'overload-tiny-standby': { isAboutHarm: true, unavoidableShare: 0.2, act: overload },
   'wrong-check-standby-off': {
     isAboutHarm: true,
     before: (stage) => switchOff(stage, standby),

@@ -147,7 +147,7 @@ async function play(): Promise<Result> {
     computedSeconds: outageSecondsOf(answers, from, works),
     unboundSeconds: realOf('unbound'),
     bindSeconds: realOf('bind'),
-    failedShareOfPrimary: failedShareOf(probes.get(primary.address)?.filter(({ startedMs }) => startedMs < startMs + 20_000) ?? []),
+    failedShareOfPrimary: failedShareOf(probes.get(primary.address)?.filter(({ startedMs }) => startedMs < startMs + 60_000) ?? []),
     answers: Object.fromEntries(hosts.map((host) => [host.name, changesOf(host)])),
   };
 }

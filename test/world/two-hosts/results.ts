@@ -8,7 +8,7 @@ export interface Result {
   readonly computedSeconds: number;
   readonly unboundSeconds: number;
   readonly bindSeconds: number;
-  /** The share of direct requests to the primary that fail in the first seconds, before DNS can move any load. */
+  /** The share of direct requests to the primary that fail in the first minute. */
   readonly failedShareOfPrimary: number;
   /** Each change of a nameserver's answer, with the seconds since the start of the incident. */
   readonly answers: Readonly<Record<string, readonly string[]>>;
@@ -22,12 +22,13 @@ const detectionSeconds = { error: 2.5 + 2 * 2, timeout: 2.5 + 3 * 4 } as const;
 /** An incident begins anywhere between two checks, so two runs of the same program differ by up to one interval. */
 const noiseSeconds = 5;
 
-/** The best that DNS allows: clients stay at the primary for the detection and half a TTL, or for the whole incident if moving is no help. */
+/** The best that DNS allows: clients stay at the primary for the detection and half a TTL. */
 export function bestSecondsOf(name: string, results: Results, seconds: number): number {
-  const { checksFailBy } = incidents[name] ?? {};
+  const { checksFailBy, unavoidableShare = 0 } = incidents[name] ?? {};
+  if (checksFailBy === undefined) return unavoidableShare * seconds;
   const all = Object.values(results);
   const failedShare = all.reduce((sum, result) => sum + result.failedShareOfPrimary, 0) / all.length;
-  return failedShare * Math.min(seconds, checksFailBy === undefined ? seconds : detectionSeconds[checksFailBy] + ttlSeconds / 2);
+  return failedShare * Math.min(seconds, detectionSeconds[checksFailBy] + ttlSeconds / 2);
 }
 
 /** Only the computed clients are judged, because they are steady. */
