@@ -73,7 +73,8 @@ function start(name: string, contender: Contender, { seconds, folder }: Comparis
     fileURLToPath(new URL('play.ts', import.meta.url)),
   ];
   const parameters = [name, contender, String(seconds), own, join(folder, 'client-glibc')];
-  const child = spawn(command, [...words, ...parameters], { stdio: ['ignore', 'pipe', 'inherit'] });
+  // Linux divides the CPU among sessions first. In one session, an installation would slow the sites of the other runs.
+  const child = spawn(command, [...words, ...parameters], { detached: true, stdio: ['ignore', 'pipe', 'inherit'] });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   return async () => (await lines.next()).value;
 }
