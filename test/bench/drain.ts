@@ -96,33 +96,37 @@ function prepareGdnsd(folder: string, algorithm: Algorithm): Command {
   );
 }
 
+const fiveOf = (list: readonly string[]) => [0, 0.25, 0.5, 0.75, 1].flatMap((share) => list[Math.round(share * (list.length - 1))] ?? []);
+
 /**
- * Milliseconds from the command until the first and the last of five names changed: querying all would take a core from the server. They
- * include the last one of the configuration, which is published last. All names are checked afterwards.
+ * Milliseconds from the command until the first and the last name changed. Five names are watched, because querying all would take a core
+ * from the server. Names with queries are published first, so all names are checked afterwards, and five of the late ones are watched next.
  */
 async function timeChange({ pid }: Running, drains: boolean, command: () => Promise<void>) {
-  let pending = [0, 0.25, 0.5, 0.75, 1].map((share) => names[Math.round(share * (count - 1))] as string);
+  const unchanged = async (list: readonly string[]) =>
+    (await areDrained(list)).flatMap((is, index) => (is === drains ? [] : (list[index] as string)));
   const cpuBefore = mainThreadUs(pid);
   const began = performance.now();
-  const ended = command();
   const times: number[] = [];
-  while (pending.length > 0) {
-    assert(performance.now() - began < limitMs, `${pending} did not change`);
-    await setTimeout(pollMs);
-    const results = await areDrained(pending);
-    if (results.includes(drains)) times.push(performance.now() - began);
-    pending = pending.filter((_, index) => results[index] !== drains);
-  }
-  const cpuUs = (mainThreadUs(pid) - cpuBefore) / count;
-  // Backwards, so that a late name has the least time.
-  assert(!(await areDrained(names.toReversed())).includes(!drains), 'a name did not change');
-  await ended;
-  return { firstMs: times[0] as number, lastMs: times.at(-1) as number, cpuUs };
+  const watch = async () => {
+    // Backwards, so that a late name has the least time.
+    for (let late = names.toReversed(); late.length > 0; late = await unchanged(late)) {
+      for (let pending = fiveOf(late); pending.length > 0; ) {
+        assert(performance.now() - began < limitMs, `${pending} did not change`);
+        await setTimeout(pollMs);
+        const left = await unchanged(pending);
+        if (left.length < pending.length) times.push(performance.now() - began);
+        pending = left;
+      }
+    }
+  };
+  await Promise.all([command(), watch()]);
+  return { firstMs: times[0] as number, lastMs: times.at(-1) as number, cpuUs: (mainThreadUs(pid) - cpuBefore) / count };
 }
 
 async function untilAnswering(server: Running): Promise<void> {
   await server.until('the first answer', () =>
-    areDrained(names.slice(-1)).then(
+    areDrained(names.slice(0, 1)).then(
       ([isDrained]) => !isDrained,
       () => false,
     ),
