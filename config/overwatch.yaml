@@ -47,6 +47,8 @@ overwatch:
     outlier_detection: true
     # The checks of peers count for a server on the host of this overwatch.
     outside_checks: true
+    # The Host header has the port, as that of a client has.
+    host_with_port: true
     # Nodes in other datacenters that repeat failed checks: a server that only this node cannot reach stays in DNS.
     # vantage_points:
     #   - { name: va, url: "https://monitor.va.example.com:8443", token: "${PROBE_TOKEN}" }

@@ -37,7 +37,7 @@ const lastVersions: Partial<Record<EventType, { readonly '0.3': number; readonly
 
 /** A new setting gets no new version of its event. A path begins with the type, and has no indexes. */
 const afterSixth =
-  /\.(?:trust_system_ca|dns\.soa_mailbox|overwatch\.(?:second_nameserver_address|zone_at_provider|validation\.outside_checks)|agent\.access_logs|webhooks\.(?:essential_problems|min_severity))$/;
+  /\.(?:trust_system_ca|dns\.soa_mailbox|overwatch\.(?:second_nameserver_address|zone_at_provider|validation\.(?:outside_checks|host_with_port))|agent\.access_logs|webhooks\.(?:essential_problems|min_severity))$/;
 const ofDnsCheck = /\.(?:query_name|query_type|expected_records)$/;
 const checkType = /\.(?:health_check|healthCheck|ofRegion|own|all|any|of)\.type$/;
 const afterFifth = [

@@ -127,7 +127,13 @@ test('the old program saves a backup of the upgraded node', async () => {
 for (const row of lastChanges) testChange(row);
 
 test('the peer is upgraded, and both get the new settings', async () => {
-  const paths = ['public_servers', 'validation.confirm_takeovers', 'validation.outlier_detection', 'validation.outside_checks'];
+  const paths = [
+    'public_servers',
+    'validation.confirm_takeovers',
+    'validation.outlier_detection',
+    'validation.outside_checks',
+    'validation.host_with_port',
+  ];
   const settings = Object.fromEntries(paths.map((path) => [`overwatch.${path}`, true]));
   await site.stop('agent-4', 'SIGKILL');
   for (const node of [peer, upgraded])

@@ -137,21 +137,9 @@ test('takes an ordinary path, and so do the file and the plan of its export', as
   assert.equal((await settingsOf('beat.example.com')).health_check.path, '/__heartbeat__');
 });
 
-test('asks for the host with its port, but leaves a stored host without one', async () => {
-  const line = `add http://port.example.com:8000/ ${one}`;
-  await run('ns1', line);
-  assert.equal((await settingsOf('port.example.com')).health_check.host, 'port.example.com:8000');
-  await run('ns1', 'names set port.example.com health_check.host=port.example.com');
-  assert.match(await run('ns1', line), /^unchanged/);
-});
-
-test('moves the port of the Host header with the last server', async () => {
-  await run('ns1', `add http://moved.example.com:8000/ ${one} ${two}`);
-  const hostAfter = async (server) => {
-    await run('ns1', `add moved.example.com ${server} --wait`);
-    return (await settingsOf('moved.example.com')).health_check.host;
-  };
-  assert.deepEqual([await hostAfter(`${one}:80`), await hostAfter(`${two}:80`)], ['moved.example.com:8000', 'moved.example.com']);
+test('stores the host without the port, as 0.5.0 does', async () => {
+  await run('ns1', `add http://port.example.com:8000/ ${one}`);
+  assert.equal((await settingsOf('port.example.com')).health_check.host, 'port.example.com');
 });
 
 test('rejects the parts of a ping or a DNS check that would be ignored, and warns about those of other types', async () => {

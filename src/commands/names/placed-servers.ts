@@ -9,13 +9,12 @@
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
 import type { NamedServer } from '../../projections/configuration/configuration.ts';
-import { domainCheckOf } from '../../projections/health/check-settings.ts';
 import { findHost, hostsOf, type NamedHost } from '../../projections/hosts/hosts.ts';
 import { sharedNamesOf } from '../../projections/servers/dns-names.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import { allServers, type Server, serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import { isRejection, type Rejection } from '../command.ts';
+import type { Rejection } from '../command.ts';
 import { unknownHostName } from '../hosts/renumbering.ts';
 import type { AddName, ServerGroup } from './name-commands.ts';
 
@@ -64,21 +63,6 @@ export function placedServers({ service, port, servers, settings }: AddName, sta
     }
   }
   return [...placed.values()];
-}
-
-/** A URL has put its port into the Host header. If the command moves all servers from that port to one other, the header follows. */
-export function withMovedHost(command: AddName, state: State): AddName {
-  const { service, settings } = command;
-  const { type, host } = domainCheckOf(state.configuration, service) ?? {};
-  const present = [...serversOf(state.registry, service), ...sharedNamesOf(state.configuration, service).map(byName)];
-  if (settings.health_check?.host !== undefined || !present.some(({ port }) => host === `${service}:${port}`)) return command;
-  const placed = placedServers(command, state);
-  if (isRejection(placed)) return command;
-  const staying = present.filter((server) => !placed.some(({ address }) => address === server.address));
-  const [port, other] = new Set([...placed, ...staying].map((server) => server.port));
-  if (other !== undefined || host === `${service}:${port}`) return command;
-  const moved = port === (type === 'https' ? 443 : 80) ? service : `${service}:${port}`;
-  return { ...command, settings: { ...settings, health_check: { ...settings.health_check, host: moved } } };
 }
 
 const byName = ({ dns_name: address, port, region }: NamedServer): PlacedServer => ({ address, port, region });

@@ -183,10 +183,8 @@ export function editCheck(domain: Domain, check: Settings): Edit {
       const { port, ...settings } = settingsOf(changed);
       if (port === undefined) return setRequest(name, { health_check: settings }, settingWords(settings, 'health_check.'));
       const { type, host, path = '' } = values;
-      // The URL sets the name as the host, with the new port.
-      const isOtherHost = host && host.replace(/:\d+$/, '') !== name;
       const rest = type === 'dns' ? questionText({ ...check, ...settings }) : path;
-      return addRequest(`${type}://${name}:${port}${rest}`, [], { ...settings, ...(isOtherHost && { host }) });
+      return addRequest(`${type}://${name}:${port}${rest}`, [], { ...settings, ...(host && { host }) });
     },
     resultOf: warningsOf,
   };

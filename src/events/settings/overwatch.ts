@@ -198,6 +198,11 @@ export const overwatch = z.strictObject({
        * because its own check passes neither firewall nor uplink. Default false; `init` writes true.
        */
       outside_checks: z.boolean().optional(),
+      /**
+       * Whether the `health_check.host` of a domain or region is sent with the checked port, as clients send it. The default port is left
+       * out, and a host with its own port stays. Default false; `init` writes true.
+       */
+      host_with_port: z.boolean().optional(),
       /** Timeout of a check, at most `check_interval`. Default `5s`, or the interval of the check if that is shorter. */
       check_timeout: duration(10).optional(),
       /** Failures until a healthy server is unhealthy; they accumulate until `success_threshold` successes in a row. Default `3`. */

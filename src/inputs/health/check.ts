@@ -18,6 +18,8 @@ export interface CheckTarget extends ConnectionSettings, Conditions {
   readonly path: string;
   /** Host header and TLS server name; undefined: the address (with the port, if it is not the default of the scheme). */
   readonly host?: string;
+  /** Whether the Host header adds that port to `host` too. */
+  readonly hostWithPort?: true;
   readonly method: string;
   readonly headers: Readonly<Record<string, string>>;
   /** Inclusive ranges of HTTP statuses that count as success. */

@@ -13,6 +13,7 @@ import type { ActiveConfiguration } from '../../projections/configuration/config
 import { checkSettingsOf } from '../../projections/health/check-settings.ts';
 import { type CheckTarget, checkLimits, type FullResult } from './check.ts';
 import type { Checks } from './checks/check-kinds.ts';
+import { hostHeader } from './connection/connection.ts';
 import { isWithoutResources } from './failure-reasons.ts';
 
 /** All limits of probes (I9). */
@@ -64,7 +65,7 @@ export function probeOf(target: CheckTarget): Probe {
     headers: { ...target.headers },
     expected_status: expectedStatus.map(([from, to]) => `${from}-${to}`),
     verify_tls: target.verifyTls,
-    ...(host !== undefined && { host }),
+    ...(host !== undefined && { host: target.hostWithPort ? hostHeader(target) : host }),
     ...(expectedBody !== undefined && { expected_body: expectedBody }),
     ...(expectedJson !== undefined && { expected_json: { ...expectedJson } }),
     ...(conditions !== undefined && { conditions: [...conditions] }),

@@ -80,7 +80,10 @@ export function firstOverwatch(
     ...(hasCurrentSettings && serverNetworks === undefined && { public_servers: true }),
     validation: hasFewerSettings
       ? fasterDetection
-      : { ...initialValidation, ...(hasCurrentSettings && { confirm_takeovers: true, outlier_detection: true, outside_checks: true }) },
+      : {
+          ...initialValidation,
+          ...(hasCurrentSettings && { confirm_takeovers: true, outlier_detection: true, outside_checks: true, host_with_port: true }),
+        },
     ...(hasCurrentSettings && { latency_learning: { providers: true } }),
     gossip: { encryption_key: `${credentialsReference}gossip.key}` },
     dnssec: provider ? { enabled: false } : { bootstrap: true },

@@ -90,6 +90,7 @@ const treatments: Treatments<Configuration> = {
       confirm_takeovers: 'compared',
       outlier_detection: 'compared',
       outside_checks: 'compared',
+      host_with_port: 'compared',
       vantage_points: 'of-node',
     },
     latency_learning: 'compared',

@@ -80,6 +80,8 @@ export interface RequestSettings extends ConnectionSettings, Conditions {
   readonly timeoutMs: number;
   readonly path: string;
   readonly host?: string;
+  /** Whether the Host header adds the checked port to `host`. */
+  readonly hostWithPort?: true;
   readonly method: string;
   readonly headers: Readonly<Record<string, string>>;
   /** Inclusive ranges. */
@@ -212,11 +214,17 @@ export function requestSettingsOf(active: ActiveConfiguration, server: CheckedSe
   const all = { ...inheritedCheck(region, own), host: own?.host ?? sources.host ?? region.host ?? server.dnsName };
   const settingsOf = (check: AnyCheck): RequestSettings => {
     const isTrusted = server.dnsName === undefined || mayNamesGetSecrets(active.configuration, check);
-    const single = requestSettings(isTrusted ? check : withoutSecrets(check), timeoutMs);
+    const request = requestSettings(isTrusted ? check : withoutSecrets(check), timeoutMs);
+    const single: RequestSettings = getsPort(active, check.host, ofRegion) ? { ...request, hostWithPort: true } : request;
     const checks = partsOf(check).map((part) => settingsOf(part.check));
     return checks.length === 0 ? single : { ...single, parts: { needed: neededParts(check), checks } };
   };
   return settingsOf(all);
+}
+
+/** The `host` of a single server stays as it is, because the port behind a load balancer often differs from that of the clients. */
+function getsPort({ configuration }: ActiveConfiguration, host: string | undefined, outer: HealthCheck): boolean {
+  return configuration.overwatch.validation.host_with_port === true && host !== undefined && host === outer.host && !host.includes(':');
 }
 
 function requestSettings(check: AnyCheck, timeoutMs: number): RequestSettings {

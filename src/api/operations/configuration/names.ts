@@ -38,7 +38,7 @@ export function parseNameUrl(text: string): NameUrl | string {
     return port === 0 || path.length > 1 ? 'expected a URL such as icmp://vpn.example.com' : { service, port, check: { type } };
   if (!port || (type === 'tcp' && path.length > 1)) return `${expected}; tcp requires a port, and has no path`;
   if (type === 'dns') return droppedPartOf(url) ?? dnsUrl(service, port, path);
-  return { service, port, check: type === 'tcp' ? { type } : { type, path, host: url.port === '' ? service : `${service}:${port}` } };
+  return { service, port, check: type === 'tcp' ? { type } : { type, path, host: service } };
 }
 
 function dnsUrl(service: string, port: number, path: string): NameUrl | string {

@@ -242,11 +242,11 @@ export function tlsServerName(host: string): string {
 }
 
 /** The configured `host`, else the address, with the port if it is not the default of the scheme (RFC 9110 section 7.2). */
-export function hostHeader({ type, host, address, port }: CheckTarget): string {
+export function hostHeader({ type, host, hostWithPort, address, port }: CheckTarget): string {
   const name = host ?? address;
   const bracketed = isIPv6(name) ? `[${name}]` : name;
   const defaultPort = checkTypes[type].usesTls ? 443 : 80;
-  return host !== undefined || port === defaultPort ? bracketed : `${bracketed}:${port}`;
+  return (host !== undefined && !hostWithPort) || port === defaultPort ? bracketed : `${bracketed}:${port}`;
 }
 
 /** The value of a Host among the headers. */

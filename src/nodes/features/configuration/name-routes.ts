@@ -12,7 +12,7 @@ import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { namesToTake } from '../../../commands/names/handover-entries.ts';
 import { nameWarnings, nextStep } from '../../../commands/names/name-advice.ts';
 import type { AddName, ProviderLookup } from '../../../commands/names/name-commands.ts';
-import { isDnsName, isPing, withHostAddresses, withMovedHost } from '../../../commands/names/placed-servers.ts';
+import { isDnsName, isPing, withHostAddresses } from '../../../commands/names/placed-servers.ts';
 import { obstacleWarnings } from '../../../commands/names/provider-warnings.ts';
 import { unusedSettingsOf } from '../../../commands/settings/values/unused-check-settings.ts';
 import { lookUpNames } from '../../../inputs/dns-names/name-trial.ts';
@@ -20,7 +20,6 @@ import type { AnyCheck } from '../../../projections/health/check-parts.ts';
 import { domainCheckOf } from '../../../projections/health/check-settings.ts';
 import { hostsOf } from '../../../projections/hosts/hosts.ts';
 import type { Settings } from '../../../projections/intent/intent-subjects.ts';
-import { serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import { checkWithoutSecrets } from '../servers/check-schemas.ts';
 import { domainChanges } from './routes.ts';
@@ -32,15 +31,14 @@ export function nameRoute(api: Api, context: OverwatchContext): void {
     const hosts = hostsOf(context.engine.state);
     const dnsNames = servers.flatMap((group) => withHostAddresses(group, hosts).addresses.map(({ address }) => address)).filter(isDnsName);
     const unused = unusedSettingWarnings(settings as Settings, url, context.engine.state);
-    const requested: AddName = {
+    const command: AddName = {
       kind: 'addName',
       service,
       ...(port !== undefined && { port }),
       servers,
-      settings: withCheck(settings as Settings, url, context.engine.state),
+      settings: withCheck(settings as Settings, url),
       force: request.query.force,
     };
-    const command = withMovedHost(requested, context.engine.state);
     // A token that may not send the command causes no lookup.
     const permitted = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
     const state = context.engine.state as Configured;
@@ -90,16 +88,11 @@ function unusedSettingWarnings(
 /** Null removes what an earlier URL has set. */
 const ofEarlierUrl = { path: null, host: null, query_name: null, query_type: null, expected_records: null };
 
-function withCheck(settings: Settings, { service, port, check }: NameUrl, { configuration, registry }: State): Settings {
+function withCheck(settings: Settings, { service, check }: NameUrl): Settings {
   if (check === undefined) return settings;
   const [issue] = checkWithoutSecrets.safeParse(check).error?.issues ?? [];
   if (issue !== undefined) throw new ApiError('request-invalid', `url: ${issue.message}`, 'use another URL for the health check');
-  // Release 0.5 stored the host without the port, and a script that repeats its command must not change the check.
-  const keepsHost =
-    check.host !== undefined &&
-    domainCheckOf(configuration, service)?.host === service &&
-    [...serversOf(registry, service)].some((server) => server.port === port);
-  const complete = { ...ofEarlierUrl, ...check, ...(keepsHost && { host: service }), ...settings.health_check };
+  const complete = { ...ofEarlierUrl, ...check, ...settings.health_check };
   if (complete.host?.startsWith('*')) {
     const remedy = `add the setting health_check.host with a name that the servers know, such as ${service.replace('*', 'www')}`;
     throw new ApiError('request-invalid', 'url: a health check cannot request a wildcard', remedy);

@@ -215,7 +215,7 @@ export function serveAdmission(node: Node, parts: AdmissionParts, isComplete: ()
 function settingsKnownTo({ canReplace, version }: Extract<JoinRequest, { role: 'overwatch' }>, own: Configuration): Configuration {
   if (isAtLeast(version, '0.6')) return own;
   const file = { ...own, trust_system_ca: undefined, dns: { ...own.dns, soa_mailbox: undefined } };
-  const validation = { ...file.overwatch.validation, outside_checks: undefined };
+  const validation = { ...file.overwatch.validation, outside_checks: undefined, host_with_port: undefined };
   const dns = file.dns.address_families === 'ipv4_first' ? { ...file.dns, address_families: undefined } : file.dns;
   if (isAtLeast(version, '0.5')) return { ...file, dns, overwatch: { ...file.overwatch, validation } };
   return {

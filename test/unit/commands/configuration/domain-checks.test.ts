@@ -11,6 +11,7 @@ import { createRedactor } from '../../../../src/engine/log/redact.ts';
 import { policyOf } from '../../../../src/history/what-if/policy-settings.ts';
 import { exportedConfiguration } from '../../../../src/inputs/configuration/exported-configuration.ts';
 import { redactSections } from '../../../../src/inputs/configuration/secrets.ts';
+import { hostHeader } from '../../../../src/inputs/health/connection/connection.ts';
 import { probe, probeOf, probeTarget } from '../../../../src/inputs/health/probe.ts';
 import { validationTargets } from '../../../../src/inputs/health/servers/scheduled-checks.ts';
 import { checkWithoutSecrets } from '../../../../src/nodes/features/servers/check-schemas.ts';
@@ -27,7 +28,7 @@ import { a, app, applying, at, b, c, changing, checked, configurationOf, restate
 const [other, added] = ['other.example.com', 'new.example.com'];
 const secret = { headers: { Authorization: 'hunter2' } };
 
-function file({ region = {}, domain = undefined, server = undefined } = {}) {
+function file({ region = {}, domain = undefined, server = undefined, validation = {} } = {}) {
   const servers = [
     { service: app, address: a, ...(server && { health_check: server }) },
     { service: other, address: b },
@@ -38,7 +39,7 @@ function file({ region = {}, domain = undefined, server = undefined } = {}) {
       { name: app, regions: ['eu'], ...(domain && { health_check: domain }) },
       { name: other, regions: ['eu'] },
     ],
-    overwatch: { server_networks: ['192.0.2.0/24'] },
+    overwatch: { server_networks: ['192.0.2.0/24'], validation },
     guards: { prove_checks: true },
   });
   return redactSections(written, undefined);
@@ -59,6 +60,25 @@ it('takes each setting from the server, else from its domain, else from its regi
   assert.deepEqual([type, path, host, intervalMs, parts.checks.length], ['https', '/server', app, 7_000, 1]);
   assert.equal(thresholdsOf(state.configuration, serverIn(state)).failure, 7);
   assert.equal(checkSettingsOf(state.configuration, { ...serverIn(state), host: 'own.test' }).host, 'own.test');
+});
+
+it('sends the host of a domain with the checked port if host_with_port is set, also from a vantage point', () => {
+  const validation = { host_with_port: true };
+  for (const [checks, port, header] of [
+    [{ domain: { host: app } }, 8080, app],
+    [{ validation, domain: { host: app } }, 8080, `${app}:8080`],
+    [{ validation, domain: { host: app } }, 80, app],
+    [{ validation, domain: { host: app, type: 'https' } }, 443, app],
+    [{ validation, domain: { host: `${app}:8443` } }, 8080, `${app}:8443`],
+    [{ validation, region: { host: app } }, 8080, `${app}:8080`],
+    [{ validation, domain: { host: app }, server: { host: other } }, 8080, other],
+    [{ validation, server: { host: app } }, 8080, app],
+  ]) {
+    const { state } = nodeWith(checks);
+    const target = { ...validationTargets(state, () => noSecrets)()[0].check, port };
+    const repeated = probeTarget(state.configuration, probe.parse(probeOf(target)));
+    assert.deepEqual([hostHeader(target), hostHeader(repeated)], [header, header], JSON.stringify(checks));
+  }
 });
 
 it('schedules and tries a changed check for the servers of that domain alone', () => {
