@@ -101,7 +101,7 @@ export function* decideInSteps(
   const decision = trial.earlier() ?? (yield* decideUntried(envelope, state, recentQueries, onChange));
   if (!('plan' in decision)) return decision;
   const { plan, position: _position, ...accepted } = decision;
-  return trialRejection(plan, trial) ?? { ...accepted, facts: withTrialResults(decision, trial) };
+  return trialRejection(plan, trial) ?? { ...accepted, facts: withTrialResults(envelope.command, decision, trial) };
 }
 
 function* decideUntried(

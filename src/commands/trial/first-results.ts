@@ -5,7 +5,8 @@
  *     failed                                                       yes: it ranks below unchecked servers (`decision/ranks.ts`)
  *     passed, and all new servers of its name have a result        yes: it is healthy
  *     passed, and others have none                                 no: the few that were tried would get all clients
- *     failed, and passed for the peer on its host                  yes, and under the same condition the report of that peer
+ *     passed, and the change applies a file                        no: programs read the tier `unknown` in the response
+ *     failed, and passed for the peer on its host                  yes, and under the same conditions the report of that peer
  *     failed on the peer that sends the change                     yes
  *     passed on that peer                                          no: whether it has ever passed here decides about reports on its host
  *
@@ -13,6 +14,7 @@
  */
 import type { DataOf, NewEvent } from '../../events/event.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
+import type { Command } from '../command.ts';
 import type { Trial, Untried } from './trial.ts';
 
 type Result = DataOf<'validation.recorded'>;
@@ -23,7 +25,7 @@ export const firstResultsMax = 1_000;
 /** The results are no request of the sender of the change. */
 const actor = { kind: 'system', name: 'trial' } as const;
 
-export function withTrialResults({ facts, plan }: Untried, { measured }: Trial): readonly NewEvent[] {
+export function withTrialResults({ kind }: Command, { facts, plan }: Untried, { measured }: Trial): readonly NewEvent[] {
   const failed: Result[] = [];
   const passed: Result[] = [];
   const reports: DataOf<'outside.reported'>[] = [];
@@ -38,6 +40,7 @@ export function withTrialResults({ facts, plan }: Untried, { measured }: Trial):
       return { service, address, port, ...result };
     });
     failed.push(...results.filter(({ ok }) => !ok));
+    if (kind === 'applyFile') continue;
     if (results.length < added.length || passed.length + reports.length + results.length > firstResultsMax) continue;
     passed.push(...results.filter(({ ok }) => ok));
     reports.push(...inside);

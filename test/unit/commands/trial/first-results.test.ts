@@ -5,21 +5,21 @@ import { decide } from '../../../../src/commands/decide.ts';
 import { findingsFor } from '../../../../src/commands/trial/peer-findings.ts';
 import { trialOf } from '../../../../src/commands/trial/trial.ts';
 import { candidatesWithin } from '../../../../src/projections/answers/answers.ts';
-import { onCall, overwatchesWith } from '../../../support/applied-files.ts';
+import { applyingFile, onCall, overwatchesWith } from '../../../support/applied-files.ts';
 import { a, at, b, c, checked, configurationOf, restated, server_networks, stateOf } from '../../../support/given.ts';
 
 const service = 'new.example.com';
-const file = configurationOf({ overwatch: { server_networks }, dns: { zones: ['example.com'] } });
+const file = configurationOf({ overwatch: { server_networks }, guards: { prove_checks: true }, dns: { zones: ['example.com'] } });
 const servers = [a, b, c].map((address) => ({ addresses: [{ address, port: 80 }] }));
 const adding = (force: boolean) => ({ kind: 'addName', service, port: 80, servers, settings: {}, force });
 const answered = (state) =>
   candidatesWithin(state, service, undefined).flatMap(({ answers, address, tier }) => (answers ? `${address} ${tier}` : []));
 
 /** `results`: by address; the other servers are not tried. */
-function added(results: Record<string, boolean>) {
+function added(results: Record<string, boolean>, command = adding(false)) {
   const [node, peer] = overwatchesWith(2, file);
   const origin = { node: 'ns1', id: '1'.repeat(12) };
-  const { plan } = decide({ command: adding(false), actor: onCall, origin, trial: 'pending' }, node.state);
+  const { plan } = decide({ command, actor: onCall, origin, trial: 'pending' }, node.state);
   const measured = new Map();
   for (const { server, request } of plan.names[0].checks) {
     const ok = results[server.address];
@@ -27,7 +27,7 @@ function added(results: Record<string, boolean>) {
     if (ok !== undefined) measured.set(request, { ...result, ok, error: ok ? null : 'status 503' });
   }
   const errors = new Map(Array.from(measured, ([request, { error }]) => [request, error]));
-  const events = node.run(adding(false), onCall, { trial: { ...trialOf(plan, errors, measured), earlier: () => undefined } });
+  const events = node.run(command, onCall, { trial: { ...trialOf(plan, errors, measured), earlier: () => undefined } });
   const changes = [events.at(-1).data.change];
   peer.run({ kind: 'mergeIntent', from: 'ns1', changes, findings: findingsFor(changes, node.state) });
   return { node, peer };
@@ -37,6 +37,13 @@ it('makes the servers healthy that passed a complete trial, but not on a peer', 
   const { node, peer } = added({ [a]: false, [b]: true, [c]: true });
   assert.deepEqual(answered(node.state), [`${b} healthy`, `${c} healthy`]);
   assert.deepEqual(answered(peer.state), [`${b} unknown`, `${c} unknown`]);
+});
+
+it('leaves the servers of an applied file unchecked, as earlier releases report them, and failed ones out', () => {
+  const regions = [{ name: 'new', servers: [a, b, c].map((address) => ({ service, address })) }];
+  const applied = configurationOf({ regions, domains: [{ name: service, regions: ['new'] }], dns: { zones: ['example.com'] } });
+  const { node } = added({ [a]: false, [b]: true, [c]: true }, applyingFile(applied));
+  assert.deepEqual(answered(node.state), [`${b} unknown`, `${c} unknown`]);
 });
 
 it('keeps untried servers beside those that passed, and failed ones out, also after a checkpoint', () => {
