@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { read } from '../house/source.ts';
 import { succeed } from '../installation/debian-host.ts';
 import { missing, typeScriptOptions } from '../support/programs.ts';
+import { until } from '../support/until.ts';
 import { addresses, cloudflareAddress, name, startWebHosts, whyNoWebHosts } from './web-hosts.ts';
 
 const [five, [initForBind]] = Array.from(read('docs/providers.md').matchAll(/^```sh\n(.*?)\n```$/gms), ([, block]) => block.split('\n'));
@@ -51,7 +52,8 @@ describe('the five commands for a zone at its provider', { skip: whyNoWebHosts, 
       });
 
       await context.test('let the second host write when the writer and its site are killed', async () => {
-        assert.match(await writers(), /writer: web1/);
+        // After `add` on web2, web1 is unready until its first checks. So web2 settles some seconds earlier, and writes meanwhile.
+        await until('web1 is the writer', async () => /writer: web1/.test(await writers()));
         for (const child of [web1.node, web1.site]) child.kill('SIGKILL');
         await serves('web2');
         assert.match(await writers(), /writer: web2/);
