@@ -47,7 +47,7 @@ overwatch:
     outlier_detection: true
     # The checks of peers count for a server on the host of this overwatch.
     outside_checks: true
-    # The Host header has the port, as that of a client has.
+    # Checks send a port such as 8443 in the Host header, as clients do.
     host_with_port: true
     # Nodes in other datacenters that repeat failed checks: a server that only this node cannot reach stays in DNS.
     # vantage_points:
