@@ -179,7 +179,9 @@ export function watchPages(truth: Truth, lasting: Lasting, findings: Findings): 
         const key = `${overwatch} ${name.service} ${view.client}`;
         if (!hasBegun) courses.set(key, beginCourse(name, view));
         const course = courses.get(key);
-        isSettled &&= course !== undefined && course.first !== '';
+        // If all servers have the weight 0, a critical problem is true without any error.
+        const hasServer = view.possible.some(({ mayBeListed, weight }) => mayBeListed && weight > 0);
+        isSettled &&= course !== undefined && course.first !== '' && hasServer;
         if (course === undefined || situation === undefined) continue;
         if (course.last !== String(view.answered)) Object.assign(course, { last: String(view.answered), moves: course.moves + 1 });
         if (situation !== 'limited') checkCourse(context, name, view, course, situation === 'common');
