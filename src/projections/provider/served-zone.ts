@@ -5,7 +5,7 @@
 import type { PlainRecord } from '../../base/values/plain-record.ts';
 
 export interface ServedName {
-  /** While the zone has never been read, these are the addresses that the name has when all its servers work. */
+  /** Before the first read, these are the usual addresses of the name. If requests fail, they include its failed standbys. */
   readonly addresses: readonly string[];
   /** Without addresses, the CNAME or the records of a wildcard that clients get. */
   readonly instead?: readonly PlainRecord[];

@@ -90,9 +90,12 @@ function presentRecordsOf(name: string, found: FoundRecords): readonly PlainReco
   return own.length > 0 ? own : recordsOfWildcard(name, found);
 }
 
-function usualAddresses({ algorithm, candidates }: ServiceAnswer): readonly string[] {
-  const first = families.flatMap((type) => candidates.find(({ family }) => family === type) ?? []);
-  return (algorithm === 'failover' ? first : candidates).map(({ address }) => address);
+/** An unread zone may have an earlier failover. If requests fail, no read will show that, so a failed standby counts as served too. */
+function assumedAddresses({ algorithm, candidates }: ServiceAnswer, view: ProviderView): readonly string[] {
+  const primaries = families.flatMap((type) => candidates.find(({ family }) => family === type) ?? []);
+  const mayBeServed = (candidate: Candidate): boolean =>
+    algorithm !== 'failover' || primaries.includes(candidate) || (view.failure !== undefined && fails(candidate, view));
+  return candidates.filter(mayBeServed).map(({ address }) => address);
 }
 
 /** Undefined: the wanted records are not known yet. Only a name that differs costs an answer. */
@@ -115,7 +118,7 @@ function servedNames(
       return (own.fromWildcard === undefined ? undefined : answerOf(state, own.fromWildcard)) ?? own;
     };
     const sets = (foundSets.get(name) ?? []).filter(({ values }) => values.length > 0);
-    const addresses = (found === undefined ? usualAddresses(answerNow()) : sets.flatMap(({ values }) => values)).toSorted();
+    const addresses = (found === undefined ? assumedAddresses(answerNow(), view) : sets.flatMap(({ values }) => values)).toSorted();
     const wanted = (wantedSets.get(name) ?? []).flatMap(({ values }) => values).sort();
     const differs = wanted.length > 0 && !isSameList(addresses, wanted);
     const failing = new Set(differs ? answerNow().candidates.flatMap((each) => (fails(each, view) ? each.address : [])) : []);
