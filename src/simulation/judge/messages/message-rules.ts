@@ -9,11 +9,12 @@
  *     people have only done planned work                     gets no message                        planned-work-is-silent
  *     everything, a name or a host is muted                  gets no alert about it                 mute-is-silent
  */
+import { groupBy } from '../../../base/maps.ts';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Findings } from '../laws.ts';
 import type { Ledger } from '../ledger.ts';
 import { type Expectation, groupWaitMs, hasServers, isSound, type Message, notifiedWithinMs, repeatedWithinMs } from '../light-rules.ts';
-import { type SeenName, secondsText, settlesMs } from '../names.ts';
+import { mayWaitForPrimary, type SeenName, secondsText, settlesMs } from '../names.ts';
 import type { Lasting, Truth } from '../truth.ts';
 import { type Incident, isAllPlanned, onlyIncidentOf } from './episodes.ts';
 import { harmsOf, lostOverwatches, type Trouble, troublesOf, type UsualAnswers } from './troubles.ts';
@@ -40,6 +41,16 @@ const listed = (messages: readonly Message[]): string =>
 function mayCover({ overwatches }: Truth, ledger: Ledger, target: string, { service, hosts }: Trouble): boolean {
   if (ledger.subjects('domain', target).length > 0) return target === service;
   return !overwatches.includes(target) || (hosts?.includes(target) ?? true);
+}
+
+/**
+ * With `failback: manual`, a primary that fails in part first keeps its clients, may then lose them in a short outage, and may then be
+ * down. Each of these stages outdates the advice of the message before, so each may have a message.
+ */
+function stagesOf(messages: readonly Message[], { step }: Incident, names: readonly SeenName[]): readonly (readonly Message[])[] {
+  if ((step.failing ?? step.slow) === undefined || !names.some(mayWaitForPrimary)) return [messages];
+  const stageOf = ({ causes }: Message) => ['problem:server-outlier:', 'takeover:'].find((stage) => causes[0]?.key.startsWith(stage));
+  return [...groupBy(messages, (message) => [stageOf(message) ?? 'outage']).values()];
 }
 
 /** A warning may become critical. The end of each mute may bring a further message. An overload ends only with the holds of its name. */
@@ -100,8 +111,10 @@ export function watchMessages(truth: Truth, ledger: Ledger, lasting: Lasting, fi
     const addresses = names.flatMap((name) => name.addresses);
     // Checks with different times, or with more time between them than a message waits, find one fault at different times.
     const isFoundAtOnce = addresses.every((each) => each.leavesMs === addresses[0]?.leavesMs && each.intervalMs <= groupWaitMs(truth));
-    if (isFoundAtOnce && delayedAt === -Infinity)
-      results.check('one-message-per-incident', hasTooMany(received, incident) && `one fault has led to ${listed(received)}`);
+    if (isFoundAtOnce && delayedAt === -Infinity) {
+      const isRepeated = stagesOf(received, incident, names).some((messages) => hasTooMany(messages, incident));
+      results.check('one-message-per-incident', isRepeated && `one fault has led to ${listed(received)}`);
+    }
     const mayBeHeld = addresses.some(({ suspicion }) => suspicion?.mayBeHeld || suspicion?.mayFlap);
     const isOver = until <= now() && !mayBeHeld && !mayBeMuted && names.every(isSound);
     const holdMs = durationMs(configuration.overwatch.notifications?.resolve_wait ?? '1m');
