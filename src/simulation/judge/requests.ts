@@ -9,9 +9,10 @@
  *
  * The command of a limited token changes only its `services`, whatever it prints. So any effect on another name breaks a law.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { durationMs } from '../../base/values/duration.ts';
 import { type CommandLine, editsOfCommand, isAboutTraffic } from './commands.ts';
-import type { Change, Ledger } from './ledger.ts';
+import type { Change, Ledger, Reader } from './ledger.ts';
 import type { AppliedFile, Edit, Kind } from './subjects.ts';
 import type { Truth } from './truth.ts';
 
@@ -44,9 +45,27 @@ const undoneKinds: readonly Kind[] = [
 
 export const isUnknownResult = (text: string): boolean => text.includes('the result is unknown');
 
+/** `undo` restores only the settings that its change has set, so a later change of another setting stays. */
+function withLaterSettings(undoing: Edit, change: readonly Edit[], reader: Reader): Edit {
+  const { kind, service, name } = undoing;
+  if (kind !== 'domain') return undoing;
+  const domainsIn = (values: readonly unknown[]) => values.filter(Boolean) as readonly Record<string, unknown>[];
+  const results = domainsIn(change.flatMap((each) => (each.kind === kind && each.service === service ? each.values : [])));
+  const merged = domainsIn(undoing.values).flatMap((before) =>
+    results.flatMap((after) => {
+      const changed = Object.keys({ ...before, ...after }).filter((key) => !isDeepStrictEqual(before[key], after[key]));
+      const restored = Object.fromEntries(changed.map((key) => [key, before[key]]));
+      return domainsIn(reader.possible(kind, service, name)).map((present) => ({ ...present, ...restored }));
+    }),
+  );
+  const values: unknown[] = [...undoing.values];
+  for (const value of merged) if (!values.some((known) => isDeepStrictEqual(known, value))) values.push(value);
+  return { ...undoing, values: values as Edit['values'] };
+}
+
 export function followRequests(truth: Truth, ledger: Ledger): Requests {
-  /** By the id of a change: the values that it has replaced on its overwatch. */
-  const undoings = new Map<string, readonly Edit[]>();
+  /** By the id of a change: its edits, and the values that they have replaced on its overwatch. */
+  const changes = new Map<string, { readonly edits: readonly Edit[]; readonly undoing: readonly Edit[] }>();
 
   /** Each subject may get any value that it ever had. `withSetup`: also those that only the setup of the installation has set. */
   function anyUndoing(withSetup: boolean): readonly Edit[] {
@@ -72,16 +91,19 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
   function begin(overwatch: string, line: CommandLine, file: AppliedFile | undefined, services?: readonly string[]): RunningCommand {
     const isUndo = line.name === 'undo';
     const requested = isUndo ? anyUndoing(false) : editsOfCommand(line, { truth, ledger, reader: ledger.readerOf(overwatch), file });
-    const edits = requested.filter(({ service }) => services?.includes(service) ?? true);
+    let edits = requested.filter(({ service }) => services?.includes(service) ?? true);
     let undoing = undoingOf(overwatch, edits);
     let change: Change = ledger.begin(overwatch, edits, line.name === 'apply');
     let mentionsPrimary = false;
     let isUnknown = false;
 
-    function narrowUndo(undone: readonly Edit[]): void {
+    function narrowUndo(id: string): void {
+      const undone = changes.get(id);
+      const earlier = undone?.undoing ?? anyUndoing(true);
       ledger.withdraw(change);
-      undoing = undoingOf(overwatch, undone);
-      change = ledger.begin(overwatch, undone);
+      edits = earlier.map((each) => withLaterSettings(each, undone?.edits ?? [], ledger.readerOf(overwatch)));
+      undoing = undoingOf(overwatch, edits);
+      change = ledger.begin(overwatch, edits);
     }
 
     /** A file with `--prune` may also remove what another person has added since the command began. */
@@ -108,10 +130,10 @@ export function followRequests(truth: Truth, ledger: Ledger): Requests {
         isUnknown ||= isUnknownResult(text);
         if (!change.isPending) return;
         const undone = /^undo of (\w+)/.exec(text)?.[1];
-        if (undone !== undefined) narrowUndo(undoings.get(undone) ?? anyUndoing(true));
+        if (undone !== undefined) narrowUndo(undone);
         const id = /^change (\w+):/.exec(text)?.[1];
         if (id === undefined) return;
-        undoings.set(id, undoing);
+        changes.set(id, { edits, undoing });
         acknowledge();
       },
       end(exitCode) {

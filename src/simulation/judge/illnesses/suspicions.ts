@@ -7,7 +7,7 @@
  *     fail for the second time in ten minutes                      is suspect
  *     fail while it is suspect                                     stays suspect
  *     pass inside, while its uplink may be blamed                  is suspect
- *     pass, while its access log has more than a few errors        is suspect
+ *     pass, while the log of its host has more than a few errors   is suspect
  *     begin, while it is suspect on a peer                         is suspect for as long as there
  *     fail once, for however long                                  is not: thresholds alone decide
  */
@@ -77,7 +77,7 @@ export function withSuspicions(
     const past = pastOf(address);
     if (context.hasStarted && hasOutsideChecks(truth))
       for (const peer of truth.overwatches) adopt(past, pasts.get(`${peer} ${service} ${address.address}`));
-    notePresent(context, address, past, mayBeFrozen);
+    notePresent(context, address, past, mayBeFrozen, lastErrorAt(truth, address, addresses));
     if (past.badAt === -Infinity) return address;
     const mayBeHeld = mayDetect && isSuspect(address, past);
     const suspicion = {
@@ -114,8 +114,21 @@ function adopt(past: Past, ofPeer: Past | undefined): void {
   past.mayHaveRelapsed ||= ofPeer.mayHaveRelapsed;
 }
 
+/** A region with one address of each family is one host, so the log of either address counts for both. */
+function lastErrorAt(truth: Truth, own: Address, addresses: readonly Address[]): number {
+  const ofRegion = addresses.filter(({ regions }) => regions.some((region) => own.regions.includes(region)));
+  const isOneHost = ofRegion.length === 2 && ofRegion.some(({ family }) => family !== own.family);
+  return Math.max(...(isOneHost ? ofRegion : [own]).map(({ address }) => truth.logAt(address)?.failedAt() ?? -Infinity));
+}
+
 /** Implements the table above. */
-function notePresent({ truth, overwatch, elapsedMs }: NameContext, address: Address, past: Past, mayBeFrozen: boolean): void {
+function notePresent(
+  { truth, overwatch, elapsedMs }: NameContext,
+  address: Address,
+  past: Past,
+  mayBeFrozen: boolean,
+  errorAt: number,
+): void {
   const { endpoints, outBy, leavesMs, host } = address;
   // Behind NAT, the checks fail once, until the overwatch uses its local address.
   const sight = host.checkedAt === 'either' && endpoints.flatMap(truth.disturbancesOf).length === 0 ? 'fails' : address.sight;
@@ -129,7 +142,7 @@ function notePresent({ truth, overwatch, elapsedMs }: NameContext, address: Addr
   const isRelapse = !past.isFailing && past.now - past.failedAt <= removalsMs + leavesMs;
   const isUnsteady = sight === 'unsteady' || (host.isInside && mayBlameUplink(truth, overwatch));
   const isBad = isUnsteady || (isSlow && mayRespond) || (sight === 'fails' && (isRelapse || isSuspect(address, past)));
-  const erredAt = past.now - truth.now() + (truth.logAt(address.address)?.failedAt() ?? -Infinity);
+  const erredAt = past.now - truth.now() + errorAt;
   if (erredAt > past.badAt) Object.assign(past, { badSince: Math.min(past.badSince, erredAt), badAt: erredAt });
   // An override or a drain ends a hold.
   if ((outBy === 'down' || outBy === 'drain') && !truth.hasFullDisk(overwatch))

@@ -30,8 +30,8 @@ const settledMs = 60_000;
 /** A message may be under way when a mute arrives. */
 const underWayMs = 5_000;
 
-/** Different primaries are an incident of their own, which lasts until a person acts. */
-const isOfPrimaries = (key: string): boolean => key.includes('primaries-differ');
+/** Different primaries, and standbys with the weight 0, are incidents of their own, which last until a person acts. */
+const needsPerson = (key: string): boolean => key.includes('primaries-differ') || key.includes('standby-unusable');
 const alertsIn = ({ causes }: Message) => causes.filter(({ status }) => status === 'firing');
 const isCritical = (message: Message): boolean => alertsIn(message).some(({ severity }) => severity === 'critical');
 const listed = (messages: readonly Message[]): string =>
@@ -55,7 +55,7 @@ function stagesOf(messages: readonly Message[], { step }: Incident, names: reado
 
 /** A warning may become critical. The end of each mute may bring a further message. An overload ends only with the holds of its name. */
 function hasTooMany(all: readonly Message[], { mutes }: Incident): boolean {
-  const messages = all.filter(({ causes }) => !causes.every(({ key }) => isOfPrimaries(key)));
+  const messages = all.filter(({ causes }) => !causes.every(({ key }) => needsPerson(key)));
   const alarms = messages.filter((message) => alertsIn(message).length > 0);
   const escalations = Number(alarms.findIndex(isCritical) > 0);
   const recoveries = messages.filter((message) => !alarms.includes(message));
@@ -120,7 +120,7 @@ export function watchMessages(truth: Truth, ledger: Ledger, lasting: Lasting, fi
     const holdMs = durationMs(configuration.overwatch.notifications?.resolve_wait ?? '1m');
     const dueMs = Math.max(0, ...names.map(settlesMs)) + holdMs + notifiedWithinMs(truth);
     if (lasting('the incident is over', isOver) <= dueMs || !isPrompt()) return;
-    const left = [...open.keys()].find((key) => !isOfPrimaries(key));
+    const left = [...open.keys()].find((key) => !needsPerson(key));
     results.check('recovery-is-sent', left && `all works again, but the alert ${left} is still open`);
     // A takeover outlasts the outage that has caused it, so it may end with a message of its own.
     const ofOutage = received.filter(
