@@ -21,6 +21,7 @@ import { errorsBesideSibling, outlierErrorsText, stayTexts } from '../explain/ou
 import { stayOf } from '../outliers/comparisons.ts';
 import { presentErrors } from '../outliers/real-errors.ts';
 import { detectsOutliers } from '../outliers/server-records.ts';
+import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { impactOfIllness } from './partial-failure-rules.ts';
 import type { Description, Occurrence, Rule } from './rule.ts';
@@ -109,25 +110,29 @@ function serverErrorsIn(state: State): readonly Occurrence[] {
   const all = [...state.comparisons.values()]
     .flatMap((comparison) => illIn(state, comparison))
     .sort((one, other) => rankOf(one) - rankOf(other) || percentOf(other) - percentOf(one));
+  const failing = new Set([...state.comparisons.values()].flatMap(({ errors }) => errors?.failing.map(({ address }) => address) ?? []));
   return Array.from(groupBy(all, ({ address }) => [address]).values(), (own) => {
     const first = own[0] as Ill;
     const alike = own.filter(({ phase }) => phase === first.phase).map(({ comparison }) => comparison.service);
     return {
       severity: first.phase === 'failing' && percentOf(first) >= criticalFromPercent ? 'critical' : 'warning',
       affects: first.phase === 'failing' ? alike : [],
-      describe: () => describeErrors(state, first, alike.length - 1),
+      describe: () => describeErrors(state, first, alike.length - 1, failing),
     };
   });
 }
 
-function describeErrors(state: State, ill: Ill, moreNames: number): Description {
+/** `failing`: the addresses that have errors for any name. */
+function describeErrors(state: State, ill: Ill, moreNames: number, failing: ReadonlySet<string>): Description {
   const { address, phase, comparison, hold, counts, doubt, since } = ill;
   const { service } = comparison;
   const names = doubt === 'shared-log' ? '' : ` for ${service}${moreNames === 0 ? '' : ` and ${counted(moreNames, 'more name')}`}`;
   const title = `${address} responds with errors${names}`;
   const common = { subject: `server ${address}`, title, since, command: shellCommand`opengslb explain ${service}` };
-  // Servers that fail together are one incident, although they cross the thresholds some seconds apart.
-  const [topic = address] = comparison.errors?.failing.map((each) => each.address).sort() ?? [];
+  // Servers that fail together are one incident, although they cross the thresholds some seconds apart, and first for different names.
+  const [topic = address] = [...serversOf(state.registry, service)]
+    .flatMap((each) => (failing.has(each.address) ? each.address : []))
+    .sort();
   const message = (effect: string) => ({ title, effect, topic });
   if (phase === 'unproven') {
     const text = 'it gets clients, and its access log shows no recovery yet';
