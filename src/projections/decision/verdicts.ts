@@ -7,6 +7,7 @@
  *     is spared                                                          stays: `spared`
  *     has no sibling that is better                                      stays: `nothing-better`
  *     works, while an outage of each better sibling begins               stays: `nothing-better`
+ *     has real errors, which its clients would also get over IPv4        stays: `nothing-better`
  *     is out anyway by its condition                                     is ejected
  *     would take more than half of the weight out, and is not 1 of 2     stays: `half-of-weight`
  *     would leave less than the stated `capacity` needs                  stays: `capacity`
@@ -40,6 +41,8 @@ export interface Pool {
   readonly awaitsRemovalOfBetter: boolean;
   /** Whether the clients of a server that leaves go to the other servers of its region. */
   readonly isRegional: boolean;
+  /** Only for IPv6: the regions whose clients fall back to an IPv4 address with real errors if they get no IPv6 address there. */
+  readonly failingOverIpv4?: ReadonlySet<string>;
   /** With `failover`: the servers that are answered together have the same key. Undefined for other algorithms. */
   readonly groupOf: ((member: Member) => string) | undefined;
   /** Whether the stated capacities allow that these members leave. */
@@ -95,6 +98,8 @@ function ejectionsOf(pool: Pool, responding: readonly Member[]): Pick<ViewVerdic
     if (group.some(({ address }) => pool.spared.has(address))) return 'spared';
     if (others.length === 0 || (responds(worst) && areAllAsBad(others, worst.evidence))) return 'nothing-better';
     if (!pool.awaitsRemovalOfBetter && others.every(beginsOutage) && group.every((each) => works(each, pool))) return 'nothing-better';
+    const leavesOnlyIpv4 = pool.failingOverIpv4?.has(worst.region) && !others.some(({ region }) => region === worst.region);
+    if (leavesOnlyIpv4 && group.every(({ address }) => pool.held.get(address)?.requests !== undefined)) return 'nothing-better';
     const moved = group.filter(({ isWorking }) => isWorking);
     if (moved.length === 0) return undefined;
     const all = [...leaving, ...moved];

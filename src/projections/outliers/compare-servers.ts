@@ -11,12 +11,14 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { families, familyOf } from '../answers/address-family.ts';
 import { candidatesWithin } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
+import { addressFamiliesOf } from '../answers/family-groups.ts';
 import { type ClientView, clientViewsOf } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { earliest, setDeadline } from '../deadlines.ts';
 import { deadAfterFailures, evidenceIn, lookMs, recentRemovals, removalsMs, resultsMs } from '../decision/evidence.ts';
 import { olderRulesOf } from '../decision/older-rules.ts';
 import { asHeld, type Member, nextHolds, pooled, relapseMs, sparedOf } from '../decision/outliers.ts';
+import { hasErrorPattern } from '../decision/request-errors.ts';
 import { type Pool, verdictsOf } from '../decision/verdicts.ts';
 import { healthOf } from '../health/health.ts';
 import { readFlags } from '../servers/read-sources.ts';
@@ -222,11 +224,19 @@ function decideView(
   all: readonly Member[],
   { held, spared }: Pick<Pool, 'held' | 'spared'>,
 ): { readonly view: ViewVerdicts; readonly common: readonly (readonly Member[])[] } {
-  const ofFamilies = families.map((family) => {
+  const active = state.configuration as ActiveConfiguration;
+  const [ipv4, ipv6] = families.map((family): Pool => {
     const members = all.filter(({ address }) => familyOf(address) === family);
-    const settings = poolSettingsOf(state.configuration as ActiveConfiguration, domain, members);
-    return verdictsOf({ members, held, spared, awaitsRemovalOfBetter: olderRulesOf(state).awaitsRemovalOfBetter, ...settings });
-  });
+    const settings = poolSettingsOf(active, domain, members);
+    return { members, held, spared, awaitsRemovalOfBetter: olderRulesOf(state).awaitsRemovalOfBetter, ...settings };
+  }) as [Pool, Pool];
+  const ofIpv4 = verdictsOf(ipv4);
+  const used = ipv4.members.filter(({ address, isWorking }) => isWorking && !ofIpv4.ejected.includes(address));
+  // IPv4 keeps the clients of both families in its region, so they would not reach a better IPv6 address elsewhere.
+  const followsIpv4 = ipv6.isRegional && addressFamiliesOf(active.configuration, domain) !== 'independent';
+  const failing = used.filter(({ requests }) => requests !== undefined && hasErrorPattern(requests.worst ?? requests.counts));
+  const failingOverIpv4 = new Set(followsIpv4 ? failing.map(({ region }) => region) : []);
+  const ofFamilies = [ofIpv4, verdictsOf({ ...ipv6, failingOverIpv4 })];
   const view = {
     ...(allowed !== undefined && { allowed: [...allowed] }),
     ejected: ofFamilies.flatMap(({ ejected }) => ejected).sort(),
