@@ -29,7 +29,7 @@ import { rampedWeight, rampMsOf } from '../servers/slow-start.ts';
 import { decidingOf } from '../servers/sources.ts';
 import { type Family, families, familyOf, otherFamily } from './address-family.ts';
 import type { Fallbacks } from './fallback.ts';
-import type { GroupedCandidate } from './family-groups.ts';
+import { borrowsIpv4, type GroupedCandidate } from './family-groups.ts';
 
 /** One server of a service with its condition and its rank. */
 export interface EvaluatedServer extends AssessedServer, Standing {
@@ -97,9 +97,12 @@ export function candidatesByFamily(
   for (const { server, condition, tier, rank } of others)
     if (tier === 'healthy' || summaryOf(condition) === 'unchecked' || (isFallback && rank === answeringRank))
       regionsOut.delete(server.region);
+  const needsIpv4 = degradedFamily === 'A' && borrowsIpv4(context.active.configuration, context.domain);
   const reevaluated = evaluated.map((entry) => {
-    const { server, condition } = entry;
-    return { ...entry, ...standingBesideOtherFamily(condition, fallbackOf(server, condition), regionsOut.has(server.region)) };
+    const { server, condition, rule } = entry;
+    // With `ipv4_first`, clients that have only IPv4 get a healthy spare, whatever happens to IPv6 in its region.
+    const isSiteOut = regionsOut.has(server.region) && !(needsIpv4 && rule === 'weightless');
+    return { ...entry, ...standingBesideOtherFamily(condition, fallbackOf(server, condition), isSiteOut) };
   });
   return { ...own, [degradedFamily]: candidatesOf(context, degradedFamily, reevaluated) };
 }
