@@ -29,7 +29,7 @@ import { type AddressChoice, desiredRecords, publishedNames } from './records/de
 import { lookUpAtProvider } from './records/provider-lookup.ts';
 import { type Reconciler, type ReconcilerOptions, type RecordStatistics, startReconciler } from './records/reconciler.ts';
 import type { RecordTarget } from './records/record-target.ts';
-import { type ProviderPublisher, type ProviderView, type Role, startProviderPublisher } from './writer/provider-publisher.ts';
+import { type ProviderPublisher, type ProviderView, type Role, shownUnion, startProviderPublisher } from './writer/provider-publisher.ts';
 import { keepingFamilies, sharedAddresses } from './writer/shared-addresses.ts';
 import { createWriterSelection, type SelectionParts } from './writer/writer-selection.ts';
 
@@ -132,8 +132,10 @@ export function prepareRecordPublishers(host: Host, options: RecordPublisherOpti
   }
 
   function addressChoice(): AddressChoice {
-    const { union, notes = [], held = [], records } = served?.view() ?? {};
-    const shared = sharedAddresses(options.views, { hasUnion: union !== undefined, notes, held });
+    const view = served?.view();
+    const { union, notes = [], held = [], records } = view ?? {};
+    const isUnionOfHold = view?.union !== undefined && shownUnion(view) === undefined;
+    const shared = sharedAddresses(options.views, { hasUnion: union !== undefined, isUnionOfHold, notes, held });
     return keepingFamilies(options.views, shared, (name) => records?.found.recordsOf?.(name), world.clock.now());
   }
 

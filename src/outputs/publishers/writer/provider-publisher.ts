@@ -162,9 +162,9 @@ export function startProviderPublisher(options: ProviderOptions): ProviderPublis
   };
 }
 
-/** The host that was off the network may take that for a partition. But of two hosts, only the other one is published. */
+/** The host that was off the network may take that for a partition. But its hold then decides what is published. */
 export function shownUnion(role: Role): Role['union'] {
-  return role.union?.reason !== 'cut-off' && role.notes.length === 1 && heldAddresses(role) ? undefined : role.union;
+  return role.union?.reason !== 'cut-off' && heldAddresses(role) ? undefined : role.union;
 }
 
 function roleText(role: Role): string {

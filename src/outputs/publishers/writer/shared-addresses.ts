@@ -3,6 +3,7 @@
  *
  *     the name                                      addresses of a family
  *     is frozen, or has `failback: manual`          those of the answer
+ *     has `failover`, and the union is of a hold    those of the answer if one works and is not held, or else the first such address
  *     works somewhere, and the union applies        all that work for this overwatch or for a present peer
  *     otherwise                                     those of the answer
  *     then, if another address works                without the held ones
@@ -48,19 +49,21 @@ export function addressResults(views: KeptViews): ReadonlyMap<string, AddressRes
 
 export interface Sharing {
   readonly hasUnion: boolean;
+  /** Whether the union only results from a host that was off the network. That host does not know yet which addresses work. */
+  readonly isUnionOfHold: boolean;
   readonly notes: readonly PeerNote[];
   /** The addresses that this overwatch holds. */
   readonly held: readonly string[];
 }
 
 /** Undefined: no overwatch holds an address. */
-export function heldAddresses({ notes, held }: Omit<Sharing, 'hasUnion'>): ((address: string) => boolean) | undefined {
+export function heldAddresses({ notes, held }: Pick<Sharing, 'notes' | 'held'>): ((address: string) => boolean) | undefined {
   if (held.length === 0 && !notes.some(({ hasHeld }) => hasHeld)) return undefined;
   return (address) => held.includes(address) || notes.some((note) => note.holds(address));
 }
 
 /** Implements the table above. Undefined: all names have the addresses of their answers. */
-export function sharedAddresses(views: KeptViews, { hasUnion, notes, held }: Sharing): AddressChoice | undefined {
+export function sharedAddresses(views: KeptViews, { hasUnion, isUnionOfHold, notes, held }: Sharing): AddressChoice | undefined {
   const isHeld = heldAddresses({ notes, held });
   if (!hasUnion && isHeld === undefined) return undefined;
   const { holds, configuration } = views.state;
@@ -73,9 +76,13 @@ export function sharedAddresses(views: KeptViews, { hasUnion, notes, held }: Sha
       ({ address, isPermitted, works }) => works || (hasUnion && isPermitted && notes.some((note) => note.works(service, address))),
     );
     const working = anywhere.flatMap((each) => (each.family === family ? each.address : []));
+    const free = working.filter(isFree);
+    const [spare] = free;
+    // Otherwise a further standby would come and go with the link of the held host.
+    if (isUnionOfHold && spare !== undefined && answer.algorithm === 'failover')
+      return answered.some((address) => free.includes(address)) ? answered.filter(isFree) : [spare];
     // A healthy answer may have further addresses, such as the canary of a shift.
     const selected = hasUnion && anywhere.length > 0 ? [...working, ...(isHealthy ? answered : [])] : answered;
-    const spare = working.find(isFree);
     if (spare === undefined || selected.length === 0) return selected;
     return selected.some(isFree) ? selected.filter(isFree) : [spare];
   };

@@ -69,6 +69,11 @@ describe('a held address', () => {
     assert.equal(published(all, { held: [a] }), `${b} ${c}`);
   });
 
+  it('leaves its place to only one standby if its host has taken the outage for a partition', () => {
+    const returned = [...failover([a, b, c]), ...passing(a), ...failing(b), ...failing(c)];
+    assert.equal(published(returned, { isUnionOfHold: true, notes: [noteAfter(all, [a])] }), b);
+  });
+
   it('is published if no other one works', () => {
     assert.equal(published([...all, ...failing(b), overridden(c, 'drain')], { hasUnion: false, held: [a] }), a);
   });
