@@ -16,8 +16,9 @@
  * overload or such a return, the servers recover at different times, so the slow ones are spared too.
  */
 import type { FormerOutlier, Outlier } from '../../events/health/outliers.ts';
+import { totalWeight } from '../routing/available-regions.ts';
 import { type Evidence, failsMostly, harmBeside, harmShare, isClearlyWorse, resultsMs } from './evidence.ts';
-import { isBetterForClients, type RequestEvidence, withErrors } from './request-errors.ts';
+import { isBetterForClients, isIdle, type RequestEvidence, withErrors } from './request-errors.ts';
 
 /** An address that clients may receive unless it fails. All members of a pool have one address family. */
 export interface Member {
@@ -87,7 +88,9 @@ export function nextHolds(before: Holds, members: readonly Member[], isRecoverin
   const byAddress = new Map(members.map((member) => [member.address, member]));
   const held = new Set(before.outliers.map(({ address }) => address));
   const others = members.filter((member) => responds(member) && !held.has(member.address));
-  const othersForClients = others.map((member) => withErrors(member, member.requests?.worst));
+  const othersForClients = others.map(asForClients);
+  const substitutes = substitutesAmong(others, members);
+  const substitutesForClients = substitutes.map(asForClients);
   const former = new Map(before.former.filter(({ endedAt }) => endedAt > now - relapseMs).map((each) => [each.address, each]));
   const outliers: Outlier[] = [];
   const betterHalf = betterHalfOf(othersForClients);
@@ -95,13 +98,14 @@ export function nextHolds(before: Holds, members: readonly Member[], isRecoverin
     const { address, relapses } = outlier;
     const member = byAddress.get(address);
     const until = Math.max(outlier.until, (member === undefined ? 0 : cleanSinceOf(member)) + holdMsOf(relapses));
-    const isUndone = member !== undefined && responds(member) && hasHarmed(outlier, asHeld(member, outlier), othersForClients);
+    const siblings = outlier.requests === undefined ? othersForClients : substitutesForClients;
+    const isUndone = member !== undefined && responds(member) && hasHarmed(outlier, asHeld(member, outlier), siblings);
     const isRelapse = relapses > 0 && outlier.requests === undefined;
     const isSpared = isUndone && (isRelapse || others.some(({ evidence }) => evidence.isSlow));
     const sparedUntil = isSpared ? now + sparedMs : (former.get(address)?.sparedUntil ?? 0);
     if (isUndone || until <= now) former.set(address, { address, endedAt: now, relapses, sparedUntil });
     else if (member === undefined || until === outlier.until) outliers.push(outlier);
-    else if (outlier.requests !== undefined) outliers.push({ ...outlier, ...errorFindingOf(member, others), until });
+    else if (outlier.requests !== undefined) outliers.push({ ...outlier, ...errorFindingOf(member, substitutes), until });
     else outliers.push({ ...outlier, ...findingOf(member, betterHalf), until });
   }
   const spared = sparedOf({ outliers, former: [...former.values()] }, members, isRecovering, now);
@@ -111,13 +115,24 @@ export function nextHolds(before: Holds, members: readonly Member[], isRecoverin
     // The results that led to the last hold prove no relapse.
     const isNew = (at = 0): boolean => at > (earlier?.endedAt ?? 0);
     const checksCount = isNew(member.evidence.lastBadAt) && !(spared.has(member.address) && member.evidence.isSlow);
-    const ofErrors = isNew(member.requests?.failedAt) ? errorFindingOf(member, others) : undefined;
+    const ofErrors = isNew(member.requests?.failedAt) ? errorFindingOf(member, substitutes) : undefined;
     const finding = ofErrors ?? (checksCount ? findingOf(member, betterHalf) : undefined);
     const relapses = earlier === undefined ? 0 : earlier.relapses + 1;
     if (finding !== undefined)
       outliers.push({ address: member.address, since: now, until: now + holdMsOf(relapses), relapses, ...finding });
   }
   return { outliers, former: [...former.values()] };
+}
+
+const asForClients = (member: Member): Member => withErrors(member, member.requests?.worst);
+
+/**
+ * The siblings with which a server with real errors is compared. If most of the weight has such errors, the ceiling keeps the clients away
+ * from an idle sibling, and the failing servers would only take turns.
+ */
+function substitutesAmong(others: readonly Member[], members: readonly Member[]): readonly Member[] {
+  const failing = members.filter(({ requests }) => requests?.worst !== undefined);
+  return 2 * totalWeight(failing) > totalWeight(members) ? others.filter(({ requests }) => !isIdle(requests)) : others;
 }
 
 /** Every server has a slow response now and then, so one alone extends no hold. */

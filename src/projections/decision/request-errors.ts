@@ -43,6 +43,11 @@ export function isFailing({ counts, doubt }: ServerRequests): boolean {
   return counts.errors >= patternFrom.errors && 100 * counts.errors >= patternFrom.failedPercent * counts.requests;
 }
 
+/** Whether the log of a server has had no pattern, and has too few requests for one. */
+export function isIdle(requests: RequestEvidence | undefined): boolean {
+  return requests !== undefined && requests.worst === undefined && requests.counts.requests < patternFrom.errors;
+}
+
 /** Implements the table above. */
 export function isBetterForClients(sibling: RequestEvidence | undefined, own: RequestCounts): boolean {
   const counts = sibling?.worst ?? sibling?.counts;
