@@ -176,8 +176,12 @@ function lastSuccessAtOf(state: State, { servers }: Candidate): number | null {
 
 /** Returns since when the checks of the address have passed. An override or a stale agent does not reset that time. */
 function healthySinceOf(state: State, { servers }: Candidate): number {
-  const sinceOf = ({ server, sources }: Observed): number =>
-    (healthOf(state.health, server.service, server.address, server.port) ?? sources.observed).since;
+  const sinceOf = ({ server, sources, condition }: Observed): number => {
+    const health = healthOf(state.health, server.service, server.address, server.port);
+    // A kept server may still be unhealthy, and the time of that status is no recovery.
+    if (condition.verdict === 'kept' && health?.status === 'unhealthy' && !olderRulesOf(state).datesKeptByFailure) return state.at;
+    return (health ?? sources.observed).since;
+  };
   return Math.max(...servers.map(sinceOf));
 }
 

@@ -49,6 +49,8 @@ const endedWith = {
   sparesForAllViews: '0.6',
   /** An outlier that works stays out until checks have removed the last better server. */
   awaitsRemovalOfBetter: '0.6',
+  /** A kept server counts as working since its failure, so its siblings are no longer among those that were healthy last. */
+  datesKeptByFailure: '0.6',
 } as const satisfies Record<string, Release>;
 
 /** The rules of the compatibility mode of 0.3.0. No version selects those that the table above lacks. */

@@ -11,7 +11,7 @@ import { initialState, type State } from '../../../../src/projections/state.ts';
 import { apps, inviting, pinnedCluster, reporting, shop, withClusters, withWildcard } from '../../../support/clusters.ts';
 import * as given from '../../../support/given.ts';
 import { a, a6, app, at, b, b6, c, checked, deregistered, failing, overridden, registered } from '../../../support/given.ts';
-import { detecting } from '../../../support/ill-servers.ts';
+import { detecting, illName } from '../../../support/ill-servers.ts';
 import { illness } from '../../../support/partial-failures.ts';
 import { regionDrained } from '../../../support/traffic-moves.ts';
 import { up } from '../../commands/primaries/overwatches.ts';
@@ -208,6 +208,19 @@ const cases: Record<keyof OlderRules, Case> = {
     older: [b],
     current: [a, b],
   },
+  datesKeptByFailure: {
+    play(start) {
+      const name = illName([a, b], lastHealthy);
+      name.record(start);
+      name.play(20, { [a]: 'x' });
+      name.play(40, { [a]: 'x', [b]: 'x' });
+      name.play(4, { [a]: '.x', [b]: 'x' });
+      name.play(60, { [a]: 'x', [b]: 'x' });
+      return name.answered();
+    },
+    older: [a],
+    current: [a, b],
+  },
   awaitsAnyIpv4: {
     play: ofFile([a6, inUs(b)], manual, up(a6)),
     older: [b],
@@ -247,6 +260,7 @@ const ofSixth = [
   'awaitsDeletedFamily',
   'sparesForAllViews',
   'awaitsRemovalOfBetter',
+  'datesKeptByFailure',
 ];
 const releasesOf = { returnsStopped: ['0.2.0', '0.3.0'], ...Object.fromEntries(ofSixth.map((rule) => [rule, ['0.5.0', '0.6.0']])) };
 
