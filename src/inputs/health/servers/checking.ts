@@ -223,8 +223,10 @@ const serversPerMs = 50;
 export function afterServersChanged(assign: () => void, { state }: Pick<Engine, 'state'>, clock: Clock): Listener {
   let isDue = false;
   let awaitsProofs = false;
-  /** The services whose replaced primary is checked. No event marks the end of that. */
-  const withReplaced = new Set<string>();
+  /** By service: the number of replaced primaries that are checked. No event marks the end of that, which may be the first change after a start. */
+  const withReplaced = new Map(
+    Array.from(state.replacedServers.keys(), (service) => [service, replacedPrimariesOf(state, service).length]),
+  );
   function assignSoon(): void {
     if (isDue) return;
     isDue = true;
@@ -239,8 +241,10 @@ export function afterServersChanged(assign: () => void, { state }: Pick<Engine, 
     known = state.configuration;
     if (withReplaced.size > 0 || state.replacedServers.size > 0) {
       for (const service of services) {
-        if (replacedPrimariesOf(state, service).length > 0) withReplaced.add(service);
-        else if (withReplaced.delete(service)) assignSoon();
+        const count = replacedPrimariesOf(state, service).length;
+        if (count < (withReplaced.get(service) ?? 0)) assignSoon();
+        if (count > 0) withReplaced.set(service, count);
+        else withReplaced.delete(service);
       }
     }
     if (isDue || !('event' in cause)) return;
