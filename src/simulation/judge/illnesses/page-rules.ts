@@ -142,7 +142,9 @@ function checkCourse({ truth, findings }: Context, name: SeenName, view: View, c
   const results = findings.resultsOf(name.overwatch, name.service);
   const change = `the answers${clientText(view)} have changed from ${course.first} to ${course.last || 'nothing'}`;
   if (!isCommon) results.check('harmless-errors-move-nothing', course.last !== course.first && change);
-  if (!isCommon || view.possible.some(({ address, family, mayBeListed }) => mayBeListed && family === 'A' && !truth.logAt(address))) return;
+  // A server without a log always counts as better. The holds that it causes apply to all clients, also to those that may not get it.
+  const lacksLog = name.addresses.some(({ address, family, mayBeListed }) => mayBeListed && family === 'A' && !truth.logAt(address));
+  if (!isCommon || lacksLog) return;
   const reason = `the pages of all servers fail, but ${change} in ${course.moves} moves`;
   results.check('common-errors-move-once', course.moves > (course.isShared ? 0 : 2) && reason);
 }
