@@ -92,6 +92,7 @@ function Opened({ source, onFile, onClose }: OpenedProps) {
   const [isUtc, chooseUtc] = useUtc();
   const { revision, refresh, isConnected } = useRevision(source);
   const { value: period, error } = usePeriod(source, revision);
+  useEffect(() => () => source.live?.close(), [source]);
   if (period === undefined) return error === undefined ? <p class="loading entrance">Opening</p> : <Failure error={error} />;
   const dashboard: Dashboard = { source, address, revision, refresh, period, open };
   const { live } = source;

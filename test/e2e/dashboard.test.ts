@@ -363,13 +363,22 @@ describe('the dashboard', withBrowser, () => {
   });
 
   test('opens a recording from a file, without any request', async () => {
-    const { page, errors, hosts } = await openPage(browser, home());
+    const { page, errors, hosts } = await openPage(browser, 'about:blank');
+    await page.clock.install();
+    // After a slow list of hosts, the page postpones its next request for that list by ten seconds.
+    await page.route('**/api/v1/hosts?*', (route) => page.clock.fastForward(2_000).then(() => route.continue()), { times: 1 });
+    const listed = page.waitForEvent('requestfinished', (request) => request.url().includes('/api/v1/hosts?'));
+    await page.goto(home());
+    await listed;
+    await page.getByRole('link', { name: 'Timeline' }).click();
+    await page.getByRole('link', { name: 'Overview' }).click();
     const chosen = page.waitForEvent('filechooser');
     await page.getByRole('button', { name: 'Open a bundle' }).click();
     await (await chosen).setFiles(recording);
     await page.getByText('end of the recording').waitFor();
     const sent: string[] = [];
     page.on('request', (request) => sent.push(request.url()));
+    await page.clock.fastForward(10_000);
     await page.getByRole('link', { name: 'Timeline' }).click();
     await page
       .getByText(/check of 127\.0\.0\.\d+:\d+ failed/)

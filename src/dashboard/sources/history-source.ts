@@ -88,6 +88,8 @@ export interface LiveNode {
   follow(onChange: () => void, onConnection: (isOpen: boolean) => void): () => void;
   /** Requests for history wait for the first call of this, so that the node serves the present first. */
   allowHistory(): void;
+  /** Rejects all later requests. Otherwise a postponed request would use the token after the user has signed out or opened a file. */
+  close(): void;
   readonly call: Call;
   /** The effect that a command would have. */
   preview(request: ChangeRequest): Promise<Preview>;

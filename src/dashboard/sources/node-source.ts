@@ -29,12 +29,14 @@ export async function openNode(token: string | undefined): Promise<HistorySource
   const headers = { [compatibilityHeader]: noCompatibility, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
   let clockOffsetMs = 0;
   let isSignedOut = false;
+  let isClosed = false;
   const now = () => Date.now() + clockOffsetMs;
   let allowHistory = (): void => {};
   const historyAllowed = new Promise<void>((resolve) => (allowHistory = resolve));
 
   async function send(route: Route, request: AnyRequest = {}, key?: string): Promise<Response> {
     if (historyRoutes.includes(route)) await historyAllowed;
+    if (isClosed) throw new RequestError('closed', 'the page no longer shows this node', 'reload the page');
     const { method, path } = requestTargetOf(route, request);
     const body = request.body as object | undefined;
     const all = { ...headers, ...(body && { 'content-type': 'application/json' }), ...(key !== undefined && { 'idempotency-key': key }) };
@@ -79,6 +81,9 @@ export async function openNode(token: string | undefined): Promise<HistorySource
       now,
       call,
       allowHistory,
+      close() {
+        isClosed = true;
+      },
       preview: async (request) => (await sendChange(request, true)).json(),
       async execute(request, key) {
         const response = await sendChange(request, false, key);
