@@ -45,6 +45,7 @@ export interface OutsideResults {
 
 interface Response {
   readonly at: number;
+  readonly returnedAt: number | undefined;
   readonly addresses: readonly string[];
   readonly findings: ReadonlyMap<string, PeerFinding>;
 }
@@ -79,10 +80,14 @@ export function shareOutsideResults({ state, clock, channel, ownAddresses }: Out
       try {
         const request = { addresses: asked.slice(0, limits.addressesMax), withFailures };
         const response = await peer.request(outsideResults, request, limits.requestMsMax);
+        const before = responses.get(peer);
+        const wasSilent = before !== undefined && clock.now() - before.at > limits.responseAgeMsMax;
+        const returnedAt = wasSilent ? clock.now() : before?.returnedAt;
         const findings = response.results.map(({ result, error, checkAgeMs, passedAgeMs, ...server }) => {
-          return [backendKey(server), { peer: name, result, error, checkedAt: at - checkAgeMs, passedAt: at - passedAgeMs }] as const;
+          const finding = { peer: name, result, error, checkedAt: at - checkAgeMs, passedAt: at - passedAgeMs, returnedAt };
+          return [backendKey(server), finding] as const;
         });
-        responses.set(peer, { at, addresses: response.addresses, findings: new Map(findings) });
+        responses.set(peer, { at, returnedAt, addresses: response.addresses, findings: new Map(findings) });
       } catch (error) {
         if (!(error instanceof PeerError)) throw error;
       } finally {

@@ -54,6 +54,8 @@ export interface PeerFinding extends Pick<CheckResult, 'result'> {
   readonly peer: string;
   readonly checkedAt: number;
   readonly passedAt: number;
+  /** When the peer responded again after its last silence. Undefined: it has not been silent. */
+  readonly returnedAt?: number | undefined;
   readonly error: string | null;
 }
 
@@ -131,6 +133,8 @@ function failsOnlyOutside(
   // Peers notice the end of an ordinary outage some seconds later than this overwatch may.
   const passesSince = Math.max(health.since, health.lastFailedAt ?? 0);
   if (!health.last.ok || health.lastAt < startedAt || findings.some(({ checkedAt }) => checkedAt <= passesSince)) return false;
+  // A peer that was off the network returns with failed checks of all other hosts.
+  if (findings.some(({ checkedAt, returnedAt = 0 }) => checkedAt < returnedAt)) return false;
   if (isTroubled(state, server) || isKept(state, server.service, server.address)) return false;
   const failsSince = Math.max(...findings.map(({ passedAt }) => passedAt)) + checkIntervalMsOf(state, server);
   // A bad path between the two hosts fails the checks in both directions, and proves nothing about either host.

@@ -64,6 +64,8 @@ for (const [what, moments, findings, kind] of [
   ['is undecided for one of two peers', [installed(), bothPass], [...fails, finding('undecided')], undefined],
   ['has no peer that counts', [installed(), bothPass], [], undefined],
   ['failed for a peer two minutes ago', [installed(), bothPass], [finding('failing', { checkedAt: now - 121_000 })], undefined],
+  ['failed for a peer while that peer was silent', [installed(), bothPass], [finding('failing', { returnedAt: now - 1_000 })], undefined],
+  ['still fails for a peer that has returned', [installed(), bothPass], [finding('failing', { returnedAt: now - 5_000 })], 'outside'],
   ['fails here too', [installed(), bothPass, at(now, checked(a, 'failed'))], fails, undefined],
   ['has recovered here since the check of the peer', [installed(), at(now - 3_000, checked(a, 'failed')), bothPass], fails, undefined],
   ['has trouble here too', [installed(), ...twoEpisodes, bothPass], fails, undefined],
