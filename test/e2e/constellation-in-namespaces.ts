@@ -245,6 +245,9 @@ async function main(): Promise<void> {
     await until(`${address} has a certificate`, () => pebble.serialAt(address).catch(() => undefined), within);
   await reaches(hosts);
   report('each host redirects to HTTPS, with a verified certificate');
+  // This precedes the firewall rules below, which fail the checks of the other hosts for the only container of that name.
+  writeFileSync(fileOf(first, 'etc/services.mjs'), services(2));
+  await withoutFailures('deploy', 'shop.example.com', deploy);
   await showsOnlyOwnPorts(
     hosts,
     dockerRun(first),
@@ -257,8 +260,6 @@ async function main(): Promise<void> {
   await isReported();
   report('status fails for a name without a route, and for one without a certificate');
 
-  writeFileSync(fileOf(first, 'etc/services.mjs'), services(2));
-  await withoutFailures('deploy', 'shop.example.com', deploy);
   await withoutFailures('docker stop and cordon', 'app.example.com', async () => {
     await first.type('docker stop app');
     await first.type(overwatch('drain'));
