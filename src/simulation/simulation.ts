@@ -52,7 +52,7 @@ export interface SimulationOptions extends WorldOptions {
   /** Makes the provider for `zone_at_provider`. Default: a nameserver with dynamic updates. */
   readonly dnsProvider?: (now: () => number) => DnsProvider;
   /** Called once in each simulated second, before the laws are checked. `afterMs`: since the beginning. */
-  readonly onSecond?: (afterMs: number, overwatches: readonly ScenarioOverwatch[]) => void;
+  readonly onSecond?: (afterMs: number, overwatches: readonly ScenarioOverwatch[], world: World) => void;
 }
 
 export interface StepEntry {
@@ -141,7 +141,7 @@ export async function simulate(given: SimulationOptions): Promise<SimulationRepo
       if (phase === 'start') timeline.push(...firstAnswers(overwatches, services, nextSecond));
       for (const body of earlyWebhooks.splice(0)) judge.receiveWebhook(body, { isDuringSetup: true });
       phase = 'scenario';
-      onSecond(nextSecond - from, overwatches);
+      onSecond(nextSecond - from, overwatches, world);
       for (const text of installation.provider?.takeChanges() ?? []) note(text);
       clients.request();
       scene.accessLogs.write();
