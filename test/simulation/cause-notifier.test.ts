@@ -94,6 +94,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
         withoutAddress: async () => own.withoutAddress,
         zones: () => own.zones,
         isInformed: () => own.isInformed,
+        offMs: 0,
         stored: own.stored,
         store(stored) {
           own.stored = storedCauses.parse(JSON.parse(JSON.stringify(stored)));

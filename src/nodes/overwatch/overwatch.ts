@@ -121,6 +121,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
       isServing: () => unreadyReasons(readiness()).length === 0,
       answerDifferences: primaryFacts.answerDifferences,
       hasStuckPeer: () => stuckPeers().length > 0,
+      offMs: node.world.clock.now() - stoppedAt,
     });
     const updates = setupAcme(node, peers, answers.publisher);
     const traffic = setupTraffic(node, answers.readers, peers, connections);

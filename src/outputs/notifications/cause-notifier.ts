@@ -9,7 +9,15 @@ import type { EffectText } from '../../projections/causes/effect-text.ts';
 import type { NameEffect } from '../../projections/causes/effects.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import { type CauseChange, type Comparison, sentRecordOf, withLabels } from './cause-changes.ts';
-import { type CauseRecipient, createRecipient, dueChanges, isTakenByPeer, recordSightings, type Waits } from './cause-recipient.ts';
+import {
+  type CauseRecipient,
+  createRecipient,
+  doubtRecords,
+  dueChanges,
+  isTakenByPeer,
+  recordSightings,
+  type Waits,
+} from './cause-recipient.ts';
 import { type CauseRecords, type CauseRecordsOptions, openCauseRecords, type Shared } from './cause-records.ts';
 import type { CauseMessage } from './cause-templates.ts';
 import { accountOf, noAccount, tellingOf } from './effects/account.ts';
@@ -44,6 +52,8 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   readonly failedAfter?: (servers: readonly Server[]) => number;
   /** Whether the status of the servers is known, after a start. */
   readonly isInformed: () => boolean;
+  /** How long this overwatch was off before its start. */
+  readonly offMs: number;
 }
 
 type Draft = Pick<CauseMessage, 'causes' | 'effects' | 'account'>;
@@ -59,6 +69,8 @@ interface Running {
   readonly courses: Courses;
   informedAt: number;
   isStopped: boolean;
+  /** Whether a peer may have sent recoveries that this node has not heard of. */
+  mayBeBehind: boolean;
   /** The messages of the failures that were logged, and go on. */
   readonly failures: Set<string>;
 }
@@ -80,7 +92,8 @@ export function createCauseNotifier(host: Host, options: CauseNotifierOptions): 
   updateRecipients();
   const courses: Courses = new Map();
   const records = openCauseRecords(recipients, () => seenIn(courses), options);
-  const running: Running = { options, recipients, records, courses, informedAt: Infinity, isStopped: false, failures: new Set() };
+  const start = { informedAt: Infinity, isStopped: false, mayBeBehind: options.offMs > options.waits().holdMs };
+  const running: Running = { options, recipients, records, courses, failures: new Set(), ...start };
 
   let comparing = Promise.resolve();
   let cancelTimer = () => {};
@@ -117,6 +130,7 @@ export function createCauseNotifier(host: Host, options: CauseNotifierOptions): 
       await comparing;
       const requests = Array.from(recipients.values(), ({ sending }) => sending);
       await finishSending(requests, clock, aborting);
+      if ([...recipients.values()].some(({ sent }) => sent.size > 0)) records.store();
     },
   };
 }
@@ -161,6 +175,7 @@ async function compare(running: Running): Promise<void> {
   const peers = isOpen ? await records.share() : [];
   if (running.isStopped) return;
   if (isOpen) records.storeSightings();
+  catchUp(running, peers);
   const turn = { ...options.waits(), now: clock.now(), informedAt: running.informedAt, hasEnded: options.hasEnded };
   const seenByPeers = peers.flatMap(({ seen = [] }) => seen);
   function checkedAt({ key }: CauseChange): number | undefined {
@@ -195,6 +210,15 @@ async function compare(running: Running): Promise<void> {
       recipient.sending = undefined;
     });
   }
+}
+
+/** If a peer has resolved an alert while this node was off, and is gone now, the stored alert would hide the next failure. */
+function catchUp(running: Running, peers: readonly Shared[]): void {
+  const { clock, channel, waits } = running.options;
+  if (peers.length > 0) running.mayBeBehind = false;
+  if (!running.mayBeBehind || clock.now() - running.informedAt < waits().holdMs / 2) return;
+  running.mayBeBehind = false;
+  if (channel.peers().length > 0) [...running.recipients.values()].filter(wantsEssentials).forEach(doubtRecords);
 }
 
 /** Returns whether the peers are needed, because a name is not usual or a webhook believes so. */

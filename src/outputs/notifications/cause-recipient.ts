@@ -78,6 +78,12 @@ export function isTakenByPeer({ sent, peersDelivering }: CauseRecipient, { key, 
   return peersDelivering.has(key) || (latest !== undefined && !latest.isUnclear && latest.version !== before?.version);
 }
 
+/** Treats each open alert, and each effect that is not usual, as a message that may not have arrived. So it is sent again if it holds. */
+export function doubtRecords({ sent, told }: CauseRecipient): void {
+  for (const record of sent.values()) if (record.level > 0) sent.set(record.key, { ...record, isUnclear: true });
+  for (const record of told.values()) if (record.effect !== 'usual') told.set(record.name, { ...record, isUnclear: true });
+}
+
 /** Records which of the sent causes this node still sees. Returns whether any cause is firing or about to. */
 export function recordSightings(
   { sent }: CauseRecipient,

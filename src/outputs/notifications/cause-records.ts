@@ -26,8 +26,8 @@ const bytesMax = 16 * 1_024 * 1_024;
 const exchange = { path: '/v1/notifications', request: shared, response: shared, requestBytesMax: bytesMax, responseBytesMax: bytesMax };
 
 const requestMsMax = 2_000;
-/** Sightings are stored this often, so that a long outage does not expire during a restart. */
-const storeEveryMs = 3_600_000;
+/** Sightings are stored this often, so that a recovery after a power cut still states how long the outage was. */
+const storeEveryMs = 60_000;
 
 export interface CauseRecordsOptions {
   /** The name of this overwatch, which decides its rank. */

@@ -38,7 +38,7 @@ import { sharedWebhookRoutes } from './routes.ts';
 const uninformedMsMax = 300_000;
 const hostsKeptMs = 60_000;
 
-interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'problems' | 'withoutAddress' | 'hasStuckPeer'> {
+interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'problems' | 'withoutAddress' | 'hasStuckPeer' | 'offMs'> {
   readonly isReady: () => boolean;
   readonly served: () => ServedZone | undefined;
   /** Whether DNS answers too. */
