@@ -72,6 +72,10 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   ],
   'method-not-allowed': ['The route does not support the method', 'Use a method from the header `Allow`'],
   'request-timeout': ['The client did not complete the request, or disconnected', 'Send it again, without a pause'],
+  'history-differs': [
+    'The cursor or position is not of this log: the log was restored, repaired or replaced, or another node has responded',
+    'Read the present state, and follow the events without the old cursor',
+  ],
   'log-dropped': [
     'The events were deleted; `error` has the oldest position and time',
     'Ask for later events. The settings of `log` set what is kept',

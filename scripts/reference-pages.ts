@@ -1,11 +1,12 @@
 /**
- * Generates the references of commands, routes and problems.
+ * Generates the references of commands, routes, events and problems.
  *
  *     node --import tsx scripts/reference-pages.ts
  */
 import { realpathSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { commandReference } from './reference/commands.ts';
+import { eventReference } from './reference/events.ts';
 import { problemReference } from './reference/problems.ts';
 import { routeReference } from './reference/routes.ts';
 
@@ -14,6 +15,7 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
   return {
     'docs/commands.md': await commandReference(),
     'docs/routes.md': await routeReference(),
+    'docs/events.md': eventReference(),
     'docs/problems.md': problemReference(),
   };
 }

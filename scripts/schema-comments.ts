@@ -1,5 +1,5 @@
 /**
- * Returns the comments of the configuration schema by path, for the generated reference. Parses the source, because comments do
+ * Returns the comments of the schemas of settings and events by path, for the generated references. Parses the source, because comments do
  * not exist at run time.
  */
 import { readFileSync } from 'node:fs';
@@ -14,22 +14,25 @@ export interface SourceField {
 
 /**
  * By path: `domains[].ttl`, `overwatch.agent_tokens.*`. In a union, the first schema with the field is used. The files contain the
- * schema `configuration` and those that it uses, which are found by their names.
+ * schema `configuration` and those that it uses, which are found by their names. The data of an event is below its type:
+ * `node.started:.version`.
  */
 export function schemaComments(files: readonly URL[]): ReadonlyMap<string, SourceField> {
-  const trees = files.map((file) => ts.createSourceFile('schema.ts', readFileSync(file, 'utf8'), ts.ScriptTarget.Latest, true));
+  const trees = files.map((file) => ts.createSourceFile(file.pathname, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest, true));
   const constants = new Map<string, ts.Expression>();
   for (const statement of trees.flatMap((tree) => tree.statements)) {
     if (!ts.isVariableStatement(statement)) continue;
     for (const { name, initializer } of statement.declarationList.declarations) {
-      if (ts.isIdentifier(name) && initializer !== undefined) constants.set(name.text, initializer);
+      if (!ts.isIdentifier(name) || initializer === undefined) continue;
+      for (const key of [name.text, localNameOf(name)]) constants.set(key, initializer);
     }
   }
+  const definitionOf = (name: ts.Identifier) => constants.get(localNameOf(name)) ?? constants.get(name.text);
   const fields = new Map<string, SourceField>();
 
   function visitObject(object: ts.ObjectLiteralExpression, path: string): void {
     for (const property of object.properties) {
-      if (ts.isSpreadAssignment(property) && ts.isIdentifier(property.expression)) visit(constants.get(property.expression.text), path);
+      if (ts.isSpreadAssignment(property) && ts.isIdentifier(property.expression)) visit(definitionOf(property.expression), path);
       const name = property.name && ts.isStringLiteral(property.name) ? property.name.text : property.name?.getText();
       if (name === undefined || !(ts.isPropertyAssignment(property) || ts.isShorthandPropertyAssignment(property))) continue;
       const inner = ts.isPropertyAssignment(property) ? property.initializer : property.name;
@@ -43,7 +46,7 @@ export function schemaComments(files: readonly URL[]): ReadonlyMap<string, Sourc
 
   function visit(expression: ts.Node | undefined, path: string): void {
     if (expression === undefined) return;
-    if (ts.isIdentifier(expression)) visit(constants.get(expression.text), path);
+    if (ts.isIdentifier(expression)) visit(definitionOf(expression), path);
     else if (ts.isAsExpression(expression) || ts.isSpreadElement(expression)) visit(expression.expression, path);
     else if (ts.isObjectLiteralExpression(expression)) visitObject(expression, path);
     else if (ts.isArrayLiteralExpression(expression)) for (const element of expression.elements) visit(element, path);
@@ -62,8 +65,17 @@ export function schemaComments(files: readonly URL[]): ReadonlyMap<string, Sourc
   }
 
   visit(constants.get('configuration'), '');
+  for (const value of new Set(constants.values())) {
+    if (!ts.isCallExpression(value) || value.expression.getText() !== 'defineEvent') continue;
+    const properties = (value.arguments[0] as ts.ObjectLiteralExpression).properties.filter(ts.isPropertyAssignment);
+    const [type, data] = ['type', 'data'].map((name) => properties.find((each) => each.name.getText() === name)?.initializer);
+    visit(data, `${(type as ts.StringLiteral).text}:`);
+  }
   return fields;
 }
+
+/** Several files may have a constant of the same name. */
+const localNameOf = (name: ts.Identifier): string => `${name.getSourceFile().fileName} ${name.text}`;
 
 /** The name at the beginning of a chain such as `duration(100).default('1s')`; undefined where the chain begins with `z`. */
 function shapeOf(expression: ts.Node): string | undefined {

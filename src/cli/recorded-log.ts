@@ -1,5 +1,6 @@
 /** Opens a recorded log, and finds moments in it. This file needs all projections, so a command that asks a node does not load it. */
 import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { formatTime } from '../base/format-time.ts';
 import type { EventLog, EventSource } from '../engine/log/log.ts';
 import { openReplaySource, type ReplaySource } from '../engine/log/offline-log.ts';
@@ -86,10 +87,20 @@ export function warnOfUncheckedEnd(io: Io, name: string): void {
   warn(io, `the end of ${name} cannot be checked: only bundles, and complete exports since version 0.2, state their last position`);
 }
 
+/** The examples name the recordings of the package as `fixtures/NAME`, which works in every folder. A file with that path takes precedence. */
+function orPackagedFixture(io: Io, path: string): string {
+  const [, name] = /^(?:\.[/\\])?(?:replay-)?fixtures[/\\]([\w-]+\.ndjson)$/.exec(path) ?? [];
+  if (name === undefined || io.files.existsSync(path)) return path;
+  const packaged = fileURLToPath(new URL(`../../replay-fixtures/${name}`, import.meta.url));
+  if (!io.files.existsSync(packaged)) return path;
+  warn(io, `there is no file ${path}, so this is the recording that comes with opengslb`);
+  return packaged;
+}
+
 /** The driver is loaded only for a database. */
 export async function openRecordedLog(io: Io, path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
   if (!/^postgres(ql)?:\/\//.test(path)) {
-    const opened = await openReplaySource(io, path, options);
+    const opened = await openReplaySource(io, orPackagedFixture(io, path), options);
     const close = () => {
       if (opened.mayBeCut?.()) warnOfUncheckedEnd(io, opened.name);
       return opened.close();

@@ -25,7 +25,7 @@ const addresses = ['127.0.0.31', '127.0.0.32'] as const;
 /** A busy machine may add a warning. */
 const calm = /^1 of 1 name works$|^Health checks are late$/;
 const service = 'app.demo.local';
-const recording = fileURLToPath(new URL('../../replay-fixtures/outage.ndjson', import.meta.url));
+const recording = fileURLToPath(new URL('../fixtures/first-release/outage.ndjson', import.meta.url));
 
 let browser: Browser;
 before(async () => {

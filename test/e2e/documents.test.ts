@@ -50,9 +50,10 @@ describe('every command of the README and of docs/concepts.md', () => {
     'npm run build': () => isScript('build'),
     'npm run demo': () => isScript('demo'), // tested completely in demo.test.ts
     'npm test': () => isScript('test'), // the current test run is one
-    'npx opengslb replay replay-fixtures/outage.ndjson': async () => {
-      const { code, stdout } = await runProgram('replay', join(root, 'replay-fixtures/outage.ndjson'));
+    'npx opengslb replay fixtures/outage.ndjson': async () => {
+      const { code, stdout, stderr } = await runProgram('replay', 'fixtures/outage.ndjson');
       assert.equal(code, 0);
+      assert.match(stderr, /^[^\n]*the recording that comes with opengslb\n$/);
       const [, shown = 'no output'] = /^```text\n(\d.*?)^```/ms.exec(await readFile(join(root, 'README.md'), 'utf8')) ?? [];
       assert(stdout.includes(shown), `the README shows other lines than:\n${stdout}`);
       assert.match(stdout, /answers match those recorded by the node/);
@@ -92,7 +93,7 @@ describe('every command of the README and of docs/concepts.md', () => {
 });
 
 test('runs every command of docs/time-machine.md that reads a file', async () => {
-  const commands = (await commandsIn('docs/time-machine.md')).filter((command) => command.includes(' replay-fixtures/'));
+  const commands = (await commandsIn('docs/time-machine.md')).filter((command) => command.includes(' fixtures/'));
   assert(commands.length > 1);
   for (const command of commands) {
     const { code, stdout, stderr } = await runProgram(...command.split(' ').slice(1));

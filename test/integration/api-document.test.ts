@@ -23,8 +23,9 @@ it('every example returns the documented response, in sequence', async (test) =>
   for (const [index, command] of commands.entries()) {
     const script = `${variables?.replace(':8080', `:${port}`)}\n${command}`;
     const { stdout } = await promisify(execFile)('sh', ['-c', script], { env: { PATH: process.env.PATH } });
-    const withoutDuration = (json: string) => ({ ...JSON.parse(json), decision_time_us: 0 });
-    assert.deepEqual(withoutDuration(stdout), withoutDuration(answers[index] ?? ''), command);
+    // The hash in a cursor covers the default of every setting.
+    const stable = (json: string) => ({ ...JSON.parse(json.replace(/(?<="\d+-)[0-9a-f]{16}/, '')), decision_time_us: 0 });
+    assert.deepEqual(stable(stdout), stable(answers[index] ?? ''), command);
   }
 });
 

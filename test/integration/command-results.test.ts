@@ -10,7 +10,7 @@ import { after, before, test } from 'node:test';
 import { version } from '../../src/platform/version.ts';
 import { program } from '../e2e/overwatch-process.ts';
 
-const fixture = 'replay-fixtures/outage.ndjson';
+const fixture = 'test/fixtures/first-release/outage.ndjson';
 let folder: string;
 let differing: string;
 /** The fixture, exported by this version. */

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { machineIo } from '../../src/cli/machine-io.ts';
@@ -64,14 +65,17 @@ async function replayed(file: string): Promise<ReplayReport> {
   }
 }
 
-const fixtures = readdirSync(folder).filter((file) => file.endsWith('.expected.json'));
+const fixtures = [...readdirSync(folder), '../test/fixtures/first-release/outage.expected.json'].filter((file) =>
+  file.endsWith('.expected.json'),
+);
 
 test('fixtures exist', () => assert.ok(fixtures.length > 0));
 
 for (const expectedFile of fixtures) {
   const name = expectedFile.replace('.expected.json', '');
   const expected = JSON.parse(textOf(expectedFile)) as Expected;
-  const { fixture, ...seen } = expected;
+  const { fixture: recorded, ...seen } = expected;
+  const fixture = { ...recorded, file: join(dirname(expectedFile), recorded.file) };
   const clientEntries = linesOf(`${name}.client.ndjson`).map((line) => JSON.parse(line) as ClientEntry);
 
   test(`${name}: the log is unchanged, and its hash chain is valid`, () => {
@@ -86,6 +90,7 @@ for (const expectedFile of fixtures) {
         events.push(read.event);
         continue;
       }
+      if ('end' in read) continue;
       assert.ok('batch' in read);
       const { batch } = read;
       assert.deepEqual(

@@ -13,7 +13,7 @@ import { verifyLog } from '../../src/engine/log/verify.ts';
 import { typeScriptOptions } from '../support/programs.ts';
 import { canMount, smallDisk } from '../torture/small-disk.ts';
 
-const fixture = 'replay-fixtures/outage.ndjson';
+const fixture = 'test/fixtures/first-release/outage.ndjson';
 let folder: string;
 let target: string;
 beforeEach(() => {

@@ -54,7 +54,7 @@ test('derives the same changes in a thread, also of events that are appended mea
   }
   const { first } = await log.append([cleared(a)], 3_000, { sync: true });
   const [found, expected] = await changesOf(first);
-  assert.deepEqual([found, JSON.parse(found?.after[0] ?? '').change.service], [expected, app]);
+  assert.deepEqual([found, JSON.parse(found?.after[0]?.text ?? '').change.service], [expected, app]);
 });
 
 async function all<T>(items: AsyncIterable<T>): Promise<T[]> {

@@ -41,6 +41,7 @@ const apiStatuses = {
   'method-not-allowed': 405,
   'request-timeout': 408,
   'gossip-key-rejected': 409,
+  'history-differs': 409,
   'no-peers': 409,
   'provider-token-rejected': 409,
   'log-dropped': 410,

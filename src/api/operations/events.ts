@@ -1,6 +1,7 @@
 /** The events of this node, in pages, in log order. */
 
 import { z } from 'zod';
+import { later } from '../../base/compatibility/response-marks.ts';
 import { serviceName } from '../../base/values/scalars.ts';
 import { actor, idempotencyKey } from '../../events/envelope-parts.ts';
 import { momentText, pageLimit, wholeNumber } from './fields.ts';
@@ -20,6 +21,16 @@ export const eventSchema = z.strictObject({
 });
 
 const fromExpected = 'expected a position from 1 on, or a negative number, which counts from the end';
+
+export const firstPosition = wholeNumber(fromExpected)
+  .refine((from) => from !== 0, fromExpected)
+  .optional();
+
+/** `api/stream/cursor.ts` writes and reads this form. */
+export const cursorParameter = z
+  .string()
+  .regex(/^(?:\d{1,15}-[0-9a-f]{16}-\d{1,15}-\d{1,15})?$/, 'expected a cursor that a node has sent')
+  .optional();
 
 /** Without the first event, which may contain the whole configuration. */
 const start = z.strictObject({
@@ -44,10 +55,8 @@ export const listEvents = operation({
   takesTurns: true,
   query: z
     .strictObject({
-      from: wholeNumber(fromExpected)
-        .refine((from) => from !== 0, fromExpected)
-        .optional()
-        .describe('First position; -20: the last twenty. Default: the oldest position in the log.'),
+      from: firstPosition.describe('First position; -20: the last twenty. Default: the oldest position in the log.'),
+      cursor: cursorParameter.describe('The `cursor` of the previous page. Unless it is empty, it replaces `from` and `since`.'),
       since: momentText.optional().describe('First moment, instead of `from`: a time, `-10m` or a position.'),
       until: momentText.optional().describe('Last moment. Default: the end of the log.'),
       limit: pageLimit,
@@ -59,6 +68,7 @@ export const listEvents = operation({
     200: z.strictObject({
       events: z.array(eventSchema),
       next: z.int().describe('Position for the next request. An empty page does not mean the end of the log.'),
+      cursor: later(z.string()).describe('Continues like `next`, but fails with `history-differs` in another or a restored log.'),
       oldest: z.int().nullable().describe('First position in the log; null: the log is empty.'),
       last: z.int().describe('Last position that is synced to disk, or the last one until `until`; 0: none.'),
     }),

@@ -10,6 +10,7 @@
  * The recent changes of many services are derived from a copy of their state, in slices, after DNS has published them. Later
  * changes queue behind them, so the list is the same as if all were derived at once.
  */
+import type { z } from 'zod';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { Listener } from '../../engine/engine.ts';
 import { createCheckpointJoiner } from '../../engine/log/joined-checkpoints.ts';
@@ -28,6 +29,7 @@ import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import type { EffectiveStatus } from '../../projections/servers/status.ts';
 import { initialState, type MutableState, type State } from '../../projections/state.ts';
 import { apiLimits } from '../http/limits.ts';
+import type { changeSchema } from './message-schema.ts';
 
 export interface ChangeFrame {
   /** The position of the latest event at that time. */
@@ -266,25 +268,7 @@ export function createPastChanges(): PastChanges {
   };
 }
 
-export type DerivedChange =
-  | {
-      readonly kind: 'answer';
-      readonly service: string;
-      /** null: the service was not served. */
-      readonly from: ShownAnswer | null;
-      readonly to: ShownAnswer | null;
-    }
-  | {
-      readonly kind: 'server';
-      readonly service: string;
-      readonly address: string;
-      readonly port: number;
-      /** null: the server did not exist. */
-      readonly from: EffectiveStatus['status'] | null;
-      readonly to: EffectiveStatus['status'] | null;
-      /** The source of the new status; null: the server was removed. */
-      readonly reason: string | null;
-    };
+type DerivedChange = z.output<typeof changeSchema>;
 
 /** The previous status of a service. */
 interface ServiceView {
@@ -306,7 +290,7 @@ function framesOf(views: Views, service: string, after: ServiceView, when: Omit<
   if (after.shown === null && after.servers.size === 0) views.delete(service);
   else views.set(service, after);
   const changes = serverChanges(before, after);
-  if (before.text !== after.text) changes.push({ kind: 'answer', service, from: before.shown, to: after.shown });
+  if (before.text !== after.text) changes.push({ kind: 'answer', service, from: before.shown, to: after.shown } as DerivedChange);
   return changes.map((change) => ({ position, at, by, service, text: JSON.stringify({ change, position, at }) }));
 }
 

@@ -12,8 +12,8 @@ import type { TimeSlices } from './time-slices.ts';
 export interface Subscriber {
   /** The next position that the stream needs. */
   readonly next: number;
-  /** Receives an event; ignores events it already has. Must not block. */
-  receive(event: Event, line: Buffer): void;
+  /** Receives an event with the hash of its batch; ignores events it already has. Must not block. */
+  receive(event: Event, hash: Uint8Array, line: Buffer): void;
   /** The log can no longer be followed. */
   fail(error: unknown): void;
 }
@@ -34,12 +34,13 @@ export function createLogTail(log: EventLog, slices: TimeSlices): LogTail {
   let following: AbortController | undefined;
 
   async function follow({ signal }: AbortController): Promise<void> {
+    let { hash } = log.synced;
     try {
-      for await (const event of log.follow({ from: next, signal })) {
+      for await (const event of log.follow({ from: next, signal, onBatch: (batch) => (hash = batch.hash) })) {
         if (signal.aborted) return;
         next = event.position + 1;
         const line = Buffer.from(eventToLine(event));
-        for (const member of members) member.receive(event, line);
+        for (const member of members) member.receive(event, hash, line);
         await turns.pause();
       }
     } catch (error) {

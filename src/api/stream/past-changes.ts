@@ -10,8 +10,8 @@ export interface PastQuestion {
   readonly service: string | undefined;
 }
 
-/** The serialized changes by the deadlines before an event, and those by the event. */
-export type EventChanges = Readonly<Record<'before' | 'after', readonly string[]>>;
+/** The changes by the deadlines before an event, and those by the event. */
+export type EventChanges = Readonly<Record<'before' | 'after', readonly ChangeFrame[]>>;
 
 export interface PastPart {
   /** The position of its last event. */
@@ -31,8 +31,7 @@ export function createPastReader(): PastReader {
   let applied = 0;
   let hasBegun = false;
   return async function* (log, { from, service }, { restore, pause }) {
-    const textsOf = (frames: readonly ChangeFrame[]) =>
-      frames.flatMap((frame) => ((service ?? frame.service) === frame.service ? frame.text : []));
+    const isWanted = (frame: ChangeFrame) => (service ?? frame.service) === frame.service;
     const restored = applied === 0 ? await restore?.({ position: from - 1 }) : undefined;
     if (restored !== undefined) fold.resume(restored);
     applied = restored?.position ?? applied;
@@ -49,7 +48,7 @@ export function createPastReader(): PastReader {
         for (const _ of hasBegun ? [] : fold.begin()) await pause?.();
         hasBegun = true;
         const frames = fold.apply(event);
-        const [before, after] = [textsOf(frames.before), textsOf(frames.after)];
+        const [before, after] = [frames.before.filter(isWanted), frames.after.filter(isWanted)];
         if (before.length + after.length > 0) changes.set(applied, { before, after });
         size += 1 + before.length + after.length;
         if (size < partSize) continue;

@@ -17,16 +17,16 @@ import type { Pause } from '../../history/threads/reading-thread.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { apiLimits } from '../http/limits.ts';
 import type { RecentChanges } from './changes.ts';
+import type { Cursor } from './cursor.ts';
 import type { LogTail, Subscriber } from './log-tail.ts';
 import type { LongRead } from './long-reads.ts';
+import { closeCodes } from './message-schema.ts';
 import { followPast } from './past-changes.ts';
-import { createStreamCursor, type StreamCursor } from './stream-cursor.ts';
+import { createStreamMessages, type StreamMessages } from './stream-messages.ts';
 import type { StreamQuery } from './stream-query.ts';
+import { createStreamSequencer, type StreamSequencer } from './stream-sequencer.ts';
 import { createStreamSender, keepAlive, type StreamSender } from './stream-socket.ts';
 import type { TimeSlices } from './time-slices.ts';
-
-/** Close codes. 4000 and above are specific to this API. */
-export const closeCodes = { leaving: 1001, failed: 1011, tooSlow: 1013, badFilter: 4400, belowRetention: 4410 } as const;
 
 export const stopping = [closeCodes.leaving, 'the node is stopping'] as const;
 /** The client is authorized again when it reconnects. */
@@ -53,17 +53,25 @@ export interface StreamConsumer {
   close(code: number, reason: string): void;
 }
 
+export interface StreamRequest {
+  readonly query: StreamQuery;
+  /** The first event to read. It is that of `start` if the reader may lack changes of that event. */
+  readonly first: number;
+  readonly start: Cursor;
+}
+
 /** `raw` is the connection under `socket`. `translation` applies to every message. */
 export function serveStream(
   source: StreamSource,
   socket: WebSocket,
   raw: Socket,
-  query: StreamQuery,
+  { query, first, start }: StreamRequest,
   translation?: Translation,
 ): StreamConsumer {
-  const { log, recent, clock } = source;
-  const sender = createStreamSender(socket, raw, translation);
-  const isFiltered = query.type !== undefined || query.service !== undefined;
+  const { recent, clock } = source;
+  const sender = createStreamSender(socket, raw);
+  const messages = createStreamMessages(query, start, sender.send, translation);
+  const isFiltered = query.type !== undefined || query.service !== undefined || !query.events;
   let isOpen = true;
 
   function close(code: number, reason: string): void {
@@ -80,36 +88,38 @@ export function serveStream(
   }
 
   function sendBookmark(): void {
-    if (isFiltered && cursor.next() > 1 && !cursor.awaitsChanges()) sender.send(JSON.stringify({ bookmark: cursor.next() - 1 }));
+    const isDue = isFiltered && sequencer.next() > 1 && !sequencer.awaitsChanges();
+    if (isDue || query.cursor !== undefined) messages.notice({ bookmark: sequencer.next() - 1 });
   }
 
-  const cursor = createStreamCursor({
-    // Changes are known from the applied position on. Events that are applied but not synced yet would count as past.
-    first: query.from ?? (query.changes ? log.end : log.synced).position + 1,
+  const sequencer = createStreamSequencer({
+    first,
     query,
     recent,
-    send: sender.send,
+    messages,
     isOpen: () => isOpen,
     onGap: (missing, position) => close(missing === 'changes' ? closeCodes.tooSlow : closeCodes.belowRetention, String(position)),
   });
-  const reader = createReader(source, { cursor, sender, query, isOpen: () => isOpen, close });
+  const reader = createReader(source, { sequencer, sender, query, isOpen: () => isOpen, close });
   const stopPings = keepAlive(socket, clock, sendBookmark, end);
-  const stopTouches = query.touched ? sendTouches(source, sender) : undefined;
+  const stopTouches = query.touched ? sendTouches(source, sender, messages) : undefined;
   socket.on('close', () => {
     if (isOpen) end();
   });
+  // Without a first cursor, a reader would miss what happens between an early disconnection and its return.
+  if (query.cursor !== undefined) sendBookmark();
   return { caughtUp: reader.start(), close };
 }
 
 /** One message stands for all changes before it, so none is added while earlier ones are unread. Returns a function that ends them. */
-function sendTouches({ recent, clock }: StreamSource, sender: StreamSender): () => void {
+function sendTouches({ recent, clock }: StreamSource, sender: StreamSender, messages: StreamMessages): () => void {
   let touched = 0;
   let cancel: (() => void) | undefined;
   const schedule = () => clock.schedule(clock.now() + apiLimits.streamTouchedMs, send);
   function send(): void {
     const isSlow = sender.unsentBytes() > apiLimits.streamPacedBytes;
     cancel = isSlow ? schedule() : undefined;
-    if (!isSlow) sender.send(JSON.stringify({ touched }));
+    if (!isSlow) messages.notice({ touched });
   }
   const stop = recent?.onTouch((position) => {
     touched = position;
@@ -122,20 +132,20 @@ function sendTouches({ recent, clock }: StreamSource, sender: StreamSender): () 
 }
 
 interface Stream extends Pick<StreamConsumer, 'close'> {
-  readonly cursor: StreamCursor;
+  readonly sequencer: StreamSequencer;
   readonly sender: StreamSender;
   readonly query: StreamQuery;
   readonly isOpen: () => boolean;
 }
 
-/** Passes the events to the cursor: from the log until it has caught up, then from its tail. */
+/** Passes the events to the sequencer: from the log until it has caught up, then from its tail. */
 function createReader(source: StreamSource, stream: Stream): { start(): Promise<void>; stop(): void } {
   const { log, recent, tail, slices } = source;
-  const { cursor, sender, isOpen } = stream;
+  const { sequencer, sender, isOpen } = stream;
   const turns = slices.join();
   const fail = (error: unknown) => closeOnError(source, stream, error);
   let endWait: (() => void) | undefined;
-  let past = cursor.isReplaying() ? openPast(source, stream, turns.pause) : undefined;
+  let past = sequencer.isReplaying() ? openPast(source, stream, turns.pause) : undefined;
 
   function endReplay(): void {
     past?.end();
@@ -147,43 +157,43 @@ function createReader(source: StreamSource, stream: Stream): { start(): Promise<
     await turns.pause();
   }
 
-  async function take(event: Event): Promise<void> {
-    if (past === undefined || event.position !== cursor.next()) return cursor.take(event, undefined);
-    for (const _ of cursor.takePast(event, await past.changesOf(event.position))) await pace();
-    if (!cursor.isReplaying()) endReplay();
+  async function take(event: Event, hash: Uint8Array): Promise<void> {
+    if (past === undefined || event.position !== sequencer.next()) return sequencer.take(event, hash, undefined);
+    for (const _ of sequencer.takePast(event, hash, await past.changesOf(event.position))) await pace();
+    if (!sequencer.isReplaying()) endReplay();
   }
 
   async function changesDerived(): Promise<void> {
-    while (cursor.awaitsChanges()) await new Promise<void>((resolve) => (endWait = resolve));
+    while (sequencer.awaitsChanges()) await new Promise<void>((resolve) => (endWait = resolve));
   }
 
   const member: Subscriber = {
     get next() {
-      return cursor.next();
+      return sequencer.next();
     },
-    receive(event, line) {
-      if (cursor.awaitsChanges() || cursor.isReplaying()) {
+    receive(event, hash, line) {
+      if (sequencer.awaitsChanges() || sequencer.isReplaying()) {
         tail.leave(member);
         changesDerived().then(catchUp).catch(fail);
         return;
       }
       // Checked before the event is added: a large event does not mean that the client is slow.
       closeIfSlow(stream);
-      cursor.take(event, line);
+      sequencer.take(event, hash, line);
     },
     fail,
   };
 
   async function catchUp(): Promise<void> {
     // The tail cannot wait for the changes of a replay.
-    const needsReplay = () => cursor.isReplaying() && cursor.next() <= log.synced.position;
+    const needsReplay = () => sequencer.isReplaying() && sequencer.next() <= log.synced.position;
     while (isOpen() && (needsReplay() || !tail.join(member))) {
       await turns.pause();
-      for await (const { events } of log.read({ from: cursor.next() })) {
+      for await (const { events, hash } of log.read({ from: sequencer.next() })) {
         for (const event of events) {
-          if (cursor.awaitsChanges()) await changesDerived();
+          if (sequencer.awaitsChanges()) await changesDerived();
           if (!isOpen()) return;
-          await take(event);
+          await take(event, hash);
           await pace();
         }
       }
@@ -191,15 +201,15 @@ function createReader(source: StreamSource, stream: Stream): { start(): Promise<
   }
 
   function onChange(): void {
-    if (!isOpen() || cursor.isReplaying()) return;
-    cursor.sendPreceding();
+    if (!isOpen() || sequencer.isReplaying()) return;
+    sequencer.sendPreceding();
     // Only after the last change of an event, because the client continues behind it.
-    if (cursor.awaitsChanges()) return;
+    if (sequencer.awaitsChanges()) return;
     closeIfSlow(stream);
     endWait?.();
   }
 
-  const stopListening = stream.query.changes ? recent?.subscribe(onChange, cursor.changeIndex) : undefined;
+  const stopListening = stream.query.changes ? recent?.subscribe(onChange, sequencer.changeIndex) : undefined;
   return {
     start: () => catchUp().catch(fail),
     stop() {
@@ -211,9 +221,9 @@ function createReader(source: StreamSource, stream: Stream): { start(): Promise<
   };
 }
 
-function openPast({ openRead }: StreamSource, { cursor, query, isOpen }: Stream, pause: Pause): ReturnType<typeof followPast> {
+function openPast({ openRead }: StreamSource, { sequencer, query, isOpen }: Stream, pause: Pause): ReturnType<typeof followPast> {
   const read = openRead(() => (isOpen() ? pause() : Promise.reject(new Error('the stream was closed'))));
-  const past = followPast(read.changes, { from: cursor.next(), service: query.service });
+  const past = followPast(read.changes, { from: sequencer.next(), service: query.service });
   return {
     ...past,
     end() {
@@ -223,8 +233,8 @@ function openPast({ openRead }: StreamSource, { cursor, query, isOpen }: Stream,
   };
 }
 
-function closeIfSlow({ cursor, sender, isOpen, close }: Stream): void {
-  if (isOpen() && sender.unsentBytes() > apiLimits.streamUnsentBytesMax) close(closeCodes.tooSlow, String(cursor.next()));
+function closeIfSlow({ sequencer, sender, isOpen, close }: Stream): void {
+  if (isOpen() && sender.unsentBytes() > apiLimits.streamUnsentBytesMax) close(closeCodes.tooSlow, String(sequencer.next()));
 }
 
 function closeOnError({ log, onError }: StreamSource, { isOpen, close }: Stream, error: unknown): void {

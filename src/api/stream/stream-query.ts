@@ -5,33 +5,39 @@ import { serviceName } from '../../base/values/scalars.ts';
 import type { Event } from '../../events/event.ts';
 import { catalogue, type EventType, isAbout } from '../../events/event.ts';
 import { schemaError } from '../http/errors.ts';
+import { cursorParameter, firstPosition } from '../operations/events.ts';
+import { wholeNumber } from '../operations/fields.ts';
 
 const eventTypes = catalogue.map(({ type }) => type) as [EventType, ...EventType[]];
 
-const fromExpected = 'expected a position from 1 on';
+const flag = (byDefault: 'true' | 'false') =>
+  z
+    .enum(['true', 'false'], 'expected true or false')
+    .default(byDefault)
+    .transform((text) => text === 'true');
 
-const flag = z
-  .enum(['true', 'false'], 'expected true or false')
-  .default('false')
-  .transform((text) => text === 'true');
+/** A reference with the longest name fits into a message of this size. */
+const messageBytesMin = 1_024;
+const bytesExpected = `expected a number from ${messageBytesMin} on`;
 
-const query = z.strictObject({
-  from: z
-    .string(fromExpected)
-    .regex(/^[1-9]\d{0,14}$/, fromExpected)
-    .transform(Number)
-    .optional(),
-  type: z.enum(eventTypes, 'expected the type of an event').optional(),
-  service: serviceName.optional(),
-  changes: flag,
-  touched: flag,
+export const streamQuery = z.strictObject({
+  from: firstPosition.describe('First position; -20: the last twenty. Default: only new events.'),
+  cursor: cursorParameter.describe('The `cursor` of the last processed message, which replaces `from`. Empty: only asks for cursors.'),
+  type: z.enum(eventTypes, 'expected the type of an event').optional().describe('Only events of this type. Changes are not filtered.'),
+  service: serviceName.optional().describe('Only events and changes of this service.'),
+  events: flag('true').describe('false: no events, for a client that needs only `changes` or `touched`.'),
+  changes: flag('false').describe('Also the changes of answers and of the statuses of servers.'),
+  touched: flag('false').describe('Also one message for any number of changes, 100 ms after answers may have changed.'),
+  max_bytes: wholeNumber(bytesExpected)
+    .refine((bytes) => bytes >= messageBytesMin, bytesExpected)
+    .optional()
+    .describe(`Maximum size of a message, from ${messageBytesMin} on. A larger one is replaced by a reference. Default: no limit.`),
 });
 
-/** `from`: the first requested position; undefined: only new events. */
-export type StreamQuery = z.output<typeof query>;
+export type StreamQuery = z.output<typeof streamQuery>;
 
 export function parseStreamQuery(parameters: unknown): StreamQuery | { readonly problem: string } {
-  const parsed = query.safeParse(parameters);
+  const parsed = streamQuery.safeParse(parameters);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map(({ path, message }) => ({
     instancePath: path.map((part) => `/${String(part)}`).join(''),
@@ -41,7 +47,7 @@ export function parseStreamQuery(parameters: unknown): StreamQuery | { readonly 
 }
 
 /** Changes have no event type, so the `type` filter does not apply to them. */
-export function matchesQuery(event: Event, { type, service }: StreamQuery): boolean {
-  if (type !== undefined && event.type !== type) return false;
+export function matchesQuery(event: Event, { events, type, service }: StreamQuery): boolean {
+  if (!events || (type !== undefined && event.type !== type)) return false;
   return service === undefined || isAbout(event, service);
 }

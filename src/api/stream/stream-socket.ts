@@ -1,7 +1,6 @@
 /** The connection of an event stream: how much its client has not read, and whether it is still there. */
 import type { Socket } from 'node:net';
 import type { WebSocket } from '@fastify/websocket';
-import { type Translation, translateText } from '../../base/compatibility/translation.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { apiLimits } from '../http/limits.ts';
 
@@ -14,8 +13,8 @@ export interface StreamSender {
   drained(): Promise<void>;
 }
 
-/** `raw` is the connection under `socket`. `translation` applies to every message. */
-export function createStreamSender(socket: WebSocket, raw: Socket, translation: Translation | undefined): StreamSender {
+/** `raw` is the connection under `socket`. */
+export function createStreamSender(socket: WebSocket, raw: Socket): StreamSender {
   let isCorked = false;
   let unsentMessages = 0;
 
@@ -36,7 +35,7 @@ export function createStreamSender(socket: WebSocket, raw: Socket, translation: 
         setImmediate(uncork);
       }
       unsentMessages += 1;
-      socket.send(translation === undefined ? text : translateText(String(text), translation), { binary: false }, messageSent);
+      socket.send(text, { binary: false }, messageSent);
     },
     unsentBytes: () => socket.bufferedAmount + unsentMessages * apiLimits.streamMessageOverheadBytes,
     drained: () => drained(raw),

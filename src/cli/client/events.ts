@@ -17,15 +17,16 @@ export async function* eventPages(
   { from, to }: EventRange,
 ): AsyncGenerator<Pick<EventsPage, 'events' | 'oldest'> & { to: number }> {
   let next: number | undefined = from;
+  let cursor: string | undefined;
   let end = to;
   do {
-    const page = await fetchEvents(client, { from: next, limit: clientLimits.eventsPerPage });
+    const page = await fetchEvents(client, { from: next, cursor, limit: clientLimits.eventsPerPage });
     end = Math.min(end ?? page.last, page.last);
     const events = page.events.filter(({ position }) => position <= (end as number));
     if (next !== undefined && next !== from) assertConsecutive(client, next, events);
     yield { events, oldest: page.oldest, to: end };
     if (next !== undefined && page.next <= next && next <= end) throw missingEvent(client, next);
-    next = page.next;
+    ({ next, cursor } = page);
   } while (next <= end);
 }
 
@@ -38,7 +39,7 @@ export async function latestEvents(
   count: number,
   { until, ...filters }: Pick<EventsQuery, 'type' | 'service' | 'until'>,
 ): Promise<EventsPage> {
-  const { oldest, last } = await fetchEvents(client, { from: -1, limit: 1, until });
+  const { oldest, last, cursor } = await fetchEvents(client, { from: -1, limit: 1, until });
   let events: EventsPage['events'] = [];
   for (let end = last, size = firstWindow; end >= (oldest ?? 1) && events.length < count; size = Math.min(size * 10, windowMax)) {
     const start = Math.max(end - size + 1, oldest ?? 1);
@@ -52,7 +53,7 @@ export async function latestEvents(
     events = [...found, ...events].slice(-count);
     end = start - 1;
   }
-  return { events, next: last + 1, oldest, last };
+  return { events, next: last + 1, oldest, last, ...(cursor !== undefined && { cursor }) };
 }
 
 function assertConsecutive(client: NodeClient, from: number, events: readonly ShownEvent[]): void {

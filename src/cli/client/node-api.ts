@@ -56,6 +56,8 @@ export const fetchOverrides = async (client: NodeClient): Promise<Answer<typeof 
 export interface EventsQuery {
   /** Undefined: the oldest event in the log. */
   readonly from?: number | undefined;
+  /** Of the previous page. A node before 0.7.0 sends none, and reads `from`. */
+  readonly cursor?: string | undefined;
   /** Moments. */
   readonly since?: string | undefined;
   readonly until?: string | undefined;

@@ -166,9 +166,13 @@ export interface EventLog extends Required<EventSource> {
   size(from?: number): Promise<number>;
   /**
    * Every event from position `from` on (default: the next one), without gap or duplicate: first from the disk, then
-   * as events are synced, until `signal` is aborted or the log is closed.
+   * as events are synced, until `signal` is aborted or the log is closed. `onBatch` is called before the events of each batch.
    */
-  follow(options: { readonly from?: number; readonly signal: AbortSignal }): AsyncIterable<Event>;
+  follow(options: {
+    readonly from?: number;
+    readonly signal: AbortSignal;
+    readonly onBatch?: (batch: Batch) => void;
+  }): AsyncIterable<Event>;
   /** Whether a caller of `follow` waits for the next sync. */
   isFollowed(): boolean;
   close(): Promise<void>;

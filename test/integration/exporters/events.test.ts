@@ -24,7 +24,7 @@ import { until } from '../../support/until.ts';
 
 const begin = Date.UTC(2026, 11, 20);
 const hourMs = 3_600_000;
-const fixture = fileURLToPath(new URL('../../../replay-fixtures/outage.ndjson', import.meta.url));
+const fixture = fileURLToPath(new URL('../../fixtures/first-release/outage.ndjson', import.meta.url));
 
 describe('export of events', { skip: postgresMissing, timeout: 240_000 }, () => {
   let server: PostgresServer;

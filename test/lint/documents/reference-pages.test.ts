@@ -1,4 +1,4 @@
-/** The generated references of commands, routes and problems follow the source. */
+/** The generated references of commands, routes, events and problems follow the source. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { referencePages } from '../../../scripts/reference-pages.ts';

@@ -7,7 +7,7 @@ import { eventToLine, readLine } from '../../../events/ndjson.ts';
 import type { Time } from '../../../platform/host/time.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { type EventRange, eventPages, isDropped, latestEvents } from '../../client/events.ts';
-import { type EventsPage, fetchEvents, type ShownEvent } from '../../client/node-api.ts';
+import { type EventsPage, type EventsQuery, fetchEvents, type ShownEvent } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { warnOfExpiry } from '../../contexts/token-expiry.ts';
 import type { Io } from '../../io.ts';
@@ -76,12 +76,13 @@ function tailCommand(io: Io): Command {
       }));
       let shown = page.events.length;
       await show(io, page, flags);
-      for (let next = page.next; flags.follow || next <= page.last; ) {
-        const more = flags.follow ? await nextPage(io, client, flags, next) : await getEvents(io.time, client, flags, next);
+      for (let { next, cursor } = page; flags.follow || next <= page.last; ) {
+        const start = { from: next, cursor };
+        const more = flags.follow ? await nextPage(io, client, flags, start) : await getEvents(io.time, client, flags, start);
         await show(io, more, flags);
         shown += more.events.length;
         if (!flags.follow && more.next <= next) break;
-        next = more.next;
+        ({ next, cursor } = more);
       }
       if (shown === 0) hint(io, 'no event matches the options');
     });
@@ -90,7 +91,7 @@ function tailCommand(io: Io): Command {
 function firstPage(io: Io, client: NodeClient, flags: TailFlags): Promise<EventsPage> {
   const { type, service, since, until, from = since === undefined ? -10 : undefined } = flags;
   const countsMatches = (type ?? service) !== undefined && !restores(io, 'tail-by-position');
-  if (from === undefined || from > 0 || !countsMatches) return getEvents(io.time, client, flags, from, since);
+  if (from === undefined || from > 0 || !countsMatches) return getEvents(io.time, client, flags, { from, since });
   return latestEvents(client, -from, { type, service, until: nodeMoment(io.time, until, 'end') });
 }
 
@@ -98,18 +99,18 @@ const getEvents = (
   time: Time,
   client: NodeClient,
   { type, service, until }: TailFlags,
-  from: number | undefined,
-  since?: string,
+  { from, cursor, since }: EventsQuery,
 ): Promise<EventsPage> =>
-  fetchEvents(client, { from, since: nodeMoment(time, since), until: nodeMoment(time, until, 'end'), type, service });
+  fetchEvents(client, { from, cursor, since: nodeMoment(time, since), until: nodeMoment(time, until, 'end'), type, service });
 
 /** Waits until an unreachable node is back, and reports that once. */
-async function nextPage(io: Io, client: NodeClient, flags: TailFlags, from: number): Promise<EventsPage> {
+async function nextPage(io: Io, client: NodeClient, flags: TailFlags, start: EventsQuery & { readonly from: number }): Promise<EventsPage> {
+  const { from } = start;
   for (let unreachable = false; ; ) {
     await io.time.sleep(pollMs);
     try {
-      const page = await getEvents(io.time, client, flags, from).catch((error: unknown) => {
-        if (isDropped(error)) return getEvents(io.time, client, flags, undefined);
+      const page = await getEvents(io.time, client, flags, start).catch((error: unknown) => {
+        if (isDropped(error)) return getEvents(io.time, client, flags, {});
         throw error;
       });
       if (unreachable) warn(io, `${client.endpoint} responds again`);

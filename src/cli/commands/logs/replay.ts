@@ -59,10 +59,10 @@ export function replayCommand(io: Io): Command {
       'after',
       [
         '\nExample:',
-        '  opengslb replay replay-fixtures/outage.ndjson',
+        '  opengslb replay fixtures/outage.ndjson',
         '  opengslb replay /var/lib/opengslb --since 03:00 --until 03:15',
-        '  opengslb replay replay-fixtures/outage.ndjson --set failure_threshold=5',
-        '  opengslb replay replay-fixtures/outage.ndjson --sweep failure_threshold=1..5',
+        '  opengslb replay fixtures/outage.ndjson --set failure_threshold=5',
+        '  opengslb replay fixtures/outage.ndjson --sweep failure_threshold=1..5',
         "  opengslb replay 'postgres://reader@db/history?node=ow-1&from=2026-12-23T10:00Z'\n",
       ].join('\n'),
     )

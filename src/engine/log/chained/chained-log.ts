@@ -92,7 +92,7 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
     stored: () => ({ node, start: bounds.start(), end: bounds.synced(), read: store.read }),
     deleteBefore: deleter.deleteBefore,
     size: reader.size,
-    follow: ({ from = bounds.synced().position + 1, signal }) => followLog({ bounds, reader, writes, appendSignal }, from, signal),
+    follow: ({ from = bounds.synced().position + 1, ...rest }) => followLog({ bounds, reader, writes, appendSignal }, { from, ...rest }),
     isFollowed: appendSignal.isAwaited,
     close() {
       closing ??= close();

@@ -1,5 +1,6 @@
 /** Follows a log as it grows. Readers pull: a slow one reads from the disk, a current one waits for the signal. Nothing is queued. */
 import type { Event } from '../../../events/event.ts';
+import type { EventLog } from '../log.ts';
 import type { AppendSignal } from './append-signal.ts';
 import type { BatchReader } from './batch-reader.ts';
 import type { LogBounds } from './log-bounds.ts';
@@ -15,8 +16,7 @@ export interface FollowedLog {
 
 export async function* followLog(
   { bounds, reader, writes, appendSignal }: FollowedLog,
-  from: number,
-  signal: AbortSignal,
+  { from, signal, onBatch }: Parameters<EventLog['follow']>[0] & { readonly from: number },
 ): AsyncGenerator<Event> {
   const ended = (): boolean => reader.isClosed() || signal.aborted;
   let next = from;
@@ -28,6 +28,7 @@ export async function* followLog(
     const recoveries = writes.recoveries();
     try {
       for await (const batch of reader.read({ from: next })) {
+        onBatch?.(batch);
         for (const event of batch.events) {
           if (event.position < next) continue;
           next = event.position + 1;

@@ -9,6 +9,7 @@ import { inOrder, readMoment } from '../../../api/moment-parameter.ts';
 import { eventSchema, getLogStart, listEvents } from '../../../api/operations/events.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
+import { cursorAt, cursorText, historyDiffers, verifiedCursor } from '../../../api/stream/cursor.ts';
 import { isOlderThan } from '../../../base/compatibility/versions.ts';
 import type { EventLog } from '../../../engine/log/log.ts';
 import { type ExportingRelease, earlierFormOf } from '../../../events/earlier-form.ts';
@@ -30,16 +31,21 @@ export function eventRoutes(api: Api, context: RouteContext): void {
   serve(api, getLogStart, () => ({ node: log.node, ...log.oldest }));
 
   serve(api, listKnownEvents, async (request) => {
-    const { from, since, until, limit, type, service } = request.query;
+    const { cursor, until, limit, type, service } = request.query;
     const matches = (event: Event) => (type === undefined || event.type === type) && (service === undefined || isAbout(event, service));
     return scans.run(identityOf(request), request.socket, async (pause) => {
+      const { from, since } = cursor ? { from: (await verifiedCursor(log, cursor)).position + 1, since: undefined } : request.query;
+      // Other responses name events that are not synced yet, so a client may ask for those.
+      if (from !== undefined && from > log.end.position + 1)
+        throw historyDiffers(`there is no position ${from}: the log of ${log.node} ends at ${log.end.position}`);
       const end = until === undefined ? undefined : readMoment(until, context, 'end');
       const begin = since === undefined ? undefined : readMoment(since, context);
       if (begin !== undefined && end !== undefined) inOrder(begin, end);
       const first = begin === undefined ? from : await firstPositionAt(log, begin);
       const last = end === undefined ? log.synced.position : await lastPositionAt(log, end);
       const period = { oldest: log.oldest, synced: { ...log.synced, position: last }, read: log.read };
-      const page = await readEventPage(period, first, limit, matches, pause);
+      const found = await readEventPage(period, first, limit, matches, pause);
+      const page = { ...found, cursor: cursorText(await cursorAt(log, Math.min(found.next - 1, log.synced.position))) };
       // Of the earlier commands, only the export asks for whole pages without a filter.
       const earlier = earlierReleaseOf(request);
       if (earlier === undefined || limit !== exportedPerPage || (type ?? service) !== undefined) return page;

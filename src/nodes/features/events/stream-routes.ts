@@ -16,24 +16,34 @@ import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { streamPath } from '../../../api/http/upgrades.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { afterEvent, type Cursor, cursorAt, verifiedCursor, withinEvent } from '../../../api/stream/cursor.ts';
 import { scanOwnerOf } from '../../../api/stream/log-scans.ts';
 import { createLogTail } from '../../../api/stream/log-tail.ts';
 import { openLongRead } from '../../../api/stream/long-reads.ts';
+import { closeCodes, messageSchema } from '../../../api/stream/message-schema.ts';
 import {
   accessChanged,
-  closeCodes,
   type StreamConsumer,
+  type StreamRequest,
   type StreamSource,
   serveStream,
   stopping,
 } from '../../../api/stream/stream-consumer.ts';
-import { parseStreamQuery, type StreamQuery } from '../../../api/stream/stream-query.ts';
+import { parseStreamQuery, type StreamQuery, streamQuery } from '../../../api/stream/stream-query.ts';
 import { hasOldWords } from '../../../base/compatibility/mode.ts';
 import { oldStreamMessage } from '../../../base/compatibility/old-outputs.ts';
+import { type EventLog, LogError, noHash } from '../../../engine/log/log.ts';
 import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
 
 /** RFC 6455 section 5.5: a control frame has at most 125 bytes, of which the code takes two. */
 const closeReasonBytesMax = 123;
+
+interface Admitted {
+  readonly client: string;
+  /** Ends the scan of the log that this stream counts as until it has caught up. */
+  readonly endScan: () => void;
+  asked?: StreamRequest | Closing;
+}
 
 export function streamRoutes(api: Api, context: RouteContext): void {
   const { log, scans, logger, access, clock, recentChanges, compatibility } = context;
@@ -42,10 +52,9 @@ export function streamRoutes(api: Api, context: RouteContext): void {
   const openRead: StreamSource['openRead'] = (pause) => openLongRead(context, pause);
   const source: StreamSource = { log, recent: recentChanges, openRead, tail: createLogTail(log, slices), slices, clock, onError };
   const open = new Set<StreamConsumer>();
-  /** Of each stream: its client, and the function that ends its scan of the log. */
-  const admitted = new Map<Socket, { readonly client: string; readonly endScan: () => void }>();
+  const admitted = new Map<Socket, Admitted>();
 
-  function admit(request: FastifyRequest): void {
+  async function admit(request: FastifyRequest): Promise<void> {
     rejectCrossSite(request);
     if (!request.ws) return;
     const { socket } = request.raw;
@@ -55,8 +64,10 @@ export function streamRoutes(api: Api, context: RouteContext): void {
       [...admitted.values()].map((stream) => stream.client),
       client,
     );
-    admitted.set(socket, { client, endScan: scans.begin(identity, socket) });
+    const stream: Admitted = { client, endScan: scans.begin(identity, socket) };
+    admitted.set(socket, stream);
     socket.on('close', () => admitted.delete(socket));
+    stream.asked = await streamRequestOf(request.query, source);
   }
 
   /** A token or network of the client may be gone. Returns the function that ends the checks. */
@@ -98,19 +109,21 @@ export function streamRoutes(api: Api, context: RouteContext): void {
     scope.route({
       method: 'GET',
       url: streamPath,
-      schema: { summary: 'Stream events over a WebSocket' },
+      schema: { summary: 'Stream events over a WebSocket', querystring: streamQuery, response: { 101: messageSchema } },
+      // The schema only describes the parameters here: `streamRequestOf` validates them.
+      validatorCompiler: () => () => true,
       config: { access: 'viewer' },
-      preHandler: async (request) => admit(request),
+      preHandler: admit,
       handler: () => {
         throw new ApiError('upgrade-required', 'this route requires a WebSocket', 'open a WebSocket, or use GET /api/v1/events');
       },
       wsHandler(socket, request) {
-        const query = parseStreamQuery(request.query);
-        const problem = 'problem' in query ? { code: closeCodes.badFilter, reason: query.problem } : positionError(query, source);
-        if (problem !== undefined) return socket.close(problem.code, truncateTextToBytes(problem.reason, closeReasonBytesMax));
+        const { asked, endScan } = admitted.get(request.raw.socket) ?? {};
+        if (asked === undefined) return socket.terminate();
+        if ('code' in asked) return socket.close(asked.code, truncateTextToBytes(asked.reason, closeReasonBytesMax));
         const translation = hasOldWords(compatibility) && followsMode(request) ? oldStreamMessage : undefined;
-        const consumer = serveStream(source, socket, request.raw.socket, query as StreamQuery, translation);
-        void consumer.caughtUp.then(admitted.get(request.raw.socket)?.endScan);
+        const consumer = serveStream(source, socket, request.raw.socket, asked, translation);
+        void consumer.caughtUp.then(endScan);
         open.add(consumer);
         const endAccessChecks = closeOnAccessChange(consumer, identityOf(request));
         socket.on('close', () => {
@@ -141,12 +154,34 @@ function rejectTooMany(clients: readonly string[], client: string): void {
   throw new ApiError('too-many-requests', error, 'close unused streams, or retry later');
 }
 
-/** Why the log cannot be read from that position. */
-function positionError({ from, changes, touched }: StreamQuery, { log, recent }: StreamSource) {
-  if (changes && recent === undefined) return { code: closeCodes.badFilter, reason: 'query.changes: this node derives no changes' };
-  if (touched && recent === undefined) return { code: closeCodes.badFilter, reason: 'query.touched: this node has no answers' };
-  if (from === undefined) return undefined;
-  const [oldest, end] = [log.oldest.position, log.synced.position];
-  if (from < oldest) return { code: closeCodes.belowRetention, reason: String(oldest) };
-  return from > end + 1 ? { code: closeCodes.badFilter, reason: `query.from: the log ends at ${end}` } : undefined;
+interface Closing {
+  readonly code: number;
+  readonly reason: string;
+}
+
+/** A rejection is a close code, because a browser does not show the status of a failed upgrade to its page. */
+async function streamRequestOf(parameters: unknown, { log, recent }: StreamSource): Promise<StreamRequest | Closing> {
+  const query = parseStreamQuery(parameters);
+  if ('problem' in query) return { code: closeCodes.badFilter, reason: query.problem };
+  if (query.changes && recent === undefined) return { code: closeCodes.badFilter, reason: 'query.changes: this node derives no changes' };
+  if (query.touched && recent === undefined) return { code: closeCodes.badFilter, reason: 'query.touched: this node has no answers' };
+  const end = log.synced.position;
+  if (!query.cursor && (query.from ?? 0) > end + 1) return { code: closeCodes.badFilter, reason: `query.from: the log ends at ${end}` };
+  try {
+    const start = await startOf(query, log);
+    const first = query.changes && start.deadlineAt === withinEvent ? start.position : start.position + 1;
+    if (first >= log.oldest.position) return { query, first, start };
+  } catch (error) {
+    if (error instanceof ApiError) return { code: closeCodes.otherHistory, reason: error.message };
+    if (!(error instanceof LogError && error.code === 'log-dropped')) throw error;
+  }
+  return { code: closeCodes.belowRetention, reason: String(log.oldest.position) };
+}
+
+async function startOf({ cursor, from, changes }: StreamQuery, log: EventLog): Promise<Cursor> {
+  if (cursor) return verifiedCursor(log, cursor);
+  // Changes are known from the applied position on, so unsynced events would count as past. But a cursor must survive a power loss.
+  let { position } = changes && from === undefined && cursor === undefined ? log.end : log.synced;
+  if (from !== undefined) position = from > 0 ? from - 1 : Math.max(position + from, log.oldest.position - 1);
+  return cursor === undefined ? { position, hash: noHash, deadlineAt: afterEvent, changes: 0 } : cursorAt(log, position);
 }

@@ -327,7 +327,10 @@ describe('GET /events', () => {
     const stored: Event[] = [];
     for await (const batch of log.read()) stored.push(...batch.events);
     assert.equal(stored.length, 8);
-    assert.deepEqual([status, body], [200, { events: JSON.parse(JSON.stringify(stored)), next: 9, oldest: 1, last: 8 }]);
+    assert.deepEqual(
+      [status, body],
+      [200, { events: JSON.parse(JSON.stringify(stored)), next: 9, oldest: 1, last: 8, cursor: Object(body).cursor }],
+    );
     assert.deepEqual(Object.keys(body.events[0] ?? {}), ['position', 'at', 'node', 'type', 'v', 'actor', 'data']);
   });
 
@@ -338,7 +341,6 @@ describe('GET /events', () => {
     ['from=-3&limit=1', [6], 7],
     ['from=-1000', [1, 2, 3, 4, 5, 6, 7, 8], 9],
     ['from=9', [], 9],
-    ['from=1000', [], 1000],
     ['type=server.registered', [registeredA, registeredA6, registeredB], 9],
     ['type=server.registered&limit=2', [2, 3], 4],
     ['type=server.deregistered', [], 9],
@@ -353,13 +355,19 @@ describe('GET /events', () => {
     });
   }
 
+  it('rejects a position beyond the last plus one', async () => {
+    const { status, body } = await running.ask('GET', '/events?from=10');
+    assert.deepEqual([status, Object(body).reason], [409, 'history-differs']);
+  });
+
   it('omits events that are not synced', async (test) => {
     const { ask, engine, log, clock } = await runApi(test, { configuration: mixed });
     engine.observe(checked(a, 'ok'));
     await until(() => log.end.position === 5, { pause: 0 });
     assert.equal(log.synced.position, 4);
     const early = (await ask<Page>('GET', '/events?from=5')).body;
-    assert.deepEqual(early, { events: [], next: 5, oldest: 1, last: 4 });
+    assert.deepEqual(early, { events: [], next: 5, oldest: 1, last: 4, cursor: Object(early).cursor });
+    assert.equal((await ask('GET', '/events?from=6')).status, 200);
     await clock.moveTo(start + 50);
     await until(() => log.synced.position === 5, { pause: 0 });
     assert.equal((await ask<Page>('GET', '/events?from=5')).body.events.length, 1);

@@ -1,27 +1,27 @@
 /**
- * The position of one event stream. It sends each event once, in order, with the changes that it caused. These come from the recent changes
+ * The order of one event stream. It sends each event once, in order, with the changes that it caused. These come from the recent changes
  * of the node; for older events, from a replay (`past-changes.ts`), until that reaches the recent ones.
  */
 
 import type { Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
-import { eventToLine } from '../../events/ndjson.ts';
 import { follows, type RecentChanges } from './changes.ts';
 import type { EventChanges } from './past-changes.ts';
-import { matchesQuery, type StreamQuery } from './stream-query.ts';
+import type { StreamMessages } from './stream-messages.ts';
+import type { StreamQuery } from './stream-query.ts';
 
-export interface CursorOptions {
+export interface SequencerOptions {
   /** The position of the first event. */
   readonly first: number;
   readonly query: StreamQuery;
   readonly recent: RecentChanges | undefined;
-  readonly send: (text: string | Buffer) => void;
+  readonly messages: StreamMessages;
   readonly isOpen: () => boolean;
   /** Something is no longer there to be sent: recent changes from this position on, or events before it. Must close the stream. */
   readonly onGap: (missing: 'changes' | 'events', position: number) => void;
 }
 
-export interface StreamCursor {
+export interface StreamSequencer {
   /** The position of the next event. */
   next(): number;
   /** The index of its next change among the recent ones; undefined: it takes none from there. */
@@ -33,12 +33,12 @@ export interface StreamCursor {
   /** Sends the recent changes that precede the next event. */
   sendPreceding(): void;
   /** An event and its changes are sent together, so that the resume position is always after both. */
-  take(event: Event, line: Buffer | undefined): void;
+  take(event: Event, hash: Uint8Array, line: Buffer | undefined): void;
   /** The same with the changes of a replay. Each step sends one message, because an event can change all services. */
-  takePast(event: Event, changes: EventChanges): Steps<void>;
+  takePast(event: Event, hash: Uint8Array, changes: EventChanges): Steps<void>;
 }
 
-export function createStreamCursor({ first, query, recent, send, isOpen, onGap }: CursorOptions): StreamCursor {
+export function createStreamSequencer({ first, query, recent, messages, isOpen, onGap }: SequencerOptions): StreamSequencer {
   let next = first;
   /** The index of this stream in the recent changes. */
   let changeIndex = query.changes ? recent?.indexAfter(next - 1) : undefined;
@@ -53,7 +53,7 @@ export function createStreamCursor({ first, query, recent, send, isOpen, onGap }
       return;
     }
     for (let frame = recent.at(changeIndex); frame !== undefined && frame.position <= position; frame = recent.at(changeIndex)) {
-      if (follows(frame, recentAfter) && (query.service ?? frame.service) === frame.service) send(frame.text);
+      if (follows(frame, recentAfter) && (query.service ?? frame.service) === frame.service) messages.change(frame);
       changeIndex += 1;
     }
   }
@@ -71,19 +71,20 @@ export function createStreamCursor({ first, query, recent, send, isOpen, onGap }
     return isOpen() && position === next;
   }
 
-  function take(event: Event, line: Buffer | undefined): void {
+  function take(event: Event, hash: Uint8Array, line: Buffer | undefined): void {
     if (!isNext(event)) return;
     sendRecent(event.position - 1);
     if (!isOpen()) return;
-    if (matchesQuery(event, query)) send(line ?? eventToLine(event));
+    messages.event(event, hash, line);
     next = event.position + 1;
     sendRecent(event.position);
   }
 
-  function* takePast(event: Event, { before, after }: EventChanges): Steps<void> {
+  function* takePast(event: Event, hash: Uint8Array, { before, after }: EventChanges): Steps<void> {
     if (!isNext(event)) return;
-    for (const text of [...before, ...(matchesQuery(event, query) ? [eventToLine(event)] : []), ...after]) {
-      send(text);
+    for (const item of [...before, event, ...after]) {
+      if ('by' in item) messages.change(item);
+      else messages.event(item, hash);
       yield;
       if (!isOpen()) return;
     }
