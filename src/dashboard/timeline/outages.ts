@@ -21,7 +21,7 @@ const followMs = 6 * 60_000;
 const detectionMs = 60_000;
 
 const namesOf = ({ names = [], effects }: Cause): readonly string[] => [...names, ...effects.map(({ service }) => service)];
-const secondsOf = (all: readonly Incident[]): number => all.reduce((sum, each) => sum + each.error_seconds + each.disputed_seconds, 0);
+const secondsOf = (all: readonly Incident[]): number => all.reduce((sum, each) => sum + each.error_seconds + each.uncertain_seconds, 0);
 
 /** Only the sentence distinguishes the ejection of an outlier from the return of another one. */
 const addressOf = ({ server, text }: Cause): string | undefined =>

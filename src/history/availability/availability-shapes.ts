@@ -51,7 +51,7 @@ export type Availability = z.output<typeof availabilitySchema>;
 
 const price = {
   error_seconds: z.number().describe('For how long the average visitor had errors: 10 s for half of the visitors are 5 s.'),
-  disputed_seconds: z.number().describe('Further errors that one overwatch saw, and another did not, as in a partition.'),
+  uncertain_seconds: z.number().describe('Further errors that visitors may have had, as in a partition or with slow responses.'),
 };
 
 const servedName = z.strictObject({

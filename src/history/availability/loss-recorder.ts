@@ -9,18 +9,23 @@ import type { Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { healthOf } from '../../projections/health/health.ts';
+import { recordOf } from '../../projections/outliers/server-records.ts';
+import { servedAnswersOf } from '../../projections/provider/observed-records.ts';
+import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-import { type Losses, type Stepped, setFrom } from './losses.ts';
-import { cachedMsOf, errorsExpireAt, failingSharesOf, noAddress, type Shares, servedSharesOf } from './visitor-shares.ts';
+import { type Losses, noAddress, type Shares, type Stepped, setFrom, unknownAddress } from './losses.ts';
+import { cachedMsOf, expiriesOf, type Failures, failuresAt, servedSharesOf } from './visitor-shares.ts';
 
 /** Evidence replaces at most so much of the past. */
 const backdatedMsMax = 120_000;
+/** A person's edit at the provider is noticed within this time. */
+const editedMsMax = 60_000;
 
 /** What the state lacks about a name. Blocks of changes store it. */
 export interface Exposure {
   /** By the time from which visitors use them. Null: caches have the answers of a time in which this overwatch did not run. */
   readonly answers: Stepped<Shares | null>;
-  failing: Shares;
+  failing: Failures;
   failingSince: number;
 }
 export type Exposures = readonly (readonly [service: string, Exposure])[];
@@ -61,13 +66,12 @@ export function createLossRecorder(state: State, losses: Map<string, Losses>, fr
     const { answers } = exposure;
     if (!isSame(answers.at(-1)?.[1], served)) setFrom(answers, at + cachedMsOf(state, service), served);
     while ((answers[1]?.[0] ?? at) < at - backdatedMsMax) answers.shift();
-    const failing = failingSharesOf(state, service, at);
+    const failing = failuresAt(state, service, at);
     const isNews = !isSame(failing, exposure.failing);
     if (isNews) [exposure.failing, exposure.failingSince] = [failing, Math.max(since, exposure.failingSince)];
     const steps = getOrCreate(losses, service, (): Losses => []);
-    foresee(steps, isNews ? exposure.failingSince : at, answers, failing);
-    const expiresAt = errorsExpireAt(state, service);
-    if (expiresAt > at) foresee(steps, expiresAt, answers, failingSharesOf(state, service, expiresAt));
+    foresee(steps, Math.max(since, exposure.failingSince), answers, failing);
+    for (const end of expiriesOf(state, service, at)) foresee(steps, end, answers, failuresAt(state, service, end));
   }
 
   return {
@@ -77,6 +81,10 @@ export function createLossRecorder(state: State, losses: Map<string, Losses>, fr
     },
     touch(services, event) {
       for (const service of services) note(service, 0);
+      for (const service of event ? revertedEditsIn(state, event) : []) {
+        setFrom(exposures.get(service)?.answers ?? [], state.at - editedMsMax + cachedMsOf(state, service), [[unknownAddress, 1]]);
+        note(service, editedMsMax);
+      }
       const evidence = event && evidenceIn(state, event);
       if (evidence !== undefined) note(evidence.service, evidence.agoMs);
     },
@@ -108,12 +116,27 @@ export function createLossRecorder(state: State, losses: Map<string, Losses>, fr
   };
 }
 
+/** The writer reverts an edit as soon as it reads it, so only the write shows that a name had a foreign address. */
+function revertedEditsIn(state: State, { type, data }: Event): readonly string[] {
+  if (type !== 'records.published') return [];
+  return data.changes.flatMap(({ name, before }) => {
+    const observed = servedAnswersOf(state, name)?.flat() ?? before;
+    const known = new Set([...observed, ...Array.from(serversOf(state.registry, name), ({ address }) => address)]);
+    return before.every((address) => known.has(address)) ? [] : name;
+  });
+}
+
 /** Returns the name whose failures the event may have changed, and how long ago that change has happened. A routine result changes none. */
-export function evidenceIn(state: State, { type, data }: Event): { readonly service: string; readonly agoMs: number } | undefined {
+export function evidenceIn(
+  state: State,
+  { type, data, position }: Event,
+): { readonly service: string; readonly agoMs: number } | undefined {
   if (type === 'vote.recorded') return { service: data.service, agoMs: 0 };
-  if (type === 'validation.recorded') {
+  if (type === 'validation.recorded' || type === 'look.recorded') {
     const { service, address, port, totalUs } = data;
-    return healthOf(state.health, service, address, port)?.run === 1 ? { service, agoMs: Math.round(totalUs / 1_000) } : undefined;
+    const isTurn = type === 'validation.recorded' && healthOf(state.health, service, address, port)?.run === 1;
+    const last = recordOf(state, data)?.results.at(-1);
+    return isTurn || (last?.position === position && last.harm > 0) ? { service, agoMs: Math.round(totalUs / 1_000) } : undefined;
   }
   if (type !== 'requests.counted') return undefined;
   // The first report of a pattern stands for all the time that it covers. Later reports overlap, so each stands for its middle.
@@ -124,12 +147,20 @@ export function evidenceIn(state: State, { type, data }: Event): { readonly serv
 }
 
 /** Replaces the steps from a time on by those that follow if the failures last. */
-function foresee(steps: Losses, from: number, answers: Exposure['answers'], failing: Shares): void {
-  const shares = new Map([...failing, [noAddress, 1]]);
+function foresee(steps: Losses, from: number, answers: Exposure['answers'], failing: Failures): void {
   for (const [at, answer] of answers) {
     // While nothing fails, it does not matter which answers the caches have.
     const served = answer ?? (failing.length === 0 ? answers.at(-1)?.[1] : null);
-    const loss = served?.reduce((sum, [address, share]) => sum + share * (shares.get(address) ?? 0), 0);
-    setFrom(steps, Math.max(at, from), loss === undefined ? null : Math.round(loss * 10_000) / 10_000);
+    setFrom(steps, Math.max(at, from), served ? lossOf(new Map(served), failing) : null);
   }
+}
+
+/** It also has the failing addresses without visitors, which confirm the loss of a peer that answers with them. */
+function lossOf(served: ReadonlyMap<string, number>, failing: Failures): Shares {
+  const loss = new Map<string, number>();
+  for (const [address, share] of [...failing, [noAddress, 1], [unknownAddress, null]] as const) {
+    const key = share === null ? unknownAddress : address;
+    loss.set(key, (loss.get(key) ?? 0) + Math.round((served.get(address) ?? 0) * (share ?? 1) * 10_000) / 10_000);
+  }
+  return [...loss.values()].some((share) => share > 0) ? [...loss] : [];
 }

@@ -1,12 +1,21 @@
 /** Adds up the losses that the overwatches have recorded (`loss-recorder.ts`) to incidents, and to the share of time without errors. */
 import { formatTime } from '../../base/format-time.ts';
+import { isSame } from '../../base/plain-data.ts';
 import type { ServedName } from './availability-shapes.ts';
-import { disputedSecondsMin } from './price-text.ts';
+import { uncertainSecondsMin } from './price-text.ts';
 
 /** Each value lasts from its time to the next one. */
 export type Stepped<Value> = (readonly [at: number, value: Value])[];
-/** The share of the visitors who have errors. Null, and the time before the first step: unknown. */
-export type Losses = Stepped<number | null>;
+export type Shares = readonly (readonly [address: string, share: number])[];
+/**
+ * The share of all visitors who have errors at each failing address. It is empty if no visitor has any.
+ * Null, and the time before the first step: unknown.
+ */
+export type Losses = Stepped<Shares | null>;
+
+/** These addresses stand for the visitors who get none, and for those who may or may not have errors. */
+export const noAddress = '';
+export const unknownAddress = '?';
 
 type TimeRange = { readonly from: number; readonly to: number };
 type LossRecord = TimeRange & { readonly losses: ReadonlyMap<string, Losses> };
@@ -19,7 +28,7 @@ const pauseMs = 60_000;
 /** Replaces everything from a time on. */
 export function setFrom<Value>(steps: Stepped<Value>, at: number, value: Value): void {
   while ((steps.at(-1)?.[0] ?? -Infinity) >= at) steps.pop();
-  if (steps.at(-1)?.[1] !== value) steps.push([at, value]);
+  if (!isSame(steps.at(-1)?.[1], value)) steps.push([at, value]);
 }
 
 /** The records must be in chronological order. */
@@ -32,48 +41,60 @@ export function lossesIn(records: readonly LossRecord[], service: string): Losse
   return steps;
 }
 
-/** The result is 1 around each loss. */
-function confirmationsIn(losses: Losses): Losses {
-  const steps: Losses = [];
-  for (const [index, [at, loss]] of losses.entries()) {
-    if (!loss) continue;
-    setFrom(steps, at - confirmationMs, 1);
-    setFrom(steps, (losses[index + 1]?.[0] ?? Infinity) + confirmationMs, 0);
+/** What one overwatch has recorded for a moment, and around it. */
+interface Witness {
+  loss: Shares | null;
+  readonly nearby: Set<Shares>;
+}
+
+function* changesOf(witness: Witness, steps: Losses): Iterable<{ readonly at: number; apply(): unknown }> {
+  for (const [index, [at, loss]] of steps.entries()) {
+    yield { at, apply: () => (witness.loss = loss) };
+    if (!loss?.length) continue;
+    const own = [...loss];
+    yield { at: at - confirmationMs, apply: () => witness.nearby.add(own) };
+    yield { at: (steps[index + 1]?.[0] ?? Infinity) + confirmationMs, apply: () => witness.nearby.delete(own) };
   }
-  return steps;
+}
+
+/** The overwatch on a failed host is off, or learns of the failure late, so the highest loss counts. */
+function highestLoss(running: readonly Witness[], counts: (address: string) => boolean): number {
+  return Math.max(...running.map(({ loss }) => loss?.reduce((sum, [address, share]) => sum + (counts(address) ? share : 0), 0) ?? 0));
 }
 
 /**
- * `all` has the losses of each overwatch. The one on a failed host is off, or learns of the failure late, so the highest loss counts.
- * But one that cannot reach a host sees errors that nobody has, so a loss is disputed if a running overwatch sees none around that time.
+ * `all` has the losses of each overwatch. One that cannot reach a host sees errors that nobody has, so the errors at an address are
+ * certain only if each running overwatch sees visitors harmed, and that address fail, around that time.
  */
 export function servedNameOf(service: string, all: readonly Losses[], range: TimeRange): ServedName {
-  const changes = [...all, ...all.map(confirmationsIn)].flatMap((steps, source) => steps.map(([at, value]) => ({ at, value, source })));
-  const values: (number | null)[] = [];
-  const found: { from: number; to: number; error_seconds: number; disputed_seconds: number }[] = [];
+  const witnesses = all.map((): Witness => ({ loss: null, nearby: new Set() }));
+  const changes = witnesses.flatMap((witness, index) => [...changesOf(witness, all[index] ?? [])]).sort((a, b) => a.at - b.at);
+  const found: { from: number; to: number; error_seconds: number; uncertain_seconds: number }[] = [];
   let known = 0;
-  for (const [index, { at, value, source }] of changes.sort((a, b) => a.at - b.at).entries()) {
-    values[source] = value;
+  for (const [index, { at, apply }] of changes.entries()) {
+    apply();
     const [from, to] = [Math.max(at, range.from), Math.min(changes[index + 1]?.at ?? Infinity, range.to)];
-    const running = [...all.keys()].filter((overwatch) => typeof values[overwatch] === 'number');
+    const running = witnesses.filter(({ loss }) => loss !== null);
     if (running.length === 0 || from >= to) continue;
-    known += (to - from) / 1_000;
-    const loss = Math.max(...running.map((overwatch) => values[overwatch] ?? 0));
-    if (loss === 0) continue;
-    if (from > (found.at(-1)?.to ?? -Infinity) + pauseMs) found.push({ from, to, error_seconds: 0, disputed_seconds: 0 });
+    const [seconds, possible] = [(to - from) / 1_000, highestLoss(running, () => true)];
+    known += seconds;
+    if (possible === 0) continue;
+    if (from > (found.at(-1)?.to ?? -Infinity) + pauseMs) found.push({ from, to, error_seconds: 0, uncertain_seconds: 0 });
     const incident = found.at(-1) as (typeof found)[number];
-    const isConfirmed = running.every((overwatch) => values[all.length + overwatch] === 1);
-    incident[isConfirmed ? 'error_seconds' : 'disputed_seconds'] += (loss * (to - from)) / 1_000;
+    const failing = running.map(({ nearby }) => new Map([...nearby].flat()));
+    const certain = highestLoss(running, (address) => address !== unknownAddress && failing.every((own) => own.has(address)));
+    incident.error_seconds += certain * seconds;
+    incident.uncertain_seconds += (possible - certain) * seconds;
     incident.to = to;
   }
   // A check that fails for one overwatch now and then is no incident.
-  const incidents = found.filter((each) => each.error_seconds > 0 || each.disputed_seconds >= disputedSecondsMin);
+  const incidents = found.filter((each) => each.error_seconds > 0 || each.uncertain_seconds >= uncertainSecondsMin);
   const errors = incidents.reduce((sum, each) => sum + each.error_seconds, 0);
   return {
     service,
     served_share: known === 0 ? null : 1 - errors / known,
     error_seconds: errors,
-    disputed_seconds: incidents.reduce((sum, each) => sum + each.disputed_seconds, 0),
+    uncertain_seconds: incidents.reduce((sum, each) => sum + each.uncertain_seconds, 0),
     known_seconds: known,
     incidents: incidents.map((each) => ({ ...each, from: formatTime(each.from), to: each.to < range.to ? formatTime(each.to) : null })),
   };

@@ -3,7 +3,7 @@ import { uptimeText } from '../uptime/uptime-strip.ts';
 import type { ServedName } from './availability-shapes.ts';
 
 /** The estimate is no more exact than this, so a smaller doubt is not worth a word. */
-export const disputedSecondsMin = 10;
+export const uncertainSecondsMin = 10;
 export const estimateNote = 'What visitors got is estimated from health checks, access logs and the TTL.';
 
 export function lengthText(seconds: number): string {
@@ -11,15 +11,17 @@ export function lengthText(seconds: number): string {
   return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 360) / 10} h`;
 }
 
-export function priceText(price: Pick<ServedName, 'error_seconds' | 'disputed_seconds'>): string {
-  const certain = `Visitors had errors for about ${lengthText(price.error_seconds)}`;
-  if (price.disputed_seconds < disputedSecondsMin) return certain;
-  const doubtful = `up to ${lengthText(price.error_seconds + price.disputed_seconds)}, but the overwatches disagree`;
-  return price.error_seconds === 0 ? `Visitors may have had errors for ${doubtful}` : `${certain}, or ${doubtful}`;
+export function priceText(price: Pick<ServedName, 'error_seconds' | 'uncertain_seconds'>): string {
+  const { error_seconds: certain, uncertain_seconds: uncertain } = price;
+  if (uncertain < uncertainSecondsMin) return `Visitors had errors for about ${lengthText(certain)}`;
+  const most = `for up to ${lengthText(certain + uncertain)}`;
+  return certain < 1
+    ? `Visitors may have had errors ${most}`
+    : `Visitors had errors for at least ${lengthText(certain)}, and perhaps ${most}`;
 }
 
-/** Such as `99.95 %`, or a range if the overwatches disagree. */
-export function servedText({ served_share: share, disputed_seconds: disputed, known_seconds: known }: ServedName): string {
-  const lowest = share === null || disputed < disputedSecondsMin ? share : share - disputed / known;
+/** Such as `99.95 %`, or a range if some errors are uncertain. */
+export function servedText({ served_share: share, uncertain_seconds: uncertain, known_seconds: known }: ServedName): string {
+  const lowest = share === null || uncertain < uncertainSecondsMin ? share : share - uncertain / known;
   return [...new Set([lowest, share].map(uptimeText))].join(' to ');
 }

@@ -1,29 +1,20 @@
 /**
- * Estimates which share of the visitors of a name gets each address, and which share of the requests fails there. No threshold applies,
- * because visitors have errors from the first failed check. Regions count equally, and visitors try one address of an answer.
- * Only IPv4 counts if the name has it, because browsers fall back to it.
+ * Estimates which share of the visitors of a name gets each address, and which share of the requests fails there. Regions count equally,
+ * and visitors try one address of an answer. Only IPv4 counts if the name has it, because browsers fall back to it.
  */
 
 import { familyOf } from '../../projections/answers/address-family.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import { answerSetsOf, variantsOf } from '../../projections/answers/client-answers.ts';
+import { harmAt, illnessEndsAt } from '../../projections/causes/server-harm.ts';
 import { ttlSecondsOf } from '../../projections/configuration/configuration.ts';
 import { isAtProvider, providerZoneFor, servedTtlSecondsOf } from '../../projections/configuration/provider-zone.ts';
-import { isFailure } from '../../projections/decision/condition.ts';
-import { healthOf } from '../../projections/health/health.ts';
-import { isPassing } from '../../projections/health/votes.ts';
 import { reportMs } from '../../projections/outliers/real-errors.ts';
 import { servedAnswersOf } from '../../projections/provider/observed-records.ts';
 import type { AnswerVariant } from '../../projections/routing/answer-variants.ts';
-import { ownSourcesOf } from '../../projections/servers/read-sources.ts';
-import { type Server, serversOf } from '../../projections/servers/registry.ts';
+import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
-
-/** Each share is above 0. */
-export type Shares = readonly (readonly [address: string, share: number])[];
-
-/** This address stands for the visitors who get none. */
-export const noAddress = '';
+import { noAddress, type Shares, unknownAddress } from './losses.ts';
 
 /** Undefined: the name does not exist, or no record of it has been seen at its provider. */
 export function servedSharesOf(state: State, service: string): Shares | undefined {
@@ -43,9 +34,10 @@ function answerSetsFor(state: State, service: string): readonly (readonly Answer
   if (state.configuration && isAtProvider(state.configuration.configuration, service)) {
     // A name that is not written yet has no visitors.
     const written = servedAnswersOf(state, service)?.filter((all) => all.length > 0) ?? [];
+    const checked = new Set(Array.from(serversOf(state.registry, service), ({ address }) => address));
     const sets = written.map((all) => {
       const ipv4 = all.filter((address) => familyOf(address) === 'A');
-      return [{ addresses: ipv4.length > 0 ? ipv4 : all, weight: 1 }];
+      return [{ addresses: (ipv4.length > 0 ? ipv4 : all).map((address) => (checked.has(address) ? address : unknownAddress)), weight: 1 }];
     });
     return sets.length === 0 ? undefined : sets;
   }
@@ -65,26 +57,32 @@ export function cachedMsOf({ configuration: active }: State, service: string): n
 }
 
 /** The errors in the access logs count until this time, unless a further report comes. */
-export const errorsExpireAt = ({ comparisons }: State, service: string): number => (comparisons.get(service)?.errors?.at ?? 0) + reportMs;
+const errorsExpireAt = ({ comparisons }: State, service: string): number => (comparisons.get(service)?.errors?.at ?? 0) + reportMs;
+
+/** The future times at which failures end without an event, in their order. */
+export function expiriesOf(state: State, service: string, now: number): readonly number[] {
+  const ofIllnesses = Array.from(serversOf(state.registry, service), (server) => illnessEndsAt(state, server));
+  return [errorsExpireAt(state, service), ofIllnesses.reduce((a, b) => Math.max(a, b), 0)].filter((at) => at > now).sort((a, b) => a - b);
+}
+
+/** A share is null if requests may fail there. */
+export type Failures = readonly (readonly [address: string, share: number | null])[];
 
 /** `at` may be in the future. */
-export function failingSharesOf(state: State, service: string, at: number): Shares {
+export function failuresAt(state: State, service: string, at: number): Failures {
   const errors = state.comparisons.get(service)?.errors;
-  const shares = new Map<string, number>();
+  const shares = new Map<string, number | null>();
   if (errors !== undefined && at < errorsExpireAt(state, service)) {
     const present = new Set(errors.failing.flatMap(({ address, seenAt }) => (seenAt === errors.at ? address : [])));
     for (const { address, counts, unserved = counts, doubt, finding } of errors.servers) {
-      if (!present.has(address) || finding === 'crawler' || finding === 'filtered' || doubt === 'shared-log') continue;
-      shares.set(address, doubt === 'proxy' ? unserved.errors / unserved.requests : unserved.failedPercent / 100);
+      if (!present.has(address) || finding === 'crawler' || finding === 'filtered') continue;
+      const share = doubt === 'proxy' ? unserved.errors / unserved.requests : unserved.failedPercent / 100;
+      if (share > 0) shares.set(address, doubt === 'shared-log' ? null : share);
     }
   }
-  for (const server of serversOf(state.registry, service)) if (isFailingNow(state, server)) shares.set(server.address, 1);
-  return [...shares].filter(([, share]) => share > 0);
-}
-
-function isFailingNow(state: State, server: Server): boolean {
-  const { observed, unready } = ownSourcesOf(state, server);
-  const health = healthOf(state.health, server.service, server.address, server.port);
-  if (unready !== undefined || (health !== undefined && !isPassing(health))) return true;
-  return isFailure(observed.operational) && observed.basis !== 'checks' && observed.basis !== 'fails-alone';
+  for (const server of serversOf(state.registry, service)) {
+    const harm = harmAt(state, server, at);
+    if (harm !== undefined) shares.set(server.address, harm === 'certain' ? 1 : (shares.get(server.address) ?? null));
+  }
+  return [...shares];
 }

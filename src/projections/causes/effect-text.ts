@@ -16,6 +16,7 @@ export interface EffectText {
 const sentences: Readonly<Record<Reason, (names: string, blamed: string, served: string) => string>> = {
   unwritten: (names, blamed) => `Visitors of ${names} get errors on ${blamed}, where the DNS provider still sends them. Repair ${blamed}.`,
   failed: (names, blamed) => `Visitors of ${names} get errors on ${blamed}. Repair ${blamed}.`,
+  suspected: (names, blamed) => `Visitors of ${names} may get errors on ${blamed}. Open the site, and repair ${blamed} or its check.`,
   'no-address': (names, blamed) => `Visitors of ${names} get errors, because DNS has no address for them. Repair ${blamed}.`,
   errors: (names, blamed) => `Visitors of ${names} get errors or delays on ${blamed}. Repair ${blamed}.`,
   'stopped-log': (names, blamed) =>

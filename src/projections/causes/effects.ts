@@ -4,7 +4,7 @@
  *
  *     the name                                                                effect    reason
  *     is served an address that fails, until the provider has a change        harmed    unwritten
- *     is served an address that fails                                         harmed    failed
+ *     is served an address that fails                                         harmed    failed; suspected if that is not certain
  *     has no address for some visitors                                        harmed    no-address
  *     is served an address that fails in part, by its log or by its checks    harmed    errors
  *     is served an address whose access log has stopped                       unknown   stopped-log
@@ -19,21 +19,22 @@ import { answerOf, hasHealthyServer, isFailing } from '../answers/answers.ts';
 import type { Candidate } from '../answers/candidate-tiers.ts';
 import { activeFallbackOf } from '../answers/client-answers.ts';
 import { isFailure } from '../decision/condition.ts';
-import { evidenceIn } from '../decision/evidence.ts';
 import { isSelected } from '../explain/candidates.ts';
 import type { KeptViews } from '../kept-views.ts';
 import { isOnlyTemplate } from '../kubernetes/cluster-terms.ts';
 import { presentErrors } from '../outliers/real-errors.ts';
 import { servedAnswersOf } from '../provider/observed-records.ts';
 import type { ServedZone } from '../provider/served-zone.ts';
+import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { type Failures, serviceFailuresOf } from './failed-servers.ts';
 import { impactOfIllness } from './illness-impact.ts';
+import { harmAt, illnessEndsAt } from './server-harm.ts';
 
 /** The mildest first. */
 export const effects = ['usual', 'moved', 'unknown', 'harmed'] as const;
 export type Effect = (typeof effects)[number];
-export type Reason = 'unwritten' | 'failed' | 'no-address' | 'errors' | 'stopped-log' | 'left' | 'none';
+export type Reason = 'unwritten' | 'failed' | 'suspected' | 'no-address' | 'errors' | 'stopped-log' | 'left' | 'none';
 
 export interface NameEffect {
   readonly name: string;
@@ -63,6 +64,7 @@ export function effectOf(state: State, name: string, { views, served: zone, caus
   const atProvider = records ? [records, ...records.lags].map(({ addresses }) => addresses) : servedAnswersOf(state, name);
   const served = new Set(atProvider?.flat() ?? own.selected);
   const among = (addresses: readonly string[] = []) => [...new Set(addresses)].filter((address) => served.has(address));
+  const serversAt = (some: readonly string[]) => [...serversOf(state.registry, name)].filter(({ address }) => some.includes(address));
   function result(effect: Effect, reason: Reason, blamed: readonly string[], isQuiet = false): NameEffect {
     return { name, effect, reason, served: [...served], blamed, isQuiet };
   }
@@ -72,11 +74,14 @@ export function effectOf(state: State, name: string, { views, served: zone, caus
   const failing = among([...own.failing, ...confirmed]).filter((address) => !zone?.worksForPeer(name, address));
   const replaced = failing.filter((address) => !own.selected.includes(address) && !own.isLost);
   if (replaced.length > 0) return result('harmed', 'unwritten', replaced);
-  if (failing.length > 0 && !isReached) return result('harmed', 'failed', failing, own.isKeptUp);
+  if (failing.length > 0 && !isReached) {
+    const isCertain = serversAt(failing).some((server) => harmAt(state, server) === 'certain');
+    return result('harmed', isCertain ? 'failed' : 'suspected', failing, own.isKeptUp);
+  }
   if (own.isStranded && !isReached && !records) return result('harmed', 'no-address', own.left, own.left.length === 0);
 
   const { errors, outliers = [], common } = state.comparisons.get(name) ?? {};
-  const isStillIll = (address: string) => hasNewBadResult(state, name, address);
+  const isStillIll = (address: string) => serversAt([address]).some((server) => illnessEndsAt(state, server) > state.at);
   const ofLogs = errors ? presentErrors(errors, state.at).filter(({ finding }) => finding !== 'crawler') : [];
   const ofChecks = isReached
     ? []
@@ -91,14 +96,6 @@ export function effectOf(state: State, name: string, { views, served: zone, caus
   if (unlogged.length > 0) return result('unknown', 'stopped-log', unlogged);
   const left = own.left.filter((address) => !served.has(address));
   return left.length > 0 ? result('moved', 'left', left) : result('usual', 'none', []);
-}
-
-/** A hold and a common cause outlast the failures by minutes. Closer looks follow each bad result, so this time without one is an end. */
-const illnessEndsMs = 20_000;
-
-function hasNewBadResult({ serverRecords, at }: State, name: string, address: string): boolean {
-  const records = [...(serverRecords.get(name)?.values() ?? [])].filter((record) => record.address === address);
-  return records.some((record) => evidenceIn(record, at).lastBadAt > at - illnessEndsMs);
 }
 
 /** The part that needs the answer of the name. A node keeps it, so it has nothing that the mere passing of time changes. */

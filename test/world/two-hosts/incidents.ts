@@ -32,8 +32,8 @@ export interface Incident {
   readonly unavoidableShare?: number;
   /** The incident tests that a rule of the overwatch does no harm, so gdnsd does not play it. */
   readonly isAboutHarm?: boolean;
-  /** Why the price that the overwatches state may be wrong. Omitted: it must be within 10 s or a third of what clients lose. */
-  readonly priceIsUnknown?: string;
+  /** Why the overwatches may state a range as the price. Omitted: they must state one figure. */
+  readonly priceIsUncertain?: string;
   /** Only the contender `provider` plays the incident, or only the others do. */
   readonly needs?: 'provider' | 'own-nameservers';
   /** The provider may change its answer at most so many times. */
@@ -123,32 +123,32 @@ const leavePrimaryOnlyProvider = () =>
   setFirewall(router, [`ip daddr ${provider.address} accept`, `ip saddr ${provider.address} accept`, ...uplinkOf(primary, 'drop')]);
 
 const tooSlow = 'requests take longer than the clients wait, but checks pass in time';
-const bothServed = 'at a provider, both hosts are served, and each overwatch sees the other one fail';
+const onlyOnePeer = 'only the checks of the peer fail';
 
 export const incidents: Readonly<Record<string, Incident>> = {
   'site-refuses': { checksFailBy: 'error', act: killSite },
   'site-responds-502': { checksFailBy: 'error', act: respondWith502 },
   'host-goes-dark': { checksFailBy: 'timeout', standbyIs: 'alone', act: (stage) => switchOff(stage, primary) },
-  'closed-firewall': { checksFailBy: 'timeout', act: closeFirewall },
+  'closed-firewall': { priceIsUncertain: onlyOnePeer, checksFailBy: 'timeout', act: closeFirewall },
   'boot-before-site': { checksFailBy: 'timeout', act: boot },
   'partition-then-502': {
-    priceIsUnknown: bothServed,
+    priceIsUncertain: onlyOnePeer,
     checksFailBy: 'error',
     before: () => setFirewall(router, betweenHosts('drop')),
     act: respondWith502,
   },
-  'lossy-uplink': { priceIsUnknown: tooSlow, checksFailBy: 'timeout', act: () => setFirewall(router, lossyUplink) },
+  'lossy-uplink': { priceIsUncertain: tooSlow, checksFailBy: 'timeout', act: () => setFirewall(router, lossyUplink) },
   'nat-then-refusal': { checksFailBy: 'error', hasNat: true, act: killSite },
   'full-accept-queue': { checksFailBy: 'timeout', act: ({ programs }) => programs.signal(siteOf(primary), 'SIGSTOP') },
   'hanging-pages': { checksFailBy: 'timeout', act: ({ setCondition }) => setCondition(primary, { hangingShare: 1 }) },
-  'no-spare-cpu': { priceIsUnknown: tooSlow, checksFailBy: 'timeout', act: starve },
+  'no-spare-cpu': { priceIsUncertain: tooSlow, checksFailBy: 'timeout', act: starve },
   'ban-of-standby': {
-    priceIsUnknown: 'the ban looks like a closed firewall',
+    priceIsUncertain: onlyOnePeer,
     isAboutHarm: true,
     act: () => setFirewall(primary, [`ip saddr ${standby.address} tcp dport 80 reject with tcp reset`]),
   },
-  'standing-rule': { isAboutHarm: true, standingRules: betweenHosts('tcp dport 80 drop'), act() {} },
-  'blind-peer': { isAboutHarm: true, act: () => setFirewall(standby, ['tcp sport 80 drop']) },
+  'standing-rule': { priceIsUncertain: onlyOnePeer, isAboutHarm: true, standingRules: betweenHosts('tcp dport 80 drop'), act() {} },
+  'blind-peer': { priceIsUncertain: onlyOnePeer, isAboutHarm: true, act: () => setFirewall(standby, ['tcp sport 80 drop']) },
   'stuck-peer-then-502': {
     isAboutHarm: true,
     checksFailBy: 'error',
@@ -156,6 +156,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
     act: respondWith502,
   },
   'older-peer-and-firewall': {
+    priceIsUncertain: onlyOnePeer,
     isAboutHarm: true,
     needs: 'own-nameservers',
     checksFailBy: 'timeout',
@@ -163,20 +164,20 @@ export const incidents: Readonly<Record<string, Incident>> = {
     act: closeFirewall,
   },
   'loss-without-witnesses': {
-    priceIsUnknown: tooSlow,
+    priceIsUncertain: tooSlow,
     isAboutHarm: true,
     needs: 'own-nameservers',
     checksFailBy: 'timeout',
     act: () => setFirewall(router, [`ip daddr ${rootServer.address} drop`, ...lossyUplink]),
   },
   'overload-tiny-standby': {
-    priceIsUnknown: 'a few checks sample the hanging requests',
+    priceIsUncertain: 'a few checks sample the hanging requests',
     isAboutHarm: true,
     unavoidableShare: 0.2,
     act: overload,
   },
   'wrong-check-standby-off': {
-    priceIsUnknown: 'the check fails while the pages work',
+    priceIsUncertain: 'the check fails while the pages work',
     isAboutHarm: true,
     before: (stage) => switchOff(stage, standby),
     act: ({ setCondition }) => setCondition(primary, { checkStatus: 404 }),
@@ -191,14 +192,15 @@ export const incidents: Readonly<Record<string, Incident>> = {
   'dark-standby-that-writes': { needs: 'provider', isStandbyWriter: true, changesMax: 0, act: (stage) => switchOff(stage, standby) },
   'provider-fails-with-502': { needs: 'provider', checksFailBy: 'error', changesMax: 1, act: failProvider },
   'edited-record': {
-    priceIsUnknown: 'no check covers the address of the edit',
+    priceIsUncertain: 'no check covers the address of the edit',
     needs: 'provider',
     changesMax: 2,
     act: () => editRecord('10.20.9.99'),
   },
-  partition: { priceIsUnknown: bothServed, needs: 'provider', changesMax: 3, act: () => setFirewall(router, betweenHosts('drop')) },
-  'flapping-partition': { priceIsUnknown: bothServed, needs: 'provider', changesMax: 3, act: flap },
+  partition: { priceIsUncertain: onlyOnePeer, needs: 'provider', changesMax: 3, act: () => setFirewall(router, betweenHosts('drop')) },
+  'flapping-partition': { priceIsUncertain: onlyOnePeer, needs: 'provider', changesMax: 3, act: flap },
   'partition-from-clients': {
+    priceIsUncertain: onlyOnePeer,
     needs: 'provider',
     checksFailBy: 'timeout',
     changesMax: 3,

@@ -1,12 +1,13 @@
 /** The price that the overwatches state for an incident, beside what the computed clients have lost. */
 import type { ServedTime } from '../../../src/history/availability/availability-shapes.ts';
+import { priceText as wordsOf } from '../../../src/history/availability/price-text.ts';
 import { checkout, moduleOf } from '../../releases/programs.ts';
 import type { Programs } from '../programs.ts';
-import { incidents } from './incidents.ts';
+import { type Incident, incidents } from './incidents.ts';
 import { primary, standby } from './network.ts';
 import type { Result, Results } from './results.ts';
 
-export type Price = Pick<ServedTime['services'][number], 'error_seconds' | 'disputed_seconds'>;
+export type Price = Pick<ServedTime['services'][number], 'error_seconds' | 'uncertain_seconds'>;
 
 /** Asks the standby, or the primary if the standby is off, hangs, or runs an earlier release. */
 export async function statedPrice(programs: Programs, from: Date, to: Date): Promise<Price> {
@@ -18,36 +19,38 @@ export async function statedPrice(programs: Programs, from: Date, to: Date): Pro
   return services[0] as Price;
 }
 
-/** Where the overwatches disagree, the price is a range. */
-function isRight({ computedSeconds: lost, price }: Result): boolean {
+/** An uncertain price is a range, whose words must say so. Any other price is one figure. */
+function isRight({ computedSeconds: lost, price }: Result, { priceIsUncertain }: Incident): boolean {
   if (price === undefined) return true;
-  const tolerance = Math.max(10, lost / 3);
-  return lost >= price.error_seconds - tolerance && lost <= price.error_seconds + price.disputed_seconds + tolerance;
+  const [tolerance, isRange] = [Math.max(10, lost / 3), / up to /.test(wordsOf(price))];
+  const most = price.error_seconds + (isRange ? price.uncertain_seconds : 0);
+  return lost >= price.error_seconds - tolerance && lost <= most + tolerance && (!isRange || priceIsUncertain !== undefined);
 }
 
 function priceText({ price }: Result): string {
-  const ends = price === undefined ? [] : [price.error_seconds, price.error_seconds + price.disputed_seconds];
+  const ends = price === undefined ? [] : [price.error_seconds, price.error_seconds + price.uncertain_seconds];
   return [...new Set(ends.map((seconds) => seconds.toFixed(0)))].join(' to ');
 }
 
 export function missedPricesOf(name: string, results: Results): readonly string[] {
-  if (incidents[name]?.priceIsUnknown !== undefined) return [];
   return Object.entries(results).flatMap(([contender, result]) =>
-    isRight(result)
+    isRight(result, incidents[name] as Incident)
       ? []
       : `${name} with ${contender}: the price is ${priceText(result)} s, and clients lost ${result.computedSeconds.toFixed(0)} s`,
   );
 }
 
 export function priceTableOf(played: Readonly<Record<string, Results>>): string {
-  const cellOf = (result: Result | undefined) =>
-    result === undefined ? '-' : `${priceText(result)} (${result.computedSeconds.toFixed(0)})${isRight(result) ? '' : ' wrong'}`;
-  const head = ['seconds of errors: stated (lost)', 'build', 'provider', 'why the price may be wrong'];
+  const cellOf = (name: string, result: Result | undefined) =>
+    result === undefined
+      ? '-'
+      : `${priceText(result)} (${result.computedSeconds.toFixed(0)})${isRight(result, incidents[name] as Incident) ? '' : ' wrong'}`;
+  const head = ['seconds of errors: stated (lost)', 'build', 'provider', 'why the price may be a range'];
   const rows = Object.entries(played).map(([name, { build, provider }]) => [
     name,
-    cellOf(build),
-    cellOf(provider),
-    incidents[name]?.priceIsUnknown ?? '',
+    cellOf(name, build),
+    cellOf(name, provider),
+    incidents[name]?.priceIsUncertain ?? '',
   ]);
   return [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }

@@ -14,11 +14,12 @@ import { settlesWithin } from '../../../platform/clock.ts';
 import type { Causes } from '../../../projections/causes/causes.ts';
 import type { Node } from '../../node.ts';
 
+const loss = z.array(z.tuple([z.string(), z.number()]).readonly()).readonly();
 /** The response has the losses of each service. It is not complete while the peer reads its stored changes. */
 const listLosses = {
   path: '/v1/losses',
   request: z.object({ services: z.array(z.string().max(300)).readonly(), from: z.number() }),
-  response: z.object({ losses: z.array(z.array(z.tuple([z.number(), z.number().nullable()]).readonly())), isComplete: z.boolean() }),
+  response: z.object({ losses: z.array(z.array(z.tuple([z.number(), loss.nullable()]).readonly())), isComplete: z.boolean() }),
   requestBytesMax: 4 * 1024 * 1024,
   responseBytesMax: 16 * 1024 * 1024,
 };
@@ -61,7 +62,7 @@ export function setupAvailability(node: Node, channel: Peers, history: History, 
   async function priceOf(names: readonly string[], foundAt: number): Promise<readonly string[]> {
     const range = { from: foundAt - confirmationMs, to: world.clock.now() };
     const { services } = await servedTime((await recordsSince(range.from, waitsMs.disk)).records, names, range);
-    const [worst] = services.toSorted((a, b) => b.error_seconds - a.error_seconds || b.disputed_seconds - a.disputed_seconds);
+    const [worst] = services.toSorted((a, b) => b.error_seconds - a.error_seconds || b.uncertain_seconds - a.uncertain_seconds);
     const unknown = worst === undefined ? 0 : (range.to - foundAt) / 1_000 - worst.known_seconds;
     return [
       ...(worst?.incidents.length ? [priceText(worst)] : []),

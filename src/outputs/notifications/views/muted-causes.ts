@@ -67,7 +67,7 @@ export function mutedCauses(state: State, { members }: Pick<Causes, 'members'>, 
 
   return (about) => {
     if ('reason' in about)
-      return hasName(about.name) || (about.reason !== 'failed' && about.reason !== 'no-address' && isAll(about.blamed, hasAddress));
+      return hasName(about.name) || (!['failed', 'suspected', 'no-address'].includes(about.reason) && isAll(about.blamed, hasAddress));
     const { key, kind, level, names: listed = [], counts } = about;
     if (kind === 'view' && level < 2 && hasHost(node)) return true;
     if (kind === 'problem') return hasProblem(key);

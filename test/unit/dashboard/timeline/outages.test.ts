@@ -21,7 +21,7 @@ function moved(seconds: number, service: string, from: string, to: string, text 
 function message(seconds: number, line: string, delivered = true) {
   return { kind: 'message', at: time(seconds), text: line, lines: [line], names: [], delivered };
 }
-const incident = (from: number, to: number) => ({ from: time(from), to: time(to), error_seconds: to - from, disputed_seconds: 0 });
+const incident = (from: number, to: number) => ({ from: time(from), to: time(to), error_seconds: to - from, uncertain_seconds: 0 });
 const served = (incidents) => [
   { service: 'www', incidents: incidents.map((each) => ({ ...each, error_seconds: 1 })) },
   { service: 'shop', incidents },

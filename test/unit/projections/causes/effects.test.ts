@@ -26,6 +26,7 @@ for (const [title, moments, sight, expected] of [
   ['the primary is an outlier', illness([a]), {}, ['moved', 'left', [a]]],
   ['the provider still has the failed primary', after(...failing(a)), { served: stale }, ['harmed', 'unwritten', [a]]],
   ['an override keeps the failed primary', after(overridden(a, 'up'), ...failing(a)), {}, ['harmed', 'failed', [a]]],
+  ['its check may be wrong', after(overridden(a, 'up'), ...failing(a, { status: 404 })), {}, ['harmed', 'suspected', [a]]],
   ['both fail', after(...failing(a), ...failing(b)), {}, ['harmed', 'no-address', [a, b]]],
   ['the log of the primary has errors', errors({ [a]: 38 }, { [a]: 38 }), {}, ['harmed', 'errors', [a]]],
   ['its next report has none', errors({ [a]: 38 }, { [a]: 38 }, { [a]: 0 }), {}, ['usual', 'none', []]],
