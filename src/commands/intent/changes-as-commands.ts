@@ -3,7 +3,7 @@
  * and repeat commands of the last 24 hours only.
  */
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
-import { type CommandPage, type OperatorCommand, operatorEvent, operatorEventsMax } from '../../events/intent/operator-events.ts';
+import { type CommandPage, type OperatorCommand, operatorEventsMax, validOperatorEvent } from '../../events/intent/operator-events.ts';
 import { rememberedMs } from '../../projections/executed-commands.ts';
 import { allEntries, changesOf, entriesOf, isRequested, isShared, isVoid, subjectKey } from '../../projections/intent/intent.ts';
 import { type Settings, settingsIn, targetOfName, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
@@ -105,7 +105,7 @@ function commandsOfChange(
   const events = [...subjects.values()]
     .flatMap((entry) => eventsOfEntry(entry, reason, settingsNow(entry, state)))
     .flatMap((event) => withRegistration(event, state))
-    .flatMap((event) => operatorEvent.safeParse(event).data ?? []);
+    .flatMap((event) => validOperatorEvent(event) ?? []);
   // A large change has several commands, in one page.
   return Array.from({ length: Math.ceil(events.length / operatorEventsMax) }, (_, part) => ({
     key: part === 0 ? key : `${keyOfVersion(change.version)}-${part}`,

@@ -29,8 +29,13 @@ export type OperatorEvent = {
   [D in Definition as D['type']]: { readonly type: D['type']; readonly data: z.output<D['data']> };
 }[Definition['type']];
 
-const schemas: readonly z.ZodType[] = definitions.map(({ type, data }) => z.strictObject({ type: z.literal(type), data }));
-export const operatorEvent = z.union(schemas as [z.ZodType, z.ZodType]) as z.ZodType<OperatorEvent>;
+const schemas = new Map<string, z.ZodType>(definitions.map(({ type, data }) => [type, z.strictObject({ type: z.literal(type), data })]));
+export const operatorEvent = z.union([...schemas.values()] as [z.ZodType, z.ZodType]) as z.ZodType<OperatorEvent>;
+
+/** Undefined: it is not valid. The union would first build an error for each other type, which is slow for a large change. */
+export function validOperatorEvent(event: { readonly type: string }): OperatorEvent | undefined {
+  return schemas.get(event.type)?.safeParse(event).data as OperatorEvent | undefined;
+}
 
 /** Events of one command; one can change at most this many servers. */
 export const operatorEventsMax = 1_000;
