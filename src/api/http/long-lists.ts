@@ -29,6 +29,11 @@ export type Rows<T> = Generator<T | undefined, void>;
 /** A response whose lists may be generators. */
 export type WithRows<T> = { readonly [K in keyof T]: T[K] | (T[K] extends readonly (infer Row)[] ? Rows<Row> : never) };
 
+/** For a list that is short, but has large rows. */
+export function* inSlices<T>(rows: readonly T[]): Rows<T> {
+  yield* rows;
+}
+
 type Body = Readonly<Record<string, unknown>>;
 type Lists = readonly (readonly [name: string, rows: Iterable<unknown>])[];
 

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
-import type { Steps } from '../../base/steps.ts';
+import { mapInSteps, type Steps } from '../../base/steps.ts';
 import { floorTo, minuteMs } from '../../base/values/duration.ts';
 import { isUnsupported, type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
 import type { PeerView } from '../../cluster/peers/peer-links.ts';
@@ -127,15 +127,17 @@ export function sumOverwatches(time: Time, { node, recorder, clock, channel, pee
       if (stepLengths.size > 1) responses = await requestHistory([...responses.keys()], { from, to, stepMs, until, service }, missing);
       const [start, length] = [floorTo(from, stepMs), stepsBetween(from, to, stepMs)];
       const histories = Array.from(responses, ([{ name }, history]) => ({ name, ...history })).filter((each) => each.stepMs === stepMs);
+      // Each step has a sum for each region, and each host may be one.
+      const sumOf = (step: number) => ({
+        from: formatTime(start + step * stepMs),
+        ...sumOfStep(histories, step, Math.min(until, start + (step + 1) * stepMs)),
+      });
       return {
         from: formatTime(start),
         to: formatTime(start + length * stepMs),
         step_seconds: stepMs / 1_000,
         overwatches: overwatchesOf(responses, missing),
-        steps: Array.from({ length }, (_, step) => ({
-          from: formatTime(start + step * stepMs),
-          ...sumOfStep(histories, step, Math.min(until, start + (step + 1) * stepMs)),
-        })),
+        steps: await runInSlices(time, mapInSteps(Array(length).keys(), sumOf), 1),
       };
     },
     async busiestDemand(start, end) {

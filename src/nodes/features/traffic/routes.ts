@@ -1,6 +1,7 @@
 /** The recorded DNS queries of all overwatches, in steps of time. */
 
 import { ApiError, shortened } from '../../../api/http/errors.ts';
+import { inSlices } from '../../../api/http/long-lists.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { inOrder, readTime } from '../../../api/moment-parameter.ts';
 import { getTrafficHistory, stepsDefault } from '../../../api/operations/history/traffic.ts';
@@ -31,6 +32,7 @@ export function trafficHistoryRoutes(api: Api, { engine, clock }: RouteContext, 
       service,
       isOnlyThisNode: query.only_this_node,
     });
-    return { ...history, ...(providerZoneOf(engine.state.configuration?.configuration) && { zone_at_provider: true as const }) };
+    const isAtProvider = providerZoneOf(engine.state.configuration?.configuration) !== undefined;
+    return { ...history, steps: inSlices(history.steps), ...(isAtProvider && { zone_at_provider: true as const }) };
   });
 }
