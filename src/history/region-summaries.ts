@@ -16,7 +16,7 @@
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { getOrCreate } from '../base/maps.ts';
-import type { Steps } from '../base/steps.ts';
+import { mapInSteps, type Steps } from '../base/steps.ts';
 import { isoTime } from '../base/values/scalars.ts';
 import { healthStatuses } from '../base/values/vocabulary.ts';
 import type { Causes } from '../projections/causes/causes.ts';
@@ -98,11 +98,15 @@ export function* regionSummariesOf(
   const hosts = withHosts ? yield* hostsOf(state) : undefined;
   yield* views.complete(plainStatusesOf);
   const tallies = views.ofAll(talliesOf);
-  const regions = Array.from(state.configuration?.regions.values() ?? [], ({ name, weight, capacity }): RegionSummary => {
+  const ranks = new Map(causes.map(({ key }, rank) => [key, rank]));
+  const regions = yield* mapInSteps(state.configuration?.regions.values() ?? [], ({ name, weight, capacity }): RegionSummary => {
     const tally = tallies.get(name) ?? emptyTally();
     const drain = drainOn(state, name, allServices);
     const kept = keptShare(drain, state.at);
-    const own = causes.filter(({ key }) => keysOfRegions.get(name)?.has(key));
+    const own = [...(keysOfRegions.get(name) ?? [])]
+      .flatMap((key) => ranks.get(key) ?? [])
+      .sort((a, b) => a - b)
+      .flatMap((rank) => causes[rank] ?? []);
     const status = tally.hosts === 0 ? 'empty' : statusOf(tally, drain, kept);
     return {
       name,

@@ -1,4 +1,5 @@
 /** Three regions with checked servers, and demand for them. */
+import { getOrCreate } from '../../src/base/maps.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import type { Configuration } from '../../src/events/settings/configuration.ts';
 import type { Demand } from '../../src/projections/readiness/demand.ts';
@@ -60,3 +61,30 @@ export function demandOf(queries: Readonly<Record<string, number>>, connections?
 }
 
 export const usualDemand = demandOf({ eu: 600, us: 300, asia: 100 });
+
+export interface HostWords {
+  readonly region?: object;
+  readonly hasOneStandby?: boolean;
+}
+
+/** Names that fail over from `hostN` to `standbyN`. Each host is a region. */
+export function hostFleet(count: number, { region, hasOneStandby }: HostWords = {}): Configuration {
+  const servers = new Map<string, object[]>();
+  const domains = Array.from({ length: count }, (_, index) => {
+    const [name, regions] = [`n${index}.example.com`, [`host${index}`, `standby${hasOneStandby ? 0 : index}`]];
+    for (const [side, each] of regions.entries())
+      getOrCreate(servers, each, () => []).push({ service: name, address: `127.${side + 1}.${index >> 8}.${index & 255}` });
+    return { name, regions, routing_algorithm: 'failover' };
+  });
+  return configurationOf({
+    overwatch: { server_networks },
+    dns: { zones: ['example.com'] },
+    regions: Array.from(servers, ([name, servers]) => ({ name, servers, ...region })),
+    domains,
+  } as never);
+}
+
+export function healthyHosts(count: number, words: HostWords = {}): State {
+  const configuration = hostFleet(count, words);
+  return stateOf(at(1_000, ...configured(configuration), ...passingChecks(configuration)));
+}

@@ -177,6 +177,9 @@ function authorize(request: FastifyRequest, identity: Identity, needed: Role): v
 
 const peerReadHeader = 'opengslb-peer-read';
 
+/** The response to such a request is held in memory as a whole. */
+export const isPeerRead = ({ headers }: FastifyRequest): boolean => peerReadHeader in headers;
+
 /** Serves a read of a peer, which the channel has authenticated, with the role `viewer`. */
 export async function readAsPeer(
   randomness: Randomness,

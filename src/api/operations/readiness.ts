@@ -1,6 +1,6 @@
 /** Whether the loss of any one region would be survived. The probe of the node itself is `/api/v1/ready`. */
 import { z } from 'zod';
-import { exact } from '../../base/compatibility/response-marks.ts';
+import { exact, later } from '../../base/compatibility/response-marks.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { flag, momentText } from './fields.ts';
 import { operation } from './operation.ts';
@@ -9,6 +9,8 @@ const result = exact(
   z.enum(['ready', 'not_ready', 'unknown']).describe('unknown: no problem was found, but not everything could be judged.'),
 );
 const names = z.strictObject({ count: z.int(), names: z.array(z.string()).describe('The first 100, the busiest first.') });
+
+export const compactRowsMax = 10;
 
 const regionLoad = z.strictObject({
   region: z.string(),
@@ -24,8 +26,10 @@ const loss = z.strictObject({
   result,
   summary: z.string(),
   share_before: z.number().describe('The share of the demand that the lost region has now.'),
+  full_load: later(z.number().describe('The load that the lost region would have with all the demand; 0: not known.')),
+  capacity: later(regionLoad.shape.capacity),
   share_unserved: z.number().describe('The share of the demand that would reach no working server.'),
-  regions: z.array(regionLoad).describe('The remaining regions.'),
+  regions: z.array(regionLoad).describe('The remaining regions. `compact` limits them.'),
   without_address: names.describe('Names that would give clients no working address, or none of one family, including the next three.'),
   dead_addresses: names.describe('Names that would keep answering with addresses of failed servers.'),
   only_drained: names.describe('Names that would answer with draining servers, which may be stopped.'),
@@ -91,6 +95,9 @@ export const getReadiness = operation({
       .optional()
       .describe('Services that may lose their addresses, separated by commas. Their load still counts.'),
     ignore_single_region: flag.describe('The same for all services whose domain has one region.'),
+    compact: flag.describe(
+      `Where more than ${compactRowsMax} regions remain, list only the ${compactRowsMax} whose share changes most, overloaded ones first. Otherwise the response has a row for each pair of regions.`,
+    ),
   }),
   responses: { 200: readinessAnswer },
 });

@@ -17,7 +17,7 @@ import {
 } from '../../api/operations/configuration/domains-and-regions.ts';
 import { type Answer, type CommandOptions, type NodeClient, yes } from './client.ts';
 import type { DryRun } from './node-api.ts';
-import { NodeError } from './node-error.ts';
+import { isUnknownParameter, NodeError } from './node-error.ts';
 
 export type Subject = 'domain' | 'region';
 
@@ -84,8 +84,7 @@ export async function fetchExport(client: NodeClient, changed: boolean, at?: str
   try {
     return await client.call(exportConfiguration, { query: { changed: yes(changed), at } });
   } catch (error) {
-    if (!(error instanceof NodeError) || error.reason !== 'request-invalid' || !/(?:unknown|unrecognized).*\bat\b/i.test(error.message))
-      throw error;
+    if (!isUnknownParameter(error, 'at')) throw error;
     throw new NodeError(error.kind, error.endpoint, 'its release cannot export an earlier moment', 'upgrade the overwatch', error.reason);
   }
 }

@@ -95,3 +95,9 @@ export function unknownResult(endpoint: string, cause: string, key: string): Nod
   const remedy = `check the node. "opengslb changes" lists what has applied, and a repetition with ${shellCommand`--key ${key}`} has no second effect`;
   return new NodeError('unreachable', endpoint, `${cause}; the change may have been applied`, remedy);
 }
+
+/** Whether a node of an earlier release has rejected this parameter of a query. */
+export function isUnknownParameter(error: unknown, name: string): error is NodeError {
+  const pattern = new RegExp(`(?:unknown|unrecognized).*\\b${name}\\b`, 'i');
+  return error instanceof NodeError && error.reason === 'request-invalid' && pattern.test(error.message);
+}

@@ -1,5 +1,6 @@
 /** The regions as their owner knows them: by the name of the host if `add` has named the region, and with their roles in a failover. */
 import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
 import { groupBy } from '../../base/maps.ts';
 import type { Overview } from '../../history/overview.ts';
 import { type HostOf, isNamedAfterAddress } from '../../projections/hosts/host-labels.ts';
@@ -18,8 +19,13 @@ export interface Place {
   readonly health?: string | undefined;
 }
 
-/** By region. Only the overview has them. */
+/** By region, for those of the first names. */
 export const PlacesContext = createContext<ReadonlyMap<string, Place>>(new Map());
+
+export function useRegionLabel(): (region: string) => string {
+  const places = useContext(PlacesContext);
+  return (region) => places.get(region)?.label ?? region;
+}
 
 /** The regions of a name that have servers, with the primary first. */
 function failoverOrder({ regions, servers, primary }: Service): readonly string[] {
@@ -27,7 +33,8 @@ function failoverOrder({ regions, servers, primary }: Service): readonly string[
   return [...new Set([...first, ...regions.filter((each) => servers.some(({ region, weight }) => region === each && weight > 0))])];
 }
 
-export function placesOf({ services, totals }: Pick<Overview, 'services' | 'totals'>, hostOf: HostOf): ReadonlyMap<string, Place> {
+export function placesOf(overview: Pick<Overview, 'services' | 'totals'> | undefined, hostOf: HostOf): ReadonlyMap<string, Place> {
+  const { services = [], totals } = overview ?? {};
   const places = new Map<string, Place>();
   for (const [region, names] of groupBy(services, ({ servers }) => [...new Set(servers.map((server) => server.region))])) {
     const serversOf = ({ servers }: Service) => servers.filter((server) => server.region === region);
@@ -44,7 +51,7 @@ export function placesOf({ services, totals }: Pick<Overview, 'services' | 'tota
     places.set(region, {
       label: isHost ? host : region,
       rank: positions.length === 0 ? Number.MAX_SAFE_INTEGER : positions.reduce((sum, each) => sum + each) / positions.length,
-      ...(services.length === totals.services && {
+      ...(services.length === totals?.services && {
         role: partOf('primary', firsts) ?? partOf('standby', positions),
         visitors: partOf('has the visitors', visited),
         health: isHost ? `Healthy for ${healthy.length} of ${countText(names.length, 'name')}, at ${addresses.join(' and ')}` : undefined,

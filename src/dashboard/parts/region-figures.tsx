@@ -1,7 +1,7 @@
 /** The status of a region and its figures, as the list of regions and the page of one show them. */
 
 import type { RegionSummary } from '../../history/region-summaries.ts';
-import { type Load, type Losses, loadOf } from '../../history/traffic/region-load.ts';
+import { type FullLoads, type Load, loadOf } from '../../history/traffic/region-load.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { Name } from './elements.tsx';
@@ -132,7 +132,10 @@ function capacityText(capacity: number | undefined): string {
 }
 
 /** Without a node, it loads nothing. */
-function useReadiness(node: LiveNode | undefined): Losses | undefined {
-  const tick = useTick(60_000);
-  return useLoaded(async () => node?.call('GET /readiness'), String(!node), [tick]).value;
+function useReadiness(node: LiveNode | undefined): FullLoads | undefined {
+  async function load(): Promise<FullLoads | undefined> {
+    const { losses } = (await node?.call('GET /readiness', { query: { compact: true } })) ?? {};
+    return losses && new Map(losses.map(({ region, full_load: load, capacity }) => [region, { load, capacity }]));
+  }
+  return useLoaded(load, String(!node), [useTick(60_000)]).value;
 }

@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { Editor } from '../edits/editor.tsx';
 import { HostsContext, useLoadedHosts } from '../hosts/loaded-hosts.tsx';
+import { PlacesContext, placesOf } from '../hosts/places.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ManualIndexLink, PageLink } from '../parts/elements.tsx';
 import { useHistoryAfter } from '../parts/loaded.ts';
@@ -82,9 +83,11 @@ export function Frame({ isConnected, children }: FrameProps) {
           )}
           {!isOverview && <PeerNotices />}
           <HostsContext.Provider value={hosts}>
-            <Editor>
-              <View />
-            </Editor>
+            <PlacesContext.Provider value={placesOf(situation.overview, hosts.hostOf)}>
+              <Editor>
+                <View />
+              </Editor>
+            </PlacesContext.Provider>
           </HostsContext.Provider>
         </main>
         {!isMonitor && <TimeDock />}

@@ -4,8 +4,6 @@ import { useContext, useEffect } from 'preact/hooks';
 import { EditCard } from '../edits/editor.tsx';
 import { addName } from '../edits/name-edits.tsx';
 import { HostTable } from '../hosts/host-table.tsx';
-import { HostsContext } from '../hosts/loaded-hosts.tsx';
-import { PlacesContext, placesOf } from '../hosts/places.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { NotRunning } from '../parts/not-running.tsx';
 import { Recomputed } from '../parts/recomputed.tsx';
@@ -23,13 +21,12 @@ export function OverviewPage() {
   const { overview, tone } = useContext(SituationContext);
   const { status } = useDashboard().address;
   const isIncident = tone === 'critical' || (overview?.causes.length ?? 0) > 0;
-  const { hostOf } = useContext(HostsContext);
   // Findings link to the filtered table, which is below the first screen.
   useEffect(() => {
     if (status) document.querySelector('.service-filters')?.closest('section')?.scrollIntoView({ block: 'start' });
   }, [status]);
   return (
-    <PlacesContext.Provider value={overview === undefined ? new Map() : placesOf(overview, hostOf)}>
+    <>
       <NotRunning period={overview?.not_running} />
       <Recomputed of={overview?.recomputed} />
       <Findings />
@@ -47,7 +44,7 @@ export function OverviewPage() {
           {isIncident && <HostTable key="hosts" regions={overview.regions} />}
         </>
       )}
-    </PlacesContext.Provider>
+    </>
   );
 }
 

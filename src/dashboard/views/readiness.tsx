@@ -3,7 +3,7 @@ import type { RegionLossAnswer } from '../../api/operations/readiness.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, LinkedText, PageLink, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
-import { amountText, Headline, LoadMeter, loadText, Meter, OnlyNow, Pending, Pill } from '../parts/page-elements.tsx';
+import { amountText, Headline, LoadMeter, loadText, Meter, OnlyNow, Pending, Pill, useRows } from '../parts/page-elements.tsx';
 import { regionColor } from '../parts/region-color.ts';
 import { useTick } from '../parts/tick.ts';
 import { countText, momentText, roundedDurationText, shareText } from '../parts/time-text.ts';
@@ -28,12 +28,13 @@ export function ReadinessPage({ node }: { readonly node: LiveNode }) {
 function Readiness({ node, period }: { readonly node: LiveNode; readonly period: string }) {
   const { source, open } = useDashboard();
   const isAtProvider = source.features.zone_at_provider === true;
-  const load = () => node.call('GET /readiness', { query: { from: `-${period}` } });
+  const load = () => node.call('GET /readiness', { query: { from: `-${period}`, compact: true } });
   const { value, error } = useLoaded(load, 'readiness', [period, useTick(15_000)]);
+  const order = Object.keys(tones);
+  const [shown, more] = useRows(value?.losses.toSorted((a, b) => order.indexOf(a.result) - order.indexOf(b.result)) ?? []);
   if (value === undefined) return <Pending error={error} />;
   const { result, summary, demand, assumptions, unknowns, losses } = value;
-  const order = Object.keys(tones);
-  const regions = [...new Set(losses.flatMap((loss) => [loss, ...loss.regions].map(({ region }) => region)))];
+  const regions = losses.map(({ region }) => region);
   const timeOf = (time: string) => momentText(Date.parse(time), node.now());
   return (
     <>
@@ -56,12 +57,11 @@ function Readiness({ node, period }: { readonly node: LiveNode; readonly period:
         </fieldset>
       </Headline>
       <section class="regions">
-        {losses
-          .toSorted((a, b) => order.indexOf(a.result) - order.indexOf(b.result))
-          .map((loss) => (
-            <Loss key={loss.region} loss={loss} all={regions} />
-          ))}
+        {shown.map((loss) => (
+          <Loss key={loss.region} loss={loss} all={regions} />
+        ))}
       </section>
+      {more}
       <Sentences title="Not judged" texts={unknowns.map(({ text, remedy }) => `${sentence(text)}. ${sentence(remedy)}`)} />
       <Sentences title="Assumptions" texts={assumptions.map(sentence)} />
     </>

@@ -5,6 +5,7 @@ import type { RegionSummary } from '../../history/region-summaries.ts';
 import { withHosts } from '../../projections/hosts/host-labels.ts';
 import { someName, usePermission } from '../edits/permissions.ts';
 import { HostsContext } from '../hosts/loaded-hosts.tsx';
+import { useRegionLabel } from '../hosts/places.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
@@ -27,6 +28,7 @@ export function RegionPage({ name }: { readonly name: string }) {
   const { source, address, revision } = useDashboard();
   const { value, error } = useLoaded(() => source.regions(address.at, true), 'regions', [address.at, revision]);
   const usage = useUsage();
+  const label = useRegionLabel()(name);
   if (value === undefined) return <Pending error={error} />;
   const region = value.regions.find((each) => each.name === name);
   if (region === undefined) return <Failure error={{ message: `There is no region ${name}`, remedy: 'The tab Regions lists them.' }} />;
@@ -36,7 +38,7 @@ export function RegionPage({ name }: { readonly name: string }) {
       {error !== undefined && <Failure error={error} />}
       <NotRunning period={value.not_running} />
       <Recomputed of={value.recomputed} />
-      <Headline tone={regionTones[region.status]} text={`${name} ${predicate}`}>
+      <Headline tone={regionTones[region.status]} text={`${label} ${predicate}`}>
         <RegionReasons region={region} at={value.at} />
         <p>{usage.note}</p>
         <Actions region={region} />

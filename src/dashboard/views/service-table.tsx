@@ -8,6 +8,7 @@ import { EditButton } from '../edits/editor.tsx';
 import { addName } from '../edits/name-edits.tsx';
 import { someName, usePermission } from '../edits/permissions.ts';
 import { HostsContext } from '../hosts/loaded-hosts.tsx';
+import { useRegionLabel } from '../hosts/places.ts';
 import { Answer } from '../parts/answer.tsx';
 import { sharesOf } from '../parts/answer-shares.ts';
 import { AvailabilityStrip, useAvailability, type WithVisitors } from '../parts/availability.tsx';
@@ -37,6 +38,7 @@ export function ServiceTable({ overview }: { readonly overview: Pick<Overview, '
   const filterText = JSON.stringify(filter);
   const [offset, setOffset] = useOffset(filterText);
   const may = usePermission();
+  const labelOf = useRegionLabel();
   const { value: page, error } = useLoaded(
     async () => ({ offset, ...(await source.overview(address.at, { ...filter, offset, servicesMax: pageRows })) }),
     'services',
@@ -82,7 +84,9 @@ export function ServiceTable({ overview }: { readonly overview: Pick<Overview, '
           >
             <option value="">Any region</option>
             {regions.map((name) => (
-              <option key={name}>{name}</option>
+              <option key={name} value={name}>
+                {labelOf(name)}
+              </option>
             ))}
           </select>
           {may('servers', someName) && <EditButton edit={addName} />}

@@ -2,7 +2,7 @@
 import { useContext, useMemo } from 'preact/hooks';
 import type { TrafficHistory } from '../../history/traffic/shapes.ts';
 import { unrecordedText } from '../../history/traffic/unrecorded-text.ts';
-import { PlacesContext } from '../hosts/places.ts';
+import { useRegionLabel } from '../hosts/places.ts';
 import { chartStepAt, rateText, trafficSteps } from '../parts/chart-steps.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';
@@ -28,6 +28,7 @@ const refreshMs = 5_000;
 /** A card with its own heading. Nothing for a recording or a zone at its provider, which have no queries. */
 export function TrafficChart({ service, region }: TrafficChartProps) {
   const { source, address, period } = useDashboard();
+  const labelOf = useRegionLabel();
   const live = source.features.zone_at_provider ? undefined : source.live;
   const query = { from: new Date(period.from).toISOString(), steps: stepsMax, service };
   const { value: traffic, error } = useLoaded(async () => live?.call('GET /traffic/history', { query }), service ?? '', [
@@ -48,7 +49,7 @@ export function TrafficChart({ service, region }: TrafficChartProps) {
       <header class="section">
         <h2>Queries per second</h2>
         <p>
-          {region === undefined ? 'by the region in the answer' : `answered with ${region}`}
+          {region === undefined ? 'by the region in the answer' : `answered with ${labelOf(region)}`}
           {included.length + missing.length > 1 && `, on ${counted}${included.length + missing.length} overwatches`}
         </p>
       </header>
@@ -78,7 +79,7 @@ interface RatesProps {
 
 function Rates({ traffic, regions, region }: RatesProps) {
   const { source, address, period, open } = useDashboard();
-  const places = useContext(PlacesContext);
+  const labelOf = useRegionLabel();
   const { names, steps, now } = useMemo(() => {
     const names = region === undefined ? [...new Set(traffic.steps.flatMap((step) => Object.keys(step.regions)))].sort() : [region];
     return { names, steps: trafficSteps(traffic, names), now: source.now() };
@@ -86,7 +87,7 @@ function Rates({ traffic, regions, region }: RatesProps) {
   if (!steps.some(({ values }) => values?.some((rate) => rate > 0))) return <p class="more">No queries were recorded in this period.</p>;
   // A failed query has no region.
   const failed = region === undefined ? [{ name: 'failed', color: 'var(--down)' }] : [];
-  const layers = [...names.map((name) => ({ name: places.get(name)?.label ?? name, color: regionColor(regions, name) })), ...failed];
+  const layers = [...names.map((name) => ({ name: labelOf(name), color: regionColor(regions, name) })), ...failed];
   const { values } = (address.at === undefined ? steps.at(-1) : chartStepAt(steps, address.at)) ?? {};
   const entries = layers.map((layer, index) => ({ ...layer, value: values === undefined ? 'no data' : rateText(values[index] ?? 0) }));
   return (

@@ -39,8 +39,12 @@ export function watchOverloads(
     const planned = plannedOverloads(assessed.readiness, overloads);
     if (history.steps.every((step) => Object.values(step.regions).every((queries) => queries === 0))) return planned;
     const { regions } = await runInSlices(node.host.time, regionSummariesOf(state, noCauses, false));
-    const measured = overloadsOf(regions, history, assessed.readiness, overloads);
-    return [...measured, ...planned.filter(({ region }) => !measured.some((each) => each.region === region))];
+    const full = assessed.readiness.losses.map(
+      ({ region, fullLoad: load, present: { capacity } }) => [region, { load, capacity }] as const,
+    );
+    const measured = overloadsOf(regions, history, new Map(full), overloads);
+    const isMeasured = new Set(measured.map(({ region }) => region));
+    return [...measured, ...planned.filter(({ region }) => !isMeasured.has(region))];
   }
   function hasChangedSince(at: number): boolean {
     for (const changedAt of state.changedAt.values()) if (changedAt >= at) return true;

@@ -19,17 +19,8 @@ export interface Load {
   readonly capacity: number;
 }
 
-/** Of the readiness. */
-export interface Losses {
-  readonly losses: readonly {
-    readonly regions: readonly {
-      readonly region: string;
-      readonly share: number;
-      readonly load: number;
-      readonly capacity: number | null;
-    }[];
-  }[];
-}
+/** Of the readiness, by region: its load with all the demand, or 0 if that is not known, and its healthy capacity. */
+export type FullLoads = ReadonlyMap<string, { readonly load: number; readonly capacity: number | null }>;
 
 const queriesMin = { begins: 100, lasts: 50 } as const;
 const excessMin = 0.05;
@@ -38,11 +29,11 @@ const errorsMin = 3;
 const sampleMin = { queries: 1_000, seconds: 30 } as const;
 
 /** Undefined: not known. The unit is that of the readiness, which knows standbys and which regions share their clients. */
-export function loadOf(region: RegionSummary, share: number | undefined, readiness: Losses | undefined): Load | undefined {
+export function loadOf(region: RegionSummary, share: number | undefined, readiness: FullLoads | undefined): Load | undefined {
   const { name, weight, capacity, healthy_share: healthy } = region;
-  const known = readiness?.losses.flatMap(({ regions }) => regions).find((each) => each.region === name && each.share > 0);
-  if (capacity === null || share === undefined || readiness === undefined || (known === undefined && share > 0)) return undefined;
-  const load = known === undefined ? 0 : (share * known.load) / known.share;
+  const known = readiness?.get(name);
+  if (capacity === null || share === undefined || readiness === undefined || (!known?.load && share > 0)) return undefined;
+  const load = share * (known?.load ?? 0);
   // The summary is newer than the readiness.
   const limit = weight === null && typeof capacity === 'string' ? known?.capacity : fullCapacityOf(weight ?? 0, capacity) * healthy;
   return limit == null ? undefined : { load, capacity: limit };
@@ -52,7 +43,7 @@ export function loadOf(region: RegionSummary, share: number | undefined, readine
 export function overloadsOf(
   regions: readonly RegionSummary[],
   history: Pick<TrafficHistory, 'steps'>,
-  readiness: Losses,
+  readiness: FullLoads,
   before: readonly Overload[],
 ): readonly Overload[] {
   if (newestStepOf(history) === undefined) return [];
@@ -64,8 +55,9 @@ export function overloadsOf(
     queries += Object.values(step.regions).reduce((sum, count) => sum + count, step.failed);
     seconds += step.recorded_seconds;
   }
+  const lasting = new Set(before.map(({ region }) => region));
   return regions.flatMap((region) => {
-    const lasts = before.some((each) => each.region === region.name);
+    const lasts = lasting.has(region.name);
     if (queries < (lasts ? queriesMin.lasts : queriesMin.begins)) return [];
     const share = (counts.get(region.name) ?? 0) / queries;
     const found = loadOf(region, share, readiness);
@@ -78,10 +70,11 @@ export function overloadsOf(
 
 /** By the plan of routing. Recorded demand is a sample too, so a warning that rests on it begins at the same excess. */
 export function plannedOverloads({ source, losses }: Readiness, before: readonly Overload[]): readonly Overload[] {
+  const lasting = new Set(before.map(({ region }) => region));
   return losses.flatMap(({ region, present: { load, capacity, overloaded } }) => {
     if (!overloaded || capacity === null || capacity === 0) return [];
     const isCertain = source === 'weights' || load > capacity * (1 + excessMin);
-    return isCertain || before.some((each) => each.region === region) ? [{ region, load, capacity }] : [];
+    return isCertain || lasting.has(region) ? [{ region, load, capacity }] : [];
   });
 }
 

@@ -70,6 +70,6 @@ const restrictionsIn = memoize((regions: readonly Region[]): ClientRestrictions 
   return { restricted, names: regions.map(({ name }) => name) };
 });
 
-function clientRestrictionsOf({ configuration }: ActiveConfiguration): ClientRestrictions {
+export function clientRestrictionsOf({ configuration }: ActiveConfiguration): ClientRestrictions {
   return restrictionsIn(configuration.regions);
 }

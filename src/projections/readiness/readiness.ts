@@ -10,7 +10,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
-import type { Steps } from '../../base/steps.ts';
+import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { providerZoneOf } from '../configuration/provider-zone.ts';
 import { membersOf } from '../intent/peers.ts';
@@ -20,8 +20,17 @@ import { decayOf } from '../traffic-moves/drain-decay.ts';
 import { queriesIn, queriesMin, sumOf, type WeighedDemand, weighDemand } from './client-demand.ts';
 import type { Demand } from './demand.ts';
 import { type Failure, failures } from './flows.ts';
-import { type LossLoads, regionLoads } from './region-loads.ts';
-import { failureText, overloadText, percentText, presentOverloadText, type StrandedClients, someOf, strandedText } from './sentences.ts';
+import { type LossLoads, type RegionLoad, regionLoads } from './region-loads.ts';
+import {
+  failureText,
+  overloadsNamedMax,
+  overloadText,
+  percentText,
+  presentOverloadText,
+  type StrandedClients,
+  someOf,
+  strandedText,
+} from './sentences.ts';
 import type { LossesOf, ServiceLosses } from './service-losses.ts';
 
 export type Result = 'ready' | 'not_ready' | 'unknown';
@@ -51,6 +60,8 @@ export interface RegionLoss extends LossLoads, Readonly<Findings> {
   readonly region: string;
   readonly result: Result;
   readonly summary: string;
+  /** The number of remaining regions that would be above their capacity. */
+  readonly overloadedCount: number;
 }
 
 export interface Readiness {
@@ -60,6 +71,8 @@ export interface Readiness {
   readonly queries: number;
   readonly assumptions: readonly string[];
   readonly unknowns: readonly Unknown[];
+  /** All regions with servers, without any loss. */
+  readonly regions: readonly RegionLoad[];
   readonly losses: readonly RegionLoss[];
 }
 
@@ -80,7 +93,7 @@ export function* readinessOf(
   const active = state.configuration as ActiveConfiguration;
   const all = new Map<string, ServiceLosses>();
   for (const service of active.domains.keys()) {
-    const losses = isOnlyTemplate(state, service) ? undefined : lossesOf(service);
+    const losses = isOnlyTemplate(state, service) ? undefined : yield* lossesOf(service);
     yield void (losses && all.set(service, losses));
   }
   const weighed = yield* weighDemand(all, active, demand);
@@ -90,15 +103,18 @@ export function* readinessOf(
   const judged = [...loads].filter(([region]) => region === (options.region ?? region));
   const alone =
     membersOf(state).length === 0 ? judged.find(([region]) => region === active.configuration.overwatch.identity.region) : undefined;
-  const unlimitedIn = ({ regions }: LossLoads) =>
-    regions.flatMap(({ region, capacity, share, shareBefore }) => (capacity === null && share > shareBefore + 1e-9 ? [region] : []));
+  const unlimitedIn = ({ changed }: LossLoads) =>
+    changed.flatMap(({ region, capacity, share, shareBefore }) => (capacity === null && share > shareBefore + 1e-9 ? [region] : []));
+  const regions = Array.from(loads.values(), ({ present }) => present);
+  const overloadedNow = new Set(regions.filter(({ overloaded }) => overloaded).map(({ region }) => region));
 
-  const losses = judged.map(([region, own]): RegionLoss => {
+  const losses = yield* mapInSteps(judged, ([region, own]): RegionLoss => {
     const found = findings.get(region) ?? noFindings();
-    const problems = problemsOf(found, own);
+    const overloads = overloadsAfter(own, loads, overloadedNow);
+    const problems = [...problemsOf(found), ...overloads.texts];
     const isKnown = common.length === 0 && unlimitedIn(own).length === 0 && region !== alone?.[0];
-    const result = resultOf(problems, isKnown);
-    return { region, result, summary: `Without ${region}, ${problems.join('; ') || movesText(own)}.`, ...own, ...found };
+    const summary = `Without ${region}, ${problems.join('; ') || movesText(own)}.`;
+    return { region, result: resultOf(problems, isKnown), summary, overloadedCount: overloads.count, ...own, ...found };
   });
 
   const unknowns = [...common];
@@ -123,7 +139,7 @@ export function* readinessOf(
     unknown: 'No problem was found, but not everything could be judged.',
   };
   const [{ source }, queries] = [weighed, yield* queriesIn(demand)];
-  return { result, summary: summaries[result], source, queries, assumptions: assumptionsOf(active, source), unknowns, losses };
+  return { result, summary: summaries[result], source, queries, assumptions: assumptionsOf(active, source), unknowns, regions, losses };
 }
 
 const noFindings = (): Findings => ({ withoutAddress: [], stranded: [], ignored: [], moveSeconds: undefined });
@@ -193,21 +209,36 @@ function demandUnknowns({ source }: WeighedDemand, demand: Demand | undefined): 
   return [{ text, remedy: 'repeat after clients have sent queries, or select a longer period with --from' }, ...missing];
 }
 
-function problemsOf({ withoutAddress, stranded }: Findings, { regions }: LossLoads): readonly string[] {
+function problemsOf({ withoutAddress, stranded }: Findings): readonly string[] {
   return [
     ...failures.flatMap((failure) => {
       const names = withoutAddress.filter((each) => each.failure === failure).map(({ service }) => service);
       return names.length === 0 ? [] : [failureText(failure, names)];
     }),
     ...(stranded.length === 0 ? [] : [strandedText(stranded)]),
-    ...regions
-      .filter(({ overloaded }) => overloaded)
-      .map((own) => (Math.abs(own.share - own.shareBefore) < 1e-6 ? presentOverloadText(own) : overloadText(own))),
   ];
 }
 
-function movesText({ shareBefore, regions }: LossLoads): string {
-  const gaining = regions.filter((each) => each.share > each.shareBefore + 1e-9);
+function overloadsAfter(
+  { present, changed }: LossLoads,
+  loads: ReadonlyMap<string, LossLoads>,
+  overloadedNow: ReadonlySet<string>,
+): { readonly count: number; readonly texts: readonly string[] } {
+  const touched = new Set([present, ...changed].map(({ region }) => region));
+  const named = changed.filter(({ overloaded }) => overloaded);
+  const count = named.length + overloadedNow.size - [...touched].filter((region) => overloadedNow.has(region)).length;
+  for (const region of overloadedNow) {
+    if (named.length >= overloadsNamedMax) break;
+    if (!touched.has(region)) named.push((loads.get(region) as LossLoads).present);
+  }
+  const texts = named
+    .slice(0, overloadsNamedMax)
+    .map((own) => (Math.abs(own.share - own.shareBefore) < 1e-6 ? presentOverloadText(own) : overloadText(own)));
+  return { count, texts: count > texts.length ? [...texts, `${count - texts.length} more would be overloaded`] : texts };
+}
+
+function movesText({ present: { shareBefore }, changed }: LossLoads): string {
+  const gaining = changed.filter((each) => each.share > each.shareBefore + 1e-9);
   if (gaining.length === 0) return 'no other region would get more clients';
   const moved = Math.min(shareBefore, sumOf(gaining.map((each) => each.share - each.shareBefore)));
   return `${percentText(moved)} of the demand would move to ${someOf(gaining.map(({ region }) => region))}`;

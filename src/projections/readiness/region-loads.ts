@@ -1,9 +1,12 @@
 /**
  * Adds up where the demand goes after each loss, and converts it to the unit of `weight` and `capacity`. Regions that share services carry
  * one load together: the sum of their weights, without regions that are only standbys. The demand decides how it is divided.
+ *
+ * Each host may be a region, so a loss lists only the regions that it changes. All others keep their present load.
  */
 
 import { getOrCreate } from '../../base/maps.ts';
+import { memoize } from '../../base/memoize.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { fullCapacityOf } from '../routing/region-health.ts';
@@ -22,12 +25,13 @@ export interface RegionLoad {
 }
 
 export interface LossLoads {
-  /** Of the lost region. */
-  readonly shareBefore: number;
-  /** Its load and healthy capacity without any loss. */
-  readonly present: Pick<RegionLoad, 'load' | 'capacity' | 'overloaded'>;
+  /** The lost region without any loss. */
+  readonly present: RegionLoad;
+  /** The load that it would have with all the demand; 0: not known. */
+  readonly fullLoad: number;
   readonly shareUnserved: number;
-  readonly regions: readonly RegionLoad[];
+  /** The remaining regions whose share the loss changes, in the order of the configuration. */
+  readonly changed: readonly RegionLoad[];
 }
 
 /** Demand by client or by region. The region null is demand that no working server receives. */
@@ -81,10 +85,10 @@ export function* regionLoads(
       route(own.moved, loss.flows, clients, 1, demand);
       route(own.moved, flows, clients, -1, demand);
       const { group } = totals.get(losses[0]?.region ?? '') ?? own;
-      if (amount === 0 || group === own.group) continue;
-      for (const region of own.group) (totals.get(region) as RegionTotals).group = group.add(region);
+      const [smaller, larger] = group.size < own.group.size ? [group, own.group] : [own.group, group];
+      if (amount > 0 && smaller !== larger) for (const region of smaller) (totals.get(region) as RegionTotals).group = larger.add(region);
+      yield;
     }
-    yield;
   }
 
   const weightOf = (region: string): number => {
@@ -92,34 +96,43 @@ export function* regionLoads(
     return active.regions.get(region)?.weight ?? own.serverWeight / own.demand;
   };
   const shareOf = (amount: number): number => (total === 0 || amount < total * 1e-9 ? 0 : amount / total);
-  const regions = [...active.regions.keys()].flatMap((region) => {
-    const own = totals.get(region);
-    if (own === undefined) return [];
-    const members = [...own.group];
-    const load = sumOf(members.filter((each) => totals.get(each)?.hasLoad).map(weightOf));
+  const fullLoadOf = memoize((group: ReadonlySet<string>): number => {
+    const members = [...group];
     const share = shareOf(sumOf(members.map((each) => demandOfFirst.get(each) ?? 0)));
-    const configured = active.regions.get(region)?.capacity;
-    const capacity = configured === undefined ? null : (fullCapacityOf(weightOf(region), configured) * own.healthyShare) / own.demand;
-    return [{ region, capacity, moved: own.moved, loadOfAll: share === 0 ? 0 : load / share }];
+    return share === 0 ? 0 : sumOf(members.filter((each) => totals.get(each)?.hasLoad).map(weightOf)) / share;
   });
+  const regions = new Map<string | null, Pick<LossLoads, 'present' | 'fullLoad'> & { readonly order: number; readonly moved: Amounts }>();
+  for (const { name: region, capacity: configured } of active.regions.values()) {
+    const own = totals.get(region);
+    if (own === undefined) continue;
+    const capacity = configured === undefined ? null : (fullCapacityOf(weightOf(region), configured) * own.healthyShare) / own.demand;
+    const [share, fullLoad] = [shareOf(now.get(region) ?? 0), fullLoadOf(own.group)];
+    const present = { region, shareBefore: share, share, ...against(capacity, share * fullLoad) };
+    yield void regions.set(region, { present, fullLoad, order: regions.size, moved: own.moved });
+  }
   const result = new Map<string, LossLoads>();
-  for (const own of regions) {
-    const { region: lost, moved } = own;
+  for (const { present: lost, fullLoad, moved } of regions.values()) {
     const after = (region: string | null): number => shareOf((now.get(region) ?? 0) + (moved.get(region) ?? 0));
-    const remaining = regions
-      .filter(({ region }) => region !== lost)
-      .map(({ region, capacity, loadOfAll }): RegionLoad => {
-        const [share, shareBefore] = [after(region), shareOf(now.get(region) ?? 0)];
-        return { region, shareBefore, share, ...against(capacity, share * loadOfAll) };
+    const changed = [...moved.keys()]
+      .flatMap((region) => regions.get(region) ?? [])
+      .filter(({ present }) => present !== lost && after(present.region) !== present.share)
+      .sort((one, other) => one.order - other.order)
+      .map(({ present, fullLoad }): RegionLoad => {
+        const share = after(present.region);
+        return { ...present, share, ...against(present.capacity, share * fullLoad) };
       });
-    const shareBefore = shareOf(now.get(lost) ?? 0);
-    const present = against(own.capacity, shareBefore * own.loadOfAll);
-    yield void result.set(lost, { shareBefore, present, shareUnserved: after(null), regions: remaining });
+    yield void result.set(lost.region, { present: lost, fullLoad, shareUnserved: after(null), changed });
   }
   return result;
 }
 
-function against(capacity: number | null, exact: number): LossLoads['present'] {
+/** All regions but the lost one, after its loss. `all`: their present loads. */
+export function remainingRegions(all: readonly RegionLoad[], { present, changed }: LossLoads): readonly RegionLoad[] {
+  const after = new Map(changed.map((own) => [own.region, own]));
+  return all.filter((own) => own !== present).map((own) => after.get(own.region) ?? own);
+}
+
+function against(capacity: number | null, exact: number): Pick<RegionLoad, 'load' | 'capacity' | 'overloaded'> {
   const load = capacity !== null && Math.abs(exact - capacity) <= capacity * roundingMax ? capacity : exact;
   return { load, capacity, overloaded: capacity !== null && load > capacity };
 }

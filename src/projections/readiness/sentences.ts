@@ -8,6 +8,8 @@ export interface StrandedClients {
 }
 
 const namedMax = 3;
+/** A region that is overloaded already is so after almost every loss, so each text names only the first of them. */
+export const overloadsNamedMax = 5;
 
 /** Such as "a, b, c and 4 more". */
 export function someOf(names: readonly string[]): string {

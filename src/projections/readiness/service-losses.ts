@@ -4,11 +4,12 @@
  */
 
 import { getOrCreate, groupBy } from '../../base/maps.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { EventOf } from '../../events/event.ts';
 import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
 import { updateWithoutWait } from '../answers/failover-state.ts';
 import { updateLatencySelection } from '../answers/latency-selection.ts';
-import { clientViewFor } from '../clients/client-views.ts';
+import { clientRestrictionsOf, clientViewFor } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { providerZoneOf, servedTtlSecondsOf } from '../configuration/provider-zone.ts';
 import { noDeadlines } from '../deadlines.ts';
@@ -50,14 +51,14 @@ export interface ServiceLosses {
 }
 
 /** Undefined: the service does not exist. */
-export type LossesOf = (service: string) => ServiceLosses | undefined;
+export type LossesOf = (service: string) => Steps<ServiceLosses | undefined>;
 
 /** Computes a service again only after its answer, the configuration file or a region may have changed. */
 export function cachedLosses(state: State): LossesOf {
   const known = new Map<string, { readonly at: number; readonly losses: ServiceLosses }>();
   const shared = new Map<string, ServiceLosses>();
   let settings: readonly unknown[] = [];
-  return (service) => {
+  return function* (service) {
     const { file, domains } = state.configuration ?? {};
     if (!domains?.has(service)) return undefined;
     const { regions } = state.runtimeChanges;
@@ -69,15 +70,18 @@ export function cachedLosses(state: State): LossesOf {
     }
     const entry = known.get(service);
     if (entry !== undefined && entry.at > (state.changedAt.get(service) ?? 0)) return entry.losses;
-    const computed = serviceLossesOf(state, service);
+    const { at } = state;
+    const computed = yield* serviceLossesOf(state, service);
     if (computed === undefined) return undefined;
     const losses = getOrCreate(shared, JSON.stringify(computed), () => computed);
-    known.set(service, { at: state.at, losses });
+    // The settings may have changed between the steps.
+    if (settings[0] === file && settings[1] === regions) known.set(service, { at, losses });
     return losses;
   };
 }
 
-export function serviceLossesOf(state: State, service: string): ServiceLosses | undefined {
+/** One step for each region, because each routes all servers of the service again. */
+export function* serviceLossesOf(state: State, service: string): Steps<ServiceLosses | undefined> {
   const active = state.configuration;
   const domain = active?.domains.get(service);
   const answer = answerOf(state, service);
@@ -93,7 +97,7 @@ export function serviceLossesOf(state: State, service: string): ServiceLosses | 
   // A server that awaits its first check is no reason to report an overload.
   const presumed = candidates.map((each) => (statusOf(each.servers[0].condition) === 'unknown' ? { ...each, tierRank: 0 } : each));
   const health = regionHealthOf({ candidates: presumed, domain: { ...domain, overflow: 'proportional' }, regions: new Map() });
-  const restricted = active.configuration.regions.flatMap(({ name, allowed_regions: allowed }) => (allowed === undefined ? [] : [name]));
+  const restricted = [...clientRestrictionsOf(active).restricted.keys()];
 
   const lossOf = (region: string): ServiceLoss => {
     const servers = byRegion.get(region) ?? [];
@@ -126,6 +130,11 @@ export function serviceLossesOf(state: State, service: string): ServiceLosses | 
     };
   };
 
+  const losses: ServiceLoss[] = [];
+  for (const region of regions) {
+    if (!state.configuration?.domains.has(service)) return undefined;
+    yield void losses.push(lossOf(region));
+  }
   const isDown = flows.every((flow) => unservedShare(flow) > 1 - 1e-9);
   const isUnchecked = evaluated.some(({ condition }) => ['unknown', 'stale'].includes(statusOf(condition)));
   const knowledge = isUnchecked ? 'unchecked' : 'known';
@@ -134,7 +143,7 @@ export function serviceLossesOf(state: State, service: string): ServiceLosses | 
     hasOneRegion: domain.regions.length === 1,
     condition: isDown ? 'down' : knowledge,
     flows,
-    losses: regions.map(lossOf),
+    losses,
   };
 }
 

@@ -1,7 +1,7 @@
 /** Describes what a change would make worse about the loss of a region. Only the services that it affects are routed again. */
 
 import { getOrCreate } from '../../base/maps.ts';
-import type { Steps } from '../../base/steps.ts';
+import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { stateAfter } from '../preview.ts';
@@ -10,8 +10,8 @@ import { completed } from '../traffic-moves/traffic-moves.ts';
 import { weighDemand } from './client-demand.ts';
 import type { Demand } from './demand.ts';
 import { type Failure, failures, totalFailures } from './flows.ts';
-import { type RegionLoad, regionLoads } from './region-loads.ts';
-import { failureText, overloadText, type StrandedClients, strandedText, usedText } from './sentences.ts';
+import { type LossLoads, type RegionLoad, regionLoads } from './region-loads.ts';
+import { failureText, overloadsNamedMax, overloadText, type StrandedClients, strandedText, usedText } from './sentences.ts';
 import { type LossesOf, type ServiceLosses, serviceLossesOf } from './service-losses.ts';
 
 type NewProblems = Record<Failure, string[]> & { readonly stranded: StrandedClients[]; readonly overloads: string[] };
@@ -26,7 +26,7 @@ export function* worsening(state: State, lossesOf: LossesOf, demand: Demand | un
     getOrCreate(problems, region, () => ({ none: [], dead: [], drained: [], A: [], AAAA: [], stranded: [], overloads: [] }));
   const changed = new Map<string, ServiceLosses | undefined>();
   for (const service of services) {
-    const [was, is] = [lossesOf(service), serviceLossesOf(after, service)];
+    const [was, is] = [yield* lossesOf(service), yield* serviceLossesOf(after, service)];
     changed.set(service, is);
     // Anything is better than no working server.
     for (const { region, failure, stranded } of was?.condition === 'down' ? [] : (is?.losses ?? [])) {
@@ -62,7 +62,7 @@ function* overloads(
   const [before, after, either] = [new Map<string, ServiceLosses>(), new Map<string, ServiceLosses>(), new Map<string, ServiceLosses>()];
   for (const names of [active.domains.keys(), changed.keys()]) {
     for (const service of names) {
-      const was = lossesOf(service);
+      const was = yield* lossesOf(service);
       const is = changed.has(service) ? changed.get(service) : was;
       if (was !== undefined) before.set(service, was);
       if (is !== undefined) after.set(service, is);
@@ -74,11 +74,19 @@ function* overloads(
   const [now, then] = [yield* regionLoads(before, active, weighed), yield* regionLoads(after, changedActive, weighed)];
   const useOf = (own: RegionLoad | undefined) =>
     own === undefined || own.capacity === null || own.load === 0 ? 0 : own.load / own.capacity;
-  return [...then].flatMap(([lost, { regions }]) =>
-    regions.flatMap((own) => {
-      const earlier = now.get(lost)?.regions.find(({ region }) => region === own.region);
-      if (!own.overloaded || (earlier?.overloaded && useOf(own) <= useOf(earlier) + 0.01)) return [];
+  const isWorse = (own: RegionLoad, earlier: RegionLoad | undefined) =>
+    own.overloaded && !(earlier?.overloaded && useOf(own) <= useOf(earlier) + 0.01);
+  // A region that a loss leaves alone is worse off only if it is so without any loss. That holds for every loss, so a few are enough.
+  const worseNow = [...then].flatMap(([region, { present }]) => (isWorse(present, now.get(region)?.present) ? [region] : []));
+  const found = yield* mapInSteps(then, ([lost, loss]) => {
+    const byRegion = (of: LossLoads | undefined) => new Map(of?.changed.map((own) => [own.region, own]));
+    const [was, is] = [byRegion(now.get(lost)), byRegion(loss)];
+    return [...new Set([...is.keys(), ...was.keys(), ...worseNow.slice(0, overloadsNamedMax)])].flatMap((region) => {
+      const own = is.get(region) ?? then.get(region)?.present;
+      const earlier = now.has(lost) ? (was.get(region) ?? now.get(region)?.present) : undefined;
+      if (region === lost || own === undefined || !isWorse(own, earlier)) return [];
       return [[lost, `${overloadText(own)}${earlier?.capacity && own.capacity ? ` instead of ${usedText(useOf(earlier))}` : ''}`] as const];
-    }),
-  );
+    });
+  });
+  return found.flat();
 }

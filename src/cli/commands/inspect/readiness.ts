@@ -4,6 +4,7 @@ import { getReadiness } from '../../../api/operations/readiness.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import { percentText, usedText } from '../../../projections/readiness/sentences.ts';
 import { type Answer, yes } from '../../client/client.ts';
+import { isUnknownParameter } from '../../client/node-error.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
 import { exitCodes } from '../../terminal/failure.ts';
@@ -19,6 +20,7 @@ interface ReadinessFlags extends NodeFlags {
   readonly region?: string;
   readonly ignore?: readonly string[];
   readonly ignoreSingleRegion?: true;
+  readonly compact?: true;
 }
 
 type Report = Answer<typeof getReadiness>;
@@ -39,6 +41,7 @@ export function readinessCommand(io: Io): Command {
     .option('--region <name>', 'only the loss of this region')
     .option('--ignore <name>', 'name that may lose its addresses (repeatable)', collect)
     .option('--ignore-single-region', 'the same for all names with one region')
+    .option('--compact', 'with --json and many regions: only those that each loss changes most')
     .addHelpText('after', 'Exit codes: 0 ready, 4 not ready, 6 unknown.\n')
     .action(async (flags: ReadinessFlags) => {
       const query = {
@@ -48,8 +51,14 @@ export function readinessCommand(io: Io): Command {
         ignore: flags.ignore?.join(','),
         ignore_single_region: yes(flags.ignoreSingleRegion ?? false),
       };
+      const compact = yes(flags.compact ?? !flags.json);
       // The first report of a node with very many services takes long.
-      const shown = await requestOne(io, { timeout: '2m', ...flags }, (client) => client.call(getReadiness, { query }));
+      const shown = await requestOne(io, { timeout: '2m', ...flags }, (client) =>
+        client.call(getReadiness, { query: { ...query, compact } }).catch((error) => {
+          if (!isUnknownParameter(error, 'compact')) throw error;
+          return client.call(getReadiness, { query });
+        }),
+      );
       io.setExitCode(results[shown.result].exitCode);
       if (flags.json) printJson(io, shown);
       else io.stdout.write(`${reportText(shown)}\n`);

@@ -10,13 +10,13 @@ export function readinessMetrics(exposition: Exposition, losses: () => readonly 
   exposition.gauge(
     { name: 'readiness_problems', help: 'Names, or overloaded regions, after the loss of the region.', labels: ['region', 'problem'] },
     () =>
-      losses().flatMap(({ region, withoutAddress, stranded, regions }): Sample[] => {
+      losses().flatMap(({ region, withoutAddress, stranded, overloadedCount }): Sample[] => {
         const single = withoutAddress.filter(({ hasOneRegion }) => hasOneRegion).length;
         return [
           [withoutAddress.length - single, region, 'without_address'],
           [single, region, 'single_region'],
           [new Set(stranded.map(({ service }) => service)).size, region, 'without_allowed_region'],
-          [regions.filter(({ overloaded }) => overloaded).length, region, 'overloaded'],
+          [overloadedCount, region, 'overloaded'],
         ];
       }),
   );

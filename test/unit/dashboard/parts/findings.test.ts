@@ -81,7 +81,7 @@ test('failed servers that were drained stay the finding of names without another
 });
 
 test('a region above its capacity is a warning, which neither noise nor a few queries begin or end', () => {
-  const readiness = { losses: [{ regions: [{ region: 'eu', share: 1, load: 1_000 }] }] };
+  const readiness = new Map([['eu', { load: 1_000, capacity: null }]]);
   /** Each step is [queries for eu, all queries], oldest first. eu can take half of them. */
   const overloads = (counts: number[][], before: readonly Overload[] = [], healthy = 0.5) => {
     const steps = counts.map(([eu = 0, all = 0]) => ({ recorded_seconds: 10, regions: { eu, us: all - eu }, failed: 0, other: 0 }));

@@ -10,6 +10,7 @@ import { advance, evolve } from '../../../../src/projections/evolve.ts';
 import type { Demand } from '../../../../src/projections/readiness/demand.ts';
 import { flowsOf } from '../../../../src/projections/readiness/flows.ts';
 import { type ReadinessOptions, type RegionLoss, readinessOf } from '../../../../src/projections/readiness/readiness.ts';
+import { type RegionLoad, remainingRegions } from '../../../../src/projections/readiness/region-loads.ts';
 import { cachedLosses, serviceLossesOf } from '../../../../src/projections/readiness/service-losses.ts';
 import { worsening } from '../../../../src/projections/readiness/worsening.ts';
 import type { State } from '../../../../src/projections/state.ts';
@@ -33,11 +34,15 @@ import {
 import { addresses, demandOf, type FleetWords, fleet, healthyFleet, local, usualDemand } from '../../../support/readiness.ts';
 import { regionDrained, regionUndrained, shifted } from '../../../support/traffic-moves.ts';
 
-const judge = (state: State, demand: Demand | undefined, options?: ReadinessOptions) =>
-  runSteps(readinessOf(state, cachedLosses(state), demand, options));
-const lossOf = (region: string, state: State, demand = usualDemand) => judge(state, demand, { region }).losses[0] as RegionLoss;
-const percents = ({ regions }: RegionLoss) => regions.map(({ share }) => Math.round(100 * share));
-const loads = ({ regions }: RegionLoss) => regions.map(({ load }) => Math.round(load));
+type Loss = RegionLoss & { readonly regions: readonly RegionLoad[] };
+
+function judge(state: State, demand: Demand | undefined, options?: ReadinessOptions) {
+  const readiness = runSteps(readinessOf(state, cachedLosses(state), demand, options));
+  return { ...readiness, losses: readiness.losses.map((loss): Loss => ({ ...loss, regions: remainingRegions(readiness.regions, loss) })) };
+}
+const lossOf = (region: string, state: State, demand = usualDemand) => judge(state, demand, { region }).losses[0] as Loss;
+const percents = ({ regions }: Loss) => regions.map(({ share }) => Math.round(100 * share));
+const loads = ({ regions }: Loss) => regions.map(({ load }) => Math.round(load));
 const serversAt = (...all: readonly string[]) => ({ servers: all.map((address) => ({ service: app, address })) });
 const second = '192.0.2.22';
 
@@ -61,7 +66,7 @@ describe('shares of us and asia without eu', () => {
     it(`${name}, as after real failures`, () => {
       const state = healthyFleet(words, ...events);
       const before = structuredClone({ health: state.health, failoverStates: state.failoverStates });
-      const predicted = serviceLossesOf(state, app)?.losses.find(({ region }) => region === 'eu')?.flows;
+      const predicted = runSteps(serviceLossesOf(state, app))?.losses.find(({ region }) => region === 'eu')?.flows;
       assert.deepEqual({ health: state.health, failoverStates: state.failoverStates }, before);
       const failed = healthyFleet(words, ...events, ...failing(a), ...failing(a6), checked(b, 'ok'));
       assert.deepEqual(predicted, flowsOf(answerOf(failed, app) as never, 'eu'));
@@ -194,18 +199,18 @@ describe('the estimate from weights, with a name that only asia has', () => {
   for (const [algorithm, withoutEu, withoutAsia] of rows)
     it(`gives each region the share of its weight with ${algorithm}`, () => {
       const losses = estimate(algorithm);
-      const tenths = (loss?: RegionLoss) => loss?.regions.map(({ load }) => Math.round(10 * load) / 10);
+      const tenths = (loss?: Loss) => loss?.regions.map(({ load }) => Math.round(10 * load) / 10);
       assert.deepEqual(
-        losses.map(({ shareBefore }) => Math.round(1_000 * shareBefore)),
+        losses.map(({ present }) => Math.round(1_000 * present.share)),
         [500, 300, 200],
       );
       assert.deepEqual([tenths(losses[0]), tenths(losses[2])], [withoutEu, withoutAsia]);
     });
 
-  it('gives a standby only its own name', () => assert.deepEqual(loads(estimate('failover')[0] as RegionLoss), [500, 200]));
+  it('gives a standby only its own name', () => assert.deepEqual(loads(estimate('failover')[0] as Loss), [500, 200]));
 
   it('moves the load of a drained region', () => {
-    assert.deepEqual(loads(estimate('round-robin', regionDrained('us'))[0] as RegionLoss), [0, 1_000]);
+    assert.deepEqual(loads(estimate('round-robin', regionDrained('us'))[0] as Loss), [0, 1_000]);
   });
 });
 
@@ -295,25 +300,25 @@ it('keeps the losses of a service when a record or another domain changes, and h
   const lossesOf = cachedLosses(state);
   const change = (fact: NewEvent) => evolve(state, { position: state.position + 1, at: state.at + 1, node: '', v: 0, ...fact } as Event);
   advance(state, 3_000);
-  const first = lossesOf(app);
+  const first = runSteps(lossesOf(app));
   change(domainChanged('other.example.com'));
   change(editEvent([{ section: 'record', name: 'text.example.com TXT', action: 'reset', reason: null }]));
-  assert.equal(lossesOf(app), first);
+  assert.equal(runSteps(lossesOf(app)), first);
   change(domainChanged(app, { ttl: 7 }));
-  assert.equal(lossesOf(app)?.ttlSeconds, 7);
+  assert.equal(runSteps(lossesOf(app))?.ttlSeconds, 7);
   change(domainChanged(app, null));
-  assert.equal(lossesOf(app), undefined);
+  assert.equal(runSteps(lossesOf(app)), undefined);
 });
 
 it('computes a service again only after a change', () => {
   const state = healthyFleet();
   const lossesOf = cachedLosses(state);
-  const first = lossesOf(app);
+  const first = runSteps(lossesOf(app));
   advance(state, 3_000);
-  assert.equal(lossesOf(app), first);
+  assert.equal(runSteps(lossesOf(app)), first);
   evolve(state, { position: state.position + 1, at: 3_000, node: '', v: 0, ...overridden(b, 'down') } as Event);
-  assert.deepEqual(lossesOf(app), serviceLossesOf(state, app));
-  assert.notDeepEqual(lossesOf(app), first);
+  assert.deepEqual(runSteps(lossesOf(app)), runSteps(serviceLossesOf(state, app)));
+  assert.notDeepEqual(runSteps(lossesOf(app)), first);
 });
 
 describe('previews', () => {

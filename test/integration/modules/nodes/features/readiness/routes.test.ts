@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { pino } from 'pino';
-import type { ReadinessAnswer } from '../../../../../../src/api/operations/readiness.ts';
+import { type ReadinessAnswer, readinessAnswer } from '../../../../../../src/api/operations/readiness.ts';
 import { createAssessor } from '../../../../../../src/engine/readiness-assessor.ts';
 import { setupReadiness } from '../../../../../../src/nodes/features/readiness/setup.ts';
 import { machineNodeHost } from '../../../../../../src/nodes/machine-node-host.ts';
@@ -10,7 +10,7 @@ import { createExposition } from '../../../../../../src/outputs/metrics/expositi
 import { virtualClock } from '../../../../../../src/platform/clock.ts';
 import { machine } from '../../../../../../src/platform/host/machine.ts';
 import { app, c, overridden } from '../../../../../support/given.ts';
-import { fleet, healthyFleet, local, passingChecks, usualDemand } from '../../../../../support/readiness.ts';
+import { fleet, healthyFleet, hostFleet, local, passingChecks, usualDemand } from '../../../../../support/readiness.ts';
 import { assertError, runApi } from '../../../../../support/running-api.ts';
 import { until } from '../../../../../support/until.ts';
 
@@ -80,4 +80,28 @@ it('computes the metrics a minute after the start, not in a scrape', async (test
     'opengslb_readiness_ready{region="us"} 1',
     'opengslb_readiness_problems{region="asia",problem="single_region"} 1',
   ]);
+});
+
+it('sends the rows of many regions while it writes them, and only the changed ones in the compact form', async (test) => {
+  const configuration = hostFleet(110, { region: { capacity: 150 } });
+  const { engine, ask, port } = await runApi(test, { configuration });
+  for (const event of passingChecks(configuration)) engine.observe(event as never);
+  await until('checks are applied', () => engine.state.health.size === 110);
+  const read = async (query: string) => (await ask('GET', `/readiness?${query}`)).body as ReadinessAnswer;
+
+  const response = await fetch(`http://127.0.0.1:${port}/api/v1/readiness`);
+  assert.deepEqual([response.headers.get('transfer-encoding'), response.headers.get('content-length')], ['chunked', null]);
+  const { losses } = readinessAnswer.parse(await response.json());
+  assert.deepEqual([losses.length, new Set(losses.map(({ regions }) => regions.length))], [220, new Set([219])]);
+  assert.deepEqual(losses[2], (await read('region=host1')).losses[0]);
+
+  const changed = losses.map((loss) => ({ ...loss, regions: loss.regions.filter(({ share, share_before: before }) => share !== before) }));
+  assert.deepEqual((await read('compact=true')).losses, changed);
+  assert.deepEqual([changed[2]?.full_load, changed[2]?.capacity, changed[2]?.regions[0]?.region], [11_000, 150, 'standby1']);
+});
+
+it('keeps all rows of a few regions in the compact form', async (test) => {
+  const { ask } = await running(test);
+  const [full, compact] = [await ask('GET', '/readiness'), await ask('GET', '/readiness?compact=true')];
+  assert.deepEqual(compact.body.losses, full.body.losses);
 });
