@@ -9,24 +9,20 @@
  * `300,3000`, or one.
  */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { setTimeout } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { columns } from '../../src/cli/terminal/table.ts';
-import { api, freePort } from '../e2e/overwatch-process.ts';
+import { freePort } from '../e2e/overwatch-process.ts';
 import { buildCommit, checkout, fifthRelease, moduleOf } from '../releases/programs.ts';
-import { until } from '../support/until.ts';
 import { costOf } from './load/child.ts';
 import { openPage } from './load/dashboard-page.ts';
-import { addressAt, commands, nameAt, pages, pathValues, queries, regions, repeatedWhenDown, webPort, zone } from './load/growth-cases.ts';
+import { addressAt, commands, nameAt, pages, regions, repeatedWhenDown, webPort, zone } from './load/growth-cases.ts';
 import { type ProbedNode, startProbedNode } from './load/probed-node.ts';
+import { type Cases, checkAll, download, type Outcome, routeCases, runCommand, untilIdle } from './load/run-cases.ts';
 
 const { values, positionals } = parseArgs({
   options: { release: { type: 'boolean' }, progress: { type: 'boolean' } },
@@ -37,13 +33,6 @@ const program = moduleOf(values.release ? await buildCommit(fifthRelease) : chec
 const sizes = (process.env.BENCH_NAMES ?? '1000,10000').split(',').map(Number);
 const stallMsMax = 100;
 
-/** What the client received and spent, or why it failed. */
-interface Outcome {
-  readonly bytes: number;
-  readonly clientMs: number;
-  readonly failure?: string | undefined;
-}
-type Cases = readonly (readonly [name: string, run: () => Promise<Outcome>])[];
 type Row = Outcome & { readonly nodeMs: number; readonly stallMs: number };
 
 async function writeFiles(folder: string, count: number, metrics: string): Promise<string> {
@@ -74,66 +63,14 @@ async function writeFiles(folder: string, count: number, metrics: string): Promi
   return join(folder, 'config.yaml');
 }
 
-async function download(url: string): Promise<Outcome> {
-  const response = await fetch(url);
-  const body = await response.text();
-  return { bytes: body.length, clientMs: 0, failure: response.ok ? undefined : `status ${response.status}` };
-}
-
-/** Without those about things that this node lacks, such as an agent. */
-async function routeCases({ apiUrl }: ProbedNode): Promise<Cases> {
-  const { body } = await api<{ paths: Record<string, { get?: object }> }>(`${apiUrl}/openapi.json`);
-  return Object.entries(body.paths).flatMap(([fullPath, { get }]) => {
-    const route = fullPath.replace('/api/v1', '');
-    const filled = (all: string, before: string, name: string) => {
-      const value = pathValues[`${before}/${name}`] ?? pathValues[name];
-      return value === undefined ? all : `${before}/${value}`;
-    };
-    const path = route.replace(/([\w-]+)\/\{(\w+)\}/g, filled);
-    if (get === undefined || path.includes('{') || path === '/events/stream') return [];
-    return (queries[route] ?? ['']).map((query) => [`GET ${route}${query}`, () => download(`${apiUrl}${path}${query}`)] as const);
-  });
-}
-
-/** Of the child processes that have ended. */
-function childrenCpuMs(): number {
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]?.split(' ') ?? [];
-  return (Number(fields[13]) + Number(fields[14])) * 10;
-}
-
-async function runCommand(words: string, { apiUrl }: ProbedNode, folder: string): Promise<Outcome> {
-  const before = childrenCpuMs();
-  const env = { ...process.env, HOME: folder, OPENGSLB_TIMEOUT: '100s', OPENGSLB_API: new URL(apiUrl).origin };
-  const child = spawn(process.execPath, [program, ...words.replaceAll('FOLDER', folder).split(' ')], { env, timeout: 120_000 });
-  child.stdin.end();
-  const [output, errors, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
-  // 4 and 6 are results: a difference, and an unknown one.
-  const failure = [0, 4, 6].includes(code) ? undefined : `exit code ${code}: ${errors.slice(0, 100).replaceAll('\n', ' ')}`;
-  return { bytes: output.length, clientMs: childrenCpuMs() - before, failure };
-}
-
 async function reloadChanged(node: ProbedNode, folder: string): Promise<Outcome> {
   const [file, domain] = [join(folder, 'config.yaml'), `"name":"${nameAt(1)}"`];
   await writeFile(file, readFileSync(file, 'utf8').replace(domain, `${domain},"ttl":25`));
-  return runCommand('config reload', node, folder);
+  return runCommand(program, 'config reload', node, folder);
 }
 
-/** Until the node has finished what the last case began, such as signing. */
-async function untilIdle(node: ProbedNode): Promise<void> {
-  const isIdle = async () => {
-    const [activeMs, { cpuMs }] = [await node.activeMs(), costOf(node.pid)];
-    await setTimeout(200);
-    return costOf(node.pid).cpuMs - cpuMs <= 30 && (await node.activeMs()) - activeMs <= 100;
-  };
-  await until('the node is idle', isIdle, { withinMs: 300_000 });
-}
-
-/** Without this, the checks would be spread over their interval. */
-async function checkAll(node: ProbedNode, healthy: number): Promise<void> {
-  // A busy machine may need longer than the connection lasts.
-  await api(`${node.apiUrl}/overwatch/validate`, 'POST').catch(() => undefined);
-  const isChecked = async () => (await api<{ healthy_count: number }>(`${node.apiUrl}/overwatch/stats`)).body.healthy_count === healthy;
-  await until(`${healthy} servers are healthy`, isChecked, { withinMs: 300_000, pause: 2_000 });
+async function settle(node: ProbedNode, healthy: number): Promise<void> {
+  await checkAll(node, healthy);
   // With metrics, the node computes this in the background, which would count for another row.
   await download(`${node.apiUrl}/readiness`).catch(() => undefined);
   await untilIdle(node);
@@ -159,21 +96,21 @@ async function measure(count: number): Promise<ReadonlyMap<string, Row>> {
   const webs = regions.map((_, region) => createServer((socket) => socket.destroy()).listen(webPort + region, '0.0.0.0'));
   const node = await startProbedNode(await writeFiles(folder, count, metrics), program);
   try {
-    await checkAll(node, count * regions.length - 1);
+    await settle(node, count * regions.length - 1);
     const cases: Cases = [
       ...(await routeCases(node)),
       ['GET /metrics', () => download(`http://${metrics}/metrics`)],
-      ...commands.map((words) => [words, () => runCommand(words, node, folder)] as const),
+      ...commands.map((words) => [words, () => runCommand(program, words, node, folder)] as const),
       ['config reload, with another TTL of one name', () => reloadChanged(node, folder)],
       ...pages.map((fragment) => [`page #/${fragment}`, () => openPage(fragment, node.apiUrl)] as const),
       // This case is the last one, because the node has a shared entry for each name and server afterwards.
-      ['apply, with another TTL of all names', () => runCommand('apply FOLDER/other-ttls.yaml', node, folder)],
+      ['apply, with another TTL of all names', () => runCommand(program, 'apply FOLDER/other-ttls.yaml', node, folder)],
     ];
     const rows = await measureCases(node, cases);
     const again = cases.flatMap(([name, run]): Cases => (repeatedWhenDown.test(name) ? [[`down: ${name}`, run]] : []));
     if (!again.some(([name]) => selected.test(name))) return rows;
     webs[0]?.close();
-    await checkAll(node, count);
+    await settle(node, count);
     return new Map([...rows, ...(await measureCases(node, again))]);
   } finally {
     await node.end('SIGTERM');

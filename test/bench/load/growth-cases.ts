@@ -1,4 +1,4 @@
-/** What the benchmark `growth` runs: the routes that read, the commands, and the pages of the dashboard. */
+/** What the benchmarks `growth` and `regions` run: the routes that read, the commands, and the pages of the dashboard. */
 import { benchAddress } from './addresses.ts';
 
 export const zone = 'growth.test';
@@ -30,9 +30,15 @@ export const queries: Readonly<Record<string, readonly string[]>> = {
   '/drain-status': ['?region=east', `?addresses=${address}`],
   '/drift/sections': ['', '?answers=true'],
   '/geo/test': ['?ip=127.0.0.9'],
+  '/hosts': ['', '?brief=true'],
+  '/readiness': ['', '?compact=true'],
   '/services': ['', '?answers=true'],
   '/state': ['', '?limit=1000', '?at=-5s'],
   '/state/regions': ['', '?hosts=true'],
+  '/traffic/history': ['', '?from=-35d&steps=180', '?from=-35d&steps=1000'],
+  '/tokens/review': ['?name=growth'],
+  // This node has no gossip.
+  '/gossip/keys': [],
 };
 
 /** In this order, because each change is undone by a later command. `FOLDER` is that of the node. */
@@ -98,6 +104,9 @@ export const commands: readonly string[] = [
 
 export const pages: readonly string[] = [
   '',
+  'records',
+  'settings',
+  'clients',
   'regions',
   'regions/east',
   `services/${name}`,
