@@ -105,6 +105,29 @@ test('a name that flaps for an hour sends at most eight messages', async () => {
   assert(chat().length <= 8, chat().join('\n'));
 });
 
+test('an outage of both servers that flaps is red, and names both', async () => {
+  const { world, chat, fail } = await given();
+  for (let round = 0; round < 3; round += 1) {
+    const ends = [fail('ns1', www), fail('ns2', www)];
+    await world.pass(60_000);
+    for (const end of round < 2 ? ends : []) end();
+    await world.pass(120_000);
+  }
+  assert.match(chat().at(-1) ?? '', /🔴 Visitors of www\S+ get errors on ns\d and ns\d\..* This flaps/, chat().join('\n'));
+});
+
+test('names that recover some seconds apart share one message', async () => {
+  const { world, chat, fail } = await given();
+  const ends = [fail('ns1', www), fail('ns1', blog)];
+  await world.pass(60_000);
+  for (const end of ends) {
+    end();
+    await world.pass(8_000);
+  }
+  await world.pass(120_000);
+  assert.equal(chat().length, 2, chat().join('\n'));
+});
+
 test('a muted name and a drain send nothing', async () => {
   const { world, run, chat, fail } = await given();
   await run('ns1', `mute ${www} --for 1h`);

@@ -7,6 +7,7 @@
 import type { Host } from '../../platform/host/host.ts';
 import type { EffectText } from '../../projections/causes/effect-text.ts';
 import type { NameEffect } from '../../projections/causes/effects.ts';
+import type { Effects } from '../../projections/problems/problems.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import { type CauseChange, type Comparison, sentRecordOf, withLabels } from './cause-changes.ts';
 import {
@@ -41,10 +42,10 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   readonly zones: () => Iterable<string>;
   readonly onSent?: SentMessages['record'];
   readonly dashboard?: () => string | undefined;
-  readonly stillFails?: CauseMessage['stillFails'];
+  readonly hasVisitors?: CauseMessage['hasVisitors'];
   readonly describe?: (effects: readonly NameEffect[]) => readonly EffectText[];
   /** It may ask the peers what the ended failures among these changes have cost. */
-  readonly recoveryText?: (changes: readonly CauseChange[]) => Promise<CauseMessage['recoveryText']>;
+  readonly recoveryOf?: (changes: readonly CauseChange[], effectOfName?: Effects['of']) => Promise<CauseMessage['recoveryOf']>;
   /** The keys of the causes that the loss of this node's host would be for its peers. */
   readonly keysOfHost?: () => readonly string[];
   readonly hasEnded?: Comparison['hasEnded'];
@@ -67,6 +68,8 @@ interface Running {
   readonly recipients: ReadonlyMap<string, CauseRecipient>;
   readonly records: CauseRecords;
   readonly courses: Courses;
+  /** Of the last comparison. */
+  effects?: Effects | undefined;
   informedAt: number;
   isStopped: boolean;
   /** Whether a peer may have sent recoveries that this node has not heard of. */
@@ -159,6 +162,7 @@ async function compare(running: Running): Promise<void> {
     attempt: (message, work) => attempt(running, message, work),
   });
   const { viewOf, isMuted, isIncomplete, checkedServers } = views;
+  running.effects = views.effects;
   // A cause that this node cannot see has not ended. A peer may still resolve it.
   if (isIncomplete) running.informedAt = Math.max(running.informedAt, clock.now());
   const firing = [...recipients.values()].filter((recipient) => {
@@ -278,7 +282,7 @@ function deliver(running: Running, recipient: CauseRecipient, draft: Draft | und
 }
 
 async function send(
-  { options: { node, clock, dashboard, recoveryText, stillFails, onSent }, records }: Running,
+  { options: { node, clock, dashboard, recoveryOf, hasVisitors, onSent }, records, effects: present }: Running,
   recipient: CauseRecipient,
   draft: Draft,
   begunAt: number,
@@ -296,8 +300,8 @@ async function send(
     recipient.delivering = claims.map(({ key }) => key);
     return true;
   }
-  const recoveries = causes.some(({ level }) => level === 0) ? await recoveryText?.(causes) : undefined;
-  const message = { overwatch: node, sentAt: clock.now(), ...draft, dashboard: dashboard?.(), recoveryText: recoveries, stillFails };
+  const recoveries = causes.some(({ level }) => level === 0) ? await recoveryOf?.(causes, present?.of) : undefined;
+  const message = { overwatch: node, sentAt: clock.now(), ...draft, dashboard: dashboard?.(), recoveryOf: recoveries, hasVisitors };
   const outcome = await webhook.send(message, mayStillSend);
   onSent?.(webhook.settings().name, message, outcome);
   const { kind } = outcome;

@@ -2,7 +2,7 @@
 import { formatTime } from '../../base/format-time.ts';
 import { manualCommandOf } from '../../base/manual-page.ts';
 import { truncateWithEllipsis } from '../../platform/truncate-text.ts';
-import type { Failure } from '../../projections/causes/recovery-text.ts';
+import type { Failure, Recovery } from '../../projections/causes/recovery-text.ts';
 import { counted, sentencesOf } from '../../projections/problems/words.ts';
 import { type CauseChange, followsLostStandby, type NotifiedCause } from './cause-changes.ts';
 import type { Telling } from './effects/account.ts';
@@ -21,9 +21,8 @@ export interface CauseMessage extends Partial<Telling> {
   /** The URL of this node's dashboard, for a webhook without `link`. */
   readonly dashboard?: string | undefined;
   /** Describes the end of a failure by the present state. */
-  readonly recoveryText?: ((failure: Failure, duration: string) => string) | undefined;
-  /** Whether a server of its names still fails, so that its end is no good news yet. */
-  readonly stillFails?: ((failure: Failure) => boolean) | undefined;
+  readonly recoveryOf?: ((failure: Failure, duration: string) => Recovery) | undefined;
+  readonly hasVisitors?: ((address: string) => boolean | undefined) | undefined;
 }
 
 /** A receiver may reject a large body. */
@@ -89,19 +88,27 @@ const openSeverityOf = (cause: NotifiedCause | undefined) => (cause === undefine
 const withoutEffect = (title: string): string => title.replace(/; visitors [^;]+$/, '');
 
 /** The record of a problem, or one from an earlier release, does not tell what has failed. */
-function textOf({ sentAt, recoveryText }: CauseMessage, change: CauseChange): string {
-  const { event, text, before, isReminder, outage } = change;
-  const outageMs = outageMsOf(change);
-  if (event === 'test') return `Test of opengslb: ${text}`;
-  if (outageMs === null) return isReminder ? reminderOf(text, outageText(sentAt - outage)) : text;
-  const duration = outageText(outageMs);
+function endOf({ recoveryOf, hasVisitors }: CauseMessage, { key, kind, text, before }: CauseChange, duration: string): Recovery {
   const title = truncateWithEllipsis(withoutEffect(sentencesOf(text).title), 100);
-  const recovery = before?.failure && recoveryText?.(before.failure, duration);
-  if (before?.isMissed) return `Earlier, for ${duration}: ${title}. ${recovery ?? 'That is over.'} This webhook was unreachable meanwhile.`;
-  if (change.key.startsWith('problem:standby-worse'))
-    return `Resolved: "${title}" is no longer reported. Only visitors can show that this server is repaired, so try it yourself.`;
+  const recovery = before?.failure && recoveryOf?.(before.failure, duration);
+  if (before?.isMissed) {
+    const { text: end = 'That is over.', isComplete = true } = recovery ?? {};
+    return { text: `Earlier, for ${duration}: ${title}. ${end} This webhook was unreachable meanwhile.`, isComplete };
+  }
+  // Errors in an access log also end because the visitors have left.
+  const address = /^problem:(?:standby-worse|server-errors)\S*:server (\S+)$/.exec(key)?.[1];
+  if (address !== undefined && hasVisitors?.(address) === false)
+    return {
+      text: `No longer observed: "${title}". That server has no visitors now, so try it yourself, and repair it if it still fails.`,
+      isComplete: false,
+    };
   // A problem begins when it is first reported, or at a computed date, so its duration would mislead.
-  return recovery ?? `Resolved${change.kind === 'problem' ? '' : ` after ${duration}`}: "${title}" is over.`;
+  return recovery ?? { text: `Resolved${kind === 'problem' ? '' : ` after ${duration}`}: "${title}" is over.`, isComplete: true };
+}
+
+function textOf({ sentAt }: CauseMessage, { event, text, isReminder, outage }: CauseChange): string {
+  if (event === 'test') return `Test of opengslb: ${text}`;
+  return isReminder ? reminderOf(text, outageText(sentAt - outage)) : text;
 }
 
 /** The first sentence must stay within 140 characters. */
@@ -116,7 +123,7 @@ export const senderNote = (overwatch: string): string => ` (reported by ${overwa
 /** A phone shows only the heading, so it names two failed hosts if they fit. */
 function headingOf(titles: readonly string[]): string {
   const [first = '', second] = titles.map(withoutEffect);
-  const both = `${first}${titles.some((title) => /^(?:Resolved|Visitors|It is)/.test(title)) ? ';' : ', and'} ${second}`;
+  const both = `${first}${titles.some((title) => /^(?:Resolved|Visitors|It is|No longer|Earlier)/.test(title)) ? ';' : ', and'} ${second}`;
   return titles.length === 2 && both.length < 140
     ? both
     : `${truncateWithEllipsis(first, 110)}; ${counted(titles.length - 1, 'more change')} below`;
@@ -126,13 +133,14 @@ const levelSymbols = [symbols.up, symbols.degraded, symbols.down] as const;
 
 function noticeOf(message: CauseMessage, change: CauseChange): Notice {
   const { key, event, level, before } = change;
-  const isUnfinished = level === 0 && before?.failure !== undefined && message.stillFails?.(before.failure) === true;
+  const outageMs = outageMsOf(change);
+  const end = outageMs === null ? undefined : endOf(message, change, outageText(outageMs));
   return {
     key: [key, ...Object.values(change.labels ?? {})],
-    symbol: event === 'test' ? symbols.test : levelSymbols[isUnfinished ? 1 : level],
+    symbol: event === 'test' ? symbols.test : levelSymbols[end?.isComplete === false ? 1 : level],
     severity: openSeverityOf(change),
     ended: endedSeverities(openSeverityOf(before), before?.isUnclear === true, openSeverityOf(change)),
-    text: textOf(message, change),
+    text: end?.text ?? textOf(message, change),
     since: change.outage,
     link: linkOf(message, change),
     manual: statusOf(change) === 'firing' ? manualCommandOf(runbookOfCause(change)) : undefined,
@@ -140,7 +148,7 @@ function noticeOf(message: CauseMessage, change: CauseChange): Notice {
 }
 
 function noticeOfAccount({ sentAt }: CauseMessage, { effect, text }: Telling['account'][number]): Notice {
-  const level = ({ usual: 0, moved: 1, unknown: 1, flapping: 1, harmed: 2 } as const)[effect];
+  const level = ({ usual: 0, moved: 1, unknown: 1, harmed: 2 } as const)[effect];
   const severity = ([undefined, 'warning', 'critical'] as const)[level];
   return { key: ['effect', effect], symbol: levelSymbols[level], severity, ended: [], text, since: sentAt, link: undefined };
 }

@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { formatTime } from '../../base/format-time.ts';
+import { lengthText } from '../../history/availability/price-text.ts';
 import { stripHeight, stripRuns, uptimeText } from '../../history/uptime/uptime-strip.ts';
 
 export interface PublicMonitor {
@@ -13,6 +14,8 @@ export interface PublicMonitor {
   readonly group: string | undefined;
   readonly status: keyof typeof statuses;
   readonly uptime: number | null;
+  /** The time that does not lower the uptime, although visitors may have had errors. */
+  readonly unknownSeconds?: number | undefined;
   /** One letter for each day. */
   readonly strip: string;
 }
@@ -97,7 +100,8 @@ ${sections.join('')}<p><small>Updated ${formatTime(at).slice(0, 19).replace('T',
 `;
 }
 
-function renderMonitor({ name, status, uptime, strip }: PublicMonitor, from: number): string {
+function renderMonitor({ name, status, uptime, unknownSeconds = 0, strip }: PublicMonitor, from: number): string {
+  const doubt = unknownSeconds < 60 ? '' : `, ${lengthText(unknownSeconds)} unknown`;
   const dayOf = (step: number) => formatTime(from + step * dayMs).slice(0, 10);
   const lines = stripRuns(strip).map((run) => {
     const attributes = Object.entries(run.line).map(([attribute, value]) => `${attribute}="${value}"`);
@@ -107,7 +111,7 @@ function renderMonitor({ name, status, uptime, strip }: PublicMonitor, from: num
   return `
 <li><p><b>${escaped(name)}</b> <span class="${status}">${statuses[status].text}</span></p>
 <svg viewBox="0 0 ${strip.length} ${stripHeight}" preserveAspectRatio="none" role="img" aria-label="History by day">${lines.join('')}</svg>
-<p><small>${strip.length} days ago</small> <small>${uptime === null ? 'No data' : `${uptimeText(uptime)} uptime`}</small> <small>Today</small></p></li>`;
+<p><small>${strip.length} days ago</small> <small>${uptime === null ? 'No data' : `${uptimeText(uptime)} uptime${doubt}`}</small> <small>Today</small></p></li>`;
 }
 
 export function renderBadge({ name, status, uptime, strip }: PublicMonitor, kind: 'status' | 'uptime'): string {

@@ -174,6 +174,8 @@ function effectSentences(
     const who = groups.length > 1 ? `Visitors of ${namesText(names)}` : 'Visitors';
     // After a change, the check may be what is wrong.
     const isProven = factor.kind !== 'view' && factor.kind !== 'change' && !members.every(({ error }) => error.startsWith('no heartbeat'));
+    if (outcome === 'no_healthy_server' && names.every((name) => served?.names.get(name)?.unchecked.length))
+      return `${who} go to a record that was set by hand, and has no check`;
     if (outcome === 'no_healthy_server') return `${who} ${harmOf(state, names, isProven)}`;
     if (isBehind(outcome) || !outcomes[outcome][0].includes('HOSTS')) return `${who} ${outcomes[outcome][2]}`;
     const open = [...seen].filter((name) => served?.names.get(name)?.unchecked.length);

@@ -19,10 +19,12 @@ const sentences: Readonly<Record<Reason, (names: string, blamed: string, served:
   suspected: (names, blamed) => `Visitors of ${names} may get errors on ${blamed}. Open the site, and repair ${blamed} or its check.`,
   'no-address': (names, blamed) => `Visitors of ${names} get errors, because DNS has no address for them. Repair ${blamed}.`,
   errors: (names, blamed) => `Visitors of ${names} get errors or delays on ${blamed}. Repair ${blamed}.`,
+  unchecked: (names, blamed, served) => `Visitors of ${names} go to ${served}, which was set by hand and has no check. Repair ${blamed}.`,
+  frozen: (names, blamed) => `It is unknown whether visitors of ${names} get errors, because checks of ${blamed} fail during a freeze.`,
   'stopped-log': (names, blamed) =>
     `It is unknown whether visitors of ${names} get errors, because an access log on ${blamed} has stopped. Open the site, and check whether the disk of ${blamed} is full.`,
   left: (names, blamed, served) => `Visitors of ${names} have left ${blamed}, and are served by ${served}. Repair ${blamed}.`,
-  none: (names, _blamed, served) => `Visitors of ${names} are served as usual again, by ${served}.`,
+  none: (names, _blamed, served) => `Visitors of ${names} are now served by ${served}, where no failure is known.`,
 };
 
 /** The worst first. Only a few names are told apart by their hosts, so that thousands need no more sentences. */

@@ -7,12 +7,14 @@
  *     is served an address that fails                                         harmed    failed; suspected if that is not certain
  *     has no address for some visitors                                        harmed    no-address
  *     is served an address that fails in part, by its log or by its checks    harmed    errors
+ *     has no working server, and keeps a record that a person has set         unknown   unchecked
+ *     is served an address whose failed checks a freeze has announced         unknown   frozen
  *     is served an address whose access log has stopped                       unknown   stopped-log
  *     has left a server that fails or is held                                 moved     left
  *     otherwise                                                               usual     none
  *
- * What a person has asked for is usual, and so is a pool with spare servers. A failure does not count if peers reach the server, or if a
- * freeze has announced it and neither an agent nor a peer confirms it.
+ * What a person has asked for is usual, also a delayed failback, and so is a pool with spare servers. A failure does not count if peers
+ * reach the server. In a freeze, it harms only if an agent or a peer confirms it.
  */
 
 import { answerOf, hasHealthyServer, isFailing } from '../answers/answers.ts';
@@ -34,7 +36,17 @@ import { harmAt, illnessEndsAt } from './server-harm.ts';
 /** The mildest first. */
 export const effects = ['usual', 'moved', 'unknown', 'harmed'] as const;
 export type Effect = (typeof effects)[number];
-export type Reason = 'unwritten' | 'failed' | 'suspected' | 'no-address' | 'errors' | 'stopped-log' | 'left' | 'none';
+export type Reason =
+  | 'unwritten'
+  | 'failed'
+  | 'suspected'
+  | 'no-address'
+  | 'errors'
+  | 'unchecked'
+  | 'frozen'
+  | 'stopped-log'
+  | 'left'
+  | 'none';
 
 export interface NameEffect {
   readonly name: string;
@@ -76,7 +88,8 @@ export function effectOf(state: State, name: string, { views, served: zone, caus
   if (replaced.length > 0) return result('harmed', 'unwritten', replaced);
   if (failing.length > 0 && !isReached) {
     const isCertain = serversAt(failing).some((server) => harmAt(state, server) === 'certain');
-    return result('harmed', isCertain ? 'failed' : 'suspected', failing, own.isKeptUp);
+    // Which of its failed servers a name keeps is no hint at the one to repair.
+    return result('harmed', isCertain ? 'failed' : 'suspected', [...new Set([...failing, ...(own.isLost ? own.left : [])])], own.isKeptUp);
   }
   if (own.isStranded && !isReached && !records) return result('harmed', 'no-address', own.left, own.left.length === 0);
 
@@ -92,6 +105,8 @@ export function effectOf(state: State, name: string, { views, served: zone, caus
   if (common && !isReached && (common.results.shedding > 0 || [...served].some(isStillIll)))
     return result('harmed', 'errors', [...served], common.results.failed + common.results.shedding === 0);
 
+  if (own.isLost && !isReached && records?.unchecked.length) return result('unknown', 'unchecked', own.left);
+  if (among(own.announced).length > 0 && !isReached) return result('unknown', 'frozen', among(own.announced), true);
   const unlogged = among(stoppedLogs?.get(name)?.map(({ address }) => address));
   if (unlogged.length > 0) return result('unknown', 'stopped-log', unlogged);
   const left = own.left.filter((address) => !served.has(address));

@@ -7,6 +7,7 @@ import { isUnread, type ServedZone, zoneOfName } from '../provider/served-zone.t
 import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { asText } from './cause-text.ts';
+import { effectOf, type NameEffect } from './effects.ts';
 import { serviceFailuresOf } from './failed-servers.ts';
 import { hostWordsOf, shortened } from './host-words.ts';
 
@@ -20,18 +21,33 @@ export interface Failure {
   readonly hasMoved: boolean;
 }
 
-/** `duration`: such as `4m`. `price`: the sentences about the errors of visitors. */
-export function recoveryText(
+export interface Recovery {
+  readonly text: string;
+  /** Whether visitors are served, and nothing is left to repair. */
+  readonly isComplete: boolean;
+}
+
+interface Aftermath {
+  readonly served?: ServedZone | undefined;
+  /** The sentences about the errors of visitors. */
+  readonly price?: readonly string[] | undefined;
+  /** Omitted: the effects follow from the state alone. */
+  readonly effectOfName?: ((name: string) => NameEffect | undefined) | undefined;
+}
+
+/** `duration`: such as `4m`. */
+export function recoveryOf(
   state: State,
   { recovery, addresses, names, nameCount, hasMoved }: Failure,
   duration: string,
-  served?: ServedZone,
-  price: readonly string[] = [],
-): string {
+  { served, price = [], effectOfName = (name) => effectOf(state, name, { served }) }: Aftermath = {},
+): Recovery {
   const hosts = hostWordsOf(state, names);
   const listed = (some: readonly string[]) => hosts.listed(some) ?? 'several servers';
   const failed = names.flatMap((name) => serviceFailuresOf(state, name)?.failed ?? []);
-  const failing = failed.flatMap(({ server, isPlanned }) => (isPlanned ? [] : server.address));
+  const effects = names.flatMap((name) => effectOfName(name) ?? []);
+  const harmful = effects.flatMap(({ effect, blamed }) => (effect === 'harmed' ? blamed : []));
+  const failing = [...failed.flatMap(({ server, isPlanned }) => (isPlanned ? [] : server.address)), ...harmful];
   const exists = names.some((name) => [...serversOf(state.registry, name)].some(({ address }) => addresses.includes(address)));
   const ending = failed.some(({ server }) => addresses.includes(server.address))
     ? `The alert about ${listed(addresses)} has ended`
@@ -49,7 +65,7 @@ export function recoveryText(
     const route = `${stays ? 'stays on' : 'goes to'} ${listed(received)}${isBack ? ' again' : ''}`;
     return {
       stays,
-      isServed: received.length > 0 && !records?.isHarmful,
+      isServed: received.length > 0,
       text: `${shortened(name, 80)} ${received.length > 0 ? route : 'has no working server'}`,
     };
   });
@@ -59,8 +75,8 @@ export function recoveryText(
     ...(exists && routes.some(({ stays }) => stays) ? ['With manual failback, only "opengslb failover" moves visitors back'] : []),
     ...(unlisted > 0 ? [`"opengslb status" shows ${counted(unlisted, 'more name')}`] : []),
   ];
-  const isServed = routes.every((route) => route.isServed);
-  return asText([
+  const isServed = routes.every((route) => route.isServed) && effects.every(({ effect }) => effect === 'usual' || effect === 'moved');
+  const text = asText([
     `${exists ? ending : `The alert about ${listed(addresses)}, which is no longer in use, has ended`} after ${duration}`,
     ...(routes.length > 0
       ? [
@@ -71,4 +87,5 @@ export function recoveryText(
     ...price,
     ...(steps.length === 0 && isServed ? ['Nothing needs to be done'] : steps),
   ]);
+  return { text, isComplete: isServed && failing.length === 0 };
 }

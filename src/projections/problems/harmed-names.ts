@@ -43,7 +43,7 @@ export function* harmsOf(state: State, facts: Partial<Facts>, names: readonly st
   for (const name of names) {
     const own = harmed.size === 0 ? [] : keysOf(state, name).flatMap((key) => harmed.get(key) ?? []);
     const { effect, isQuiet } = effectOf(state, name, sight) ?? {};
-    if (effect === 'unknown') unknown.add(name);
+    if (effect === 'unknown' && !isQuiet) unknown.add(name);
     if (effect === 'harmed' && !isQuiet) own.push('warning');
     severities.push(own.includes('critical') ? 'critical' : own[0]);
     yield;

@@ -27,17 +27,18 @@ export function uptimeCommand(io: Io): Command {
       const served = await requestOne(io, flags, (client) => client.call(getServedTime, { query }));
       for (const name of served.missing_overwatches) reportIncomplete(io, `${plain(name)} has not responded with its whole record`);
       if (flags.json) printJson(io, served);
-      else io.stdout.write(uptimeText(served));
+      else io.stdout.write(uptimeText(served, flags.until === undefined ? 'continues' : 'later'));
     });
 }
 
-function uptimeText({ from, to, services }: Answer<typeof getServedTime>): string {
+/** `openEnd`: the word for an incident that lasts beyond the period. */
+function uptimeText({ from, to, services }: Answer<typeof getServedTime>, openEnd: string): string {
   const rows = services.map((each) => {
     const unknown = (Date.parse(to) - Date.parse(from)) / 1_000 - each.known_seconds;
     return [plain(each.service), servedText(each), unknown < 1 ? '-' : lengthText(unknown)];
   });
   const incidents = services.flatMap(({ service, incidents: own }) =>
-    own.map((each) => [momentOf(each.from), each.to ? momentOf(each.to) : 'continues', plain(service), priceText(each)]),
+    own.map((each) => [momentOf(each.from), each.to ? momentOf(each.to) : openEnd, plain(service), priceText(each)]),
   );
   return [
     `from ${minuteOf(from)} to ${minuteOf(to)}\n${columns(['name', 'visitors served', 'unknown'], rows)}`,

@@ -20,12 +20,13 @@ import { createFileWriter } from '../../../platform/host/background-files.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged } from '../../../platform/synced-files.ts';
 import { effectTexts } from '../../../projections/causes/effect-text.ts';
-import { serviceFailuresOf } from '../../../projections/causes/failed-servers.ts';
+import { effectOf } from '../../../projections/causes/effects.ts';
 import { failedAfter } from '../../../projections/causes/outside-evidence.ts';
-import { recoveryText } from '../../../projections/causes/recovery-text.ts';
+import { recoveryOf } from '../../../projections/causes/recovery-text.ts';
 import { hostsOf, type NamedHost } from '../../../projections/hosts/hosts.ts';
 import type { Facts } from '../../../projections/problems/facts.ts';
 import type { ServedZone } from '../../../projections/provider/served-zone.ts';
+import { servicesAt } from '../../../projections/servers/registry.ts';
 import { diskFactsOf } from '../../disk-facts.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
@@ -90,16 +91,18 @@ export function setupNotifications(
         return records === undefined || (records.addresses.includes(to) && !records.isHarmful);
       }),
     dashboard: () => dashboardUrlOf((engine.state.configuration ?? node).configuration.api),
-    stillFails: ({ names }) => names.some((name) => serviceFailuresOf(engine.state, name)?.failed.some(({ isPlanned }) => !isPlanned)),
+    hasVisitors: (address) =>
+      servicesAt(engine.state.registry, address).some((name) => effectOf(engine.state, name)?.served.includes(address)),
     describe: (effects) => effectTexts(engine.state, effects),
-    async recoveryText(changes) {
+    async recoveryOf(changes, effectOfName) {
       const ended = changes.flatMap(({ level, before, outage }) =>
         level === 0 && before?.failure ? { failure: before.failure, outage } : [],
       );
       const prices = new Map(
         await Promise.all(ended.map(async ({ failure, outage }) => [failure, await priceOf(failure.names, outage)] as const)),
       );
-      return (failure, duration) => recoveryText(engine.state, failure, duration, served(), prices.get(failure));
+      return (failure, duration) =>
+        recoveryOf(engine.state, failure, duration, { served: served(), price: prices.get(failure), effectOfName });
     },
     hasEnded: (key) => isWrittenNow(key, served),
     zones: () => engine.state.configuration?.zones ?? [],

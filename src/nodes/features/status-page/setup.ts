@@ -9,6 +9,7 @@ import { getOrCreate } from '../../../base/maps.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { minuteMs } from '../../../base/values/duration.ts';
 import { isUnsupported, type Peer, PeerError, type Peers } from '../../../cluster/peers/operation.ts';
+import type { ServedName } from '../../../history/availability/availability-shapes.ts';
 import { correctionOf, publicHistory, reachesOtherHost, timelinesIn } from '../../../history/availability/public-history.ts';
 import { changeFrom, copyPeriod, type Period, type Timeline } from '../../../history/uptime/timeline.ts';
 import { hearsNoPeer } from '../../../outputs/notifications/isolation.ts';
@@ -58,7 +59,7 @@ export function setupPublicNames(node: Node, channel: Peers, availability: NodeA
     services: readonly string[],
     period: Period,
     at: number,
-    shares: ReadonlyMap<string, number | null> | undefined,
+    shares: ReadonlyMap<string, ServedName> | undefined,
     harms: Harms,
   ): Steps<PublicMonitor[]> {
     const isCutOff = hearsNoPeer(channel) && !reachesOtherHost(engine.state);
@@ -76,13 +77,15 @@ export function setupPublicNames(node: Node, channel: Peers, availability: NodeA
       for (const timeline of [...ofPeers, seen.corrections]) while ((timeline[1]?.[0] ?? Infinity) <= period[0]) timeline.shift();
       const history = publicHistory(seen, period, shownDays, at);
       // The grades know harms that no check sees, and the share knows the errors before each failover.
-      const share = isCutOff ? 1 : (shares?.get(name) ?? 1);
+      const served = isCutOff ? undefined : shares?.get(name);
+      const watchedSince = Math.max(period[0], seen.own.find(([, known]) => known !== '-')?.[0] ?? at);
       rows.push({
         id: name,
         name: domainToUnicode(name) || name,
         group: undefined,
         ...history,
-        uptime: shares === undefined || history.uptime === null ? null : Math.min(history.uptime, share),
+        uptime: shares === undefined || history.uptime === null ? null : Math.min(history.uptime, served?.served_share ?? 1),
+        unknownSeconds: served && Math.max(0, (at - watchedSince) / 1_000 - served.known_seconds) + served.uncertain_seconds,
       });
       yield;
     }
@@ -102,7 +105,7 @@ export function setupPublicNames(node: Node, channel: Peers, availability: NodeA
     const harms = await harmsOf(services);
     const [own, at] = [await ownTimelines(services), world.clock.now()];
     // A figure of only the minutes since the start would pass for that of 90 days.
-    const shares = isComplete ? new Map(served.services.map(({ service, served_share: share }) => [service, share])) : undefined;
+    const shares = isComplete ? new Map(served.services.map((each) => [each.service, each])) : undefined;
     reported = new Map(services.map((service) => [service, reported.get(service) ?? new Map()]));
     corrections = new Map(services.map((service) => [service, corrections.get(service) ?? []]));
     for (const [index, byPeer] of [...reported.values()].entries()) {

@@ -4,14 +4,16 @@
  *
  *     the effect, compared with what the webhook was told    the account has it   a message is due after
  *     milder, but a peer still sees a worse one              no
- *     milder                                                 when it is due       half of `resolve_wait`
+ *     milder                                                 after `group_wait`   half of `resolve_wait`
  *     muted                                                  no
  *     the same                                               unless it is usual
+ *     harmed as before, but on other addresses               as if it were worse
  *     worse, but quiet, or not checked since an isolation    no
  *     worse, because the provider lacks a change             after `group_wait`   45 s, since most nameservers follow sooner
  *     worse                                                  after `group_wait`   5 s more, so that the alert of its cause brings it
  *
  * The alerts about a name that gets better end with the same message. Those about a name that flaps stay open, and so send nothing.
+ * So do those about an address that harms visitors, and about a name that only a peer sees harmed, as behind the firewall of this host.
  */
 import { groupBy } from '../../../base/maps.ts';
 import type { Causes } from '../../../projections/causes/causes.ts';
@@ -22,7 +24,7 @@ import { sentencesOf } from '../../../projections/problems/words.ts';
 import type { CauseChange, Comparison } from '../cause-changes.ts';
 import type { SentCause } from '../sent-causes.ts';
 import { type Courses, stableMs } from './courses.ts';
-import { rankOf, type StatedEffect, type Statement, type ToldEffects } from './told-effects.ts';
+import { rankOf, type StatedEffect, type ToldEffects } from './told-effects.ts';
 
 export interface Circumstances {
   readonly now: number;
@@ -38,6 +40,7 @@ interface Entry extends StatedEffect {
   readonly present: NameEffect;
   /** Whether a message has it even if none of its alerts is about the name. */
   readonly isListed: boolean;
+  readonly isMilder: boolean;
 }
 
 export interface Account {
@@ -57,27 +60,31 @@ export function accountOf(courses: Courses, told: ToldEffects, circumstances: Ci
   const { now, groupMs, holdMs, seenByPeers, isMuted, isDoubtful } = circumstances;
   const ofPeers = groupBy(seenByPeers, ({ name }) => [name]);
   const entries: Entry[] = [];
-  const [flapping, improved] = [new Set<string>(), new Set<string>()];
+  const [kept, improved] = [new Set<string>(), new Set<string>()];
   let dueAt = Infinity;
   for (const [name, course] of courses) {
-    const { present, since, flapsSince } = course;
-    const { effect: before = 'usual', isUnclear = false } = told.get(name) ?? {};
+    const { present, since, flapsSince, shiftedAt } = course;
+    const { effect: before = 'usual', isUnclear = false, sentAt = 0 } = told.get(name) ?? {};
     const effect = flapsSince !== undefined || (before === 'flapping' && now - since < stableMs) ? 'flapping' : present.effect;
-    const rise = rankOf(effect) - rankOf(before);
+    const rise = rankOf(effect) - rankOf(before) || Number(effect === 'harmed' && shiftedAt > sentAt);
+    const worseForPeers = ofPeers.get(name)?.filter((seen) => rankOf(seen.effect) > rankOf(effect)) ?? [];
     const worseMs = Math.max(groupMs + causeFirstMs, present.reason === 'unwritten' ? unwrittenMs : 0);
     const milderMs = before === 'flapping' ? stableMs : Math.max(groupMs, holdMs / 2);
     const at = flapsSince === undefined ? since + (rise < 0 ? milderMs : worseMs) : flapsSince + causeFirstMs;
+    const isMilder = rise < 0 && worseForPeers.length === 0;
     function isListed(): boolean {
-      if (rise < 0) return now >= at && !ofPeers.get(name)?.some((seen) => rankOf(seen.effect) > rankOf(effect));
+      if (rise < 0) return isMilder && now - since >= groupMs;
       if (rise === 0) return isUnclear || (effect !== 'usual' && !isMuted(present));
       const isNews = effect === 'flapping' || (!present.isQuiet && now - since >= groupMs);
       return isNews && !isMuted(present) && !isDoubtful;
     }
-    const entry = { name, effect, present, isListed: isListed() } as const;
+    const entry = { name, effect, present, isListed: isListed(), isMilder } as const;
     entries.push(entry);
     if (entry.isListed && (rise !== 0 || isUnclear)) dueAt = Math.min(dueAt, at);
-    if (entry.isListed && rise < 0) for (const word of [name, ...course.blamed]) improved.add(word);
-    else if (before === 'flapping') for (const word of [name, ...course.blamed]) flapping.add(word);
+    const isKept = before === 'flapping' || worseForPeers.some((seen) => seen.effect === 'harmed');
+    if (entry.isListed && rise < 0 && now >= at) for (const word of [name, ...course.blamed]) improved.add(word);
+    else if (isKept) for (const word of [name, ...course.blamed]) kept.add(word);
+    if (present.effect === 'harmed' && !present.isQuiet) for (const address of present.blamed) kept.add(address);
   }
   function holdOf(record: SentCause): 'kept' | 'short' | undefined {
     // The key of a problem ends with its name or address.
@@ -86,7 +93,7 @@ export function accountOf(courses: Courses, told: ToldEffects, circumstances: Ci
       ...(record.failure?.addresses ?? []),
       record.key.replace(/^.* |^[^ ]*:(?=[^ ]*$)/, ''),
     ];
-    if (words.some((word) => flapping.has(word))) return 'kept';
+    if (words.some((word) => kept.has(word))) return 'kept';
     return words.some((word) => improved.has(word)) ? 'short' : undefined;
   }
   return { entries, dueAt, holdOf };
@@ -96,10 +103,15 @@ export interface Telling {
   /** Of all names that the message is about. */
   readonly effects: readonly StatedEffect[];
   /** For people, about those names whose effect no alert of the message states. */
-  readonly account: readonly { readonly effect: Statement; readonly text: string }[];
+  readonly account: readonly EffectText[];
 }
 
 const flappingNote = 'This flaps, so further changes may send no message until it has been stable for ten minutes.';
+
+/** It is no good news even while all works. */
+function asFlapping({ effect, text }: EffectText): EffectText {
+  return { effect: effect === 'usual' ? 'unknown' : effect, text: `${text} ${flappingNote}` };
+}
 
 /** What a message with these changes says about visitors. */
 export function tellingOf(
@@ -109,15 +121,17 @@ export function tellingOf(
   describe: (effects: readonly NameEffect[]) => readonly EffectText[] = () => [],
 ): Telling {
   const said = new Set(changes.flatMap((change) => statementsOf(change, members)));
-  const isSaid = ({ name, effect }: Entry) => said.has(`${name} ${effect}`);
+  // An alert that goes on would read as before, and not as the end of a harm.
+  const ended = new Set(changes.flatMap((change) => (change.level === 0 ? statementsOf(change, members) : [])));
+  const isSaid = ({ name, effect, isMilder }: Entry) => (isMilder ? ended : said).has(`${name} ${effect}`);
   const named = new Set(changes.flatMap(({ names, before }) => names ?? before?.failure?.names ?? []));
   const told = entries.filter((entry) => entry.isListed || named.has(entry.name) || isSaid(entry));
   for (const { name } of told) named.delete(name);
-  const unsaid = told.filter((entry) => (entry.isListed || entry.effect !== 'usual') && !isSaid(entry));
+  const unsaid = told.filter((entry) => (entry.isListed || entry.isMilder || entry.effect !== 'usual') && !isSaid(entry));
   const textsOf = (flaps: boolean) => describe(unsaid.flatMap(({ effect, present }) => ((effect === 'flapping') === flaps ? present : [])));
   return {
     effects: [...told, ...[...named].flatMap((name) => effects?.of(name) ?? [])].map(({ name, effect }) => ({ name, effect })),
-    account: [...textsOf(true).map(({ text }) => ({ effect: 'flapping', text: `${text} ${flappingNote}` }) as const), ...textsOf(false)],
+    account: [...textsOf(true).map(asFlapping), ...textsOf(false)],
   };
 }
 

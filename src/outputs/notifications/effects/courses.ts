@@ -14,6 +14,9 @@ export interface Course {
   lasted: Effect;
   changes: number;
   flapsSince: number | undefined;
+  /** The addresses of its last harm, and since when none of those before is among them. */
+  harmedOn: readonly string[];
+  shiftedAt: number;
   /** All addresses that it has blamed. */
   readonly blamed: Set<string>;
 }
@@ -41,9 +44,14 @@ export function followCourses(courses: Courses, effects: Effects, { now, groupMs
       courses.delete(name);
       continue;
     }
-    const course = courses.get(name) ?? { present, since: now, lasted: 'usual', changes: 0, flapsSince: undefined, blamed: new Set() };
+    const course = courses.get(name) ?? newCourse(present, now);
     if (present.effect !== course.present.effect) course.since = now;
     course.present = present;
+    if (present.effect === 'harmed' && !present.blamed.some((address) => course.harmedOn.includes(address))) {
+      // This counts as a change, so that a harm which wanders flaps too.
+      if (course.harmedOn.length > 0 && present.blamed.length > 0) [course.since, course.shiftedAt, course.lasted] = [now, now, 'moved'];
+      course.harmedOn = present.blamed;
+    }
     for (const address of present.blamed) course.blamed.add(address);
     if (present.effect !== course.lasted && now - course.since >= groupMs) {
       const isWorse = rankOf(present.effect) > rankOf(course.lasted);
@@ -58,6 +66,10 @@ export function followCourses(courses: Courses, effects: Effects, { now, groupMs
     if (isStable && present.effect === 'usual' && !open.has(name)) courses.delete(name);
     else courses.set(name, course);
   }
+}
+
+function newCourse(present: NameEffect, since: number): Course {
+  return { present, since, lasted: 'usual', changes: 0, flapsSince: undefined, harmedOn: [], shiftedAt: 0, blamed: new Set() };
 }
 
 /** For the peers. */

@@ -3,10 +3,8 @@
  * they do those of causes (`sent-causes.ts`).
  */
 import { z } from 'zod';
-import { type Effect, effects } from '../../../projections/causes/effects.ts';
+import { effects } from '../../../projections/causes/effects.ts';
 import { sentLimits } from '../sent-causes.ts';
-
-export type Statement = Effect | 'flapping';
 
 /** `effect` is not an enum, because a later release may have more. */
 export const statedEffect = z.object({ name: z.string().max(600), effect: z.string().max(100) });

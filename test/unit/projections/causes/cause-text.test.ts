@@ -7,11 +7,12 @@ import { causeTemplates } from '../../../../src/outputs/notifications/cause-temp
 import { slack } from '../../../../src/outputs/notifications/formats.ts';
 import { backendKey } from '../../../../src/projections/agents/claims.ts';
 import { causesOf } from '../../../../src/projections/causes/causes.ts';
-import { recoveryText } from '../../../../src/projections/causes/recovery-text.ts';
+import { recoveryOf } from '../../../../src/projections/causes/recovery-text.ts';
 import { worstFirst } from '../../../../src/projections/problems/headline.ts';
 import { problemsOf } from '../../../../src/projections/problems/problems.ts';
 import { sentencesOf } from '../../../../src/projections/problems/words.ts';
 import { ownCheckPasses } from '../../../../src/projections/servers/effective-status.ts';
+import { frozen } from '../../../support/freezes.ts';
 import * as given from '../../../support/given.ts';
 import { peer } from '../../../support/problem-cases.ts';
 import { servedName, servedZone } from '../../../support/served-zones.ts';
@@ -122,7 +123,7 @@ test('a reminder does not lengthen a long first sentence', () => {
 test('the summary of a missed outage tells the failure and the present state', () => {
   const before = { ...causeOf(pair(fails(a))), isMissed: true, seen: { at: 240_000 } };
   const state = pair(fails(a), works(a));
-  const { notices } = message({ ...before, level: 0, before }, { recoveryText: (failure, time) => recoveryText(state, failure, time) });
+  const { notices } = message({ ...before, level: 0, before }, { recoveryOf: (failure, time) => recoveryOf(state, failure, time) });
   assert.match(
     notices[0]?.text ?? '',
     /^Earlier, for 4m: web1 is down \(HTTP 502\)\. web1 works again after 4m\. \S+ goes to web1 again\./,
@@ -137,7 +138,7 @@ test('the sender comes last, and is in no title of a single message', () => {
 
 test('a recovery tells only what is true now', () => {
   const after = (of: typeof pair, failed: string[], ...events: NewEvent[]) =>
-    recoveryText(of(fails(...failed), events), causeOf(of(fails(...failed))).failure as never, '4m');
+    recoveryOf(of(fails(...failed), events), causeOf(of(fails(...failed))).failure as never, '4m').text;
   const calm = 'Visitors are served. Nothing needs to be done.';
   assert.equal(after(pair, [a], ...works(a)), `web1 works again after 4m. ${app} goes to web1 again. ${calm}`);
   assert.equal(after(pair, [b], ...works(b)), `web2 works again after 4m. ${app} goes to web1. ${calm}`);
@@ -148,6 +149,21 @@ test('a recovery tells only what is true now', () => {
   assert.match(after(pair, [a, b], ...works(a)), /^web1 works again .* Repair what still fails: web2\.$/);
   assert.match(after(pair, [a], given.deregistered(a)), /^The alert about web1, which is no longer in use, has ended /);
   assert.match(after(pair, [a]), /^The alert about web1 has ended after 4m\. .* Repair what still fails: web1\.$/);
+});
+
+test('the recovery of the standby is no good news while the checks of a frozen primary fail', () => {
+  const state = pair(fails(b), [frozen()], works(b), fails(a));
+  const { text, isComplete } = recoveryOf(state, causeOf(pair(fails(b))).failure as never, '4m');
+  assert.match(text, /^web2 works again after 4m\. \S+ goes to web1\. Visitors may get errors\.$/);
+  assert.equal(isComplete, false);
+});
+
+test('errors in the log of a server that has no visitors are not called resolved', () => {
+  const change = { key: `problem:server-errors:server ${a}`, kind: 'problem', text: 'web1 responds with errors.', level: 0, outage: 0 };
+  const endWith = (hasVisitors: boolean) =>
+    message({ ...change, before: { seen: { at: 9 } } }, { hasVisitors: () => hasVisitors }).notices[0];
+  assert.deepEqual([endWith(true)?.symbol, endWith(false)?.symbol], ['🟢', '🟡']);
+  assert.match(endWith(false)?.text ?? '', /^No longer observed: .* try it yourself/);
 });
 
 test('a rolled-back shift names its target', () => {
@@ -179,7 +195,7 @@ test('a dead host explains the loss of its own overwatch and nameserver, and of 
 });
 
 test('a recovery does not vouch for names that it does not list', () => {
-  const text = recoveryText(pair(fails(a), works(a)), { ...causeOf(pair(fails(a))).failure, nameCount: 30 } as never, '4m');
+  const { text } = recoveryOf(pair(fails(a), works(a)), { ...causeOf(pair(fails(a))).failure, nameCount: 30 } as never, '4m');
   assert.match(text, /Their visitors are served\. "opengslb status" shows 29 more names\.$/);
 });
 

@@ -16,18 +16,21 @@ const pair = (...moments) => stateOf(...healthyPair({ routing_algorithm: 'failov
 const after = (...events) => [at(600_000, ...events)];
 const errors = (...reports) => reports.map((counts, index) => at(600_000 + 2_000 * index, requestsCounted(counts, { doubt: 'proxy' })));
 const stale = servedZone({ names: new Map([[app, servedName([a], [b], { differsSince: 0, dead: [a] })]]) });
+const emergency = ['203.0.113.9'];
+const manual = servedZone({ names: new Map([[app, servedName(emergency, [a], { unchecked: emergency })]]) });
 
 for (const [title, moments, sight, expected] of [
   ['all works', [], {}, ['usual', 'none', []]],
   ['the standby fails', after(...failing(b)), {}, ['usual', 'none', []]],
   ['the primary is drained', after(overridden(a, 'drain')), {}, ['usual', 'none', []]],
-  ['a freeze has announced the failure', after(frozen(), ...failing(a)), {}, ['usual', 'none', []]],
+  ['a freeze has announced the failure', after(frozen(), ...failing(a)), {}, ['unknown', 'frozen', [a]]],
   ['the primary fails', after(...failing(a)), {}, ['moved', 'left', [a]]],
   ['the primary is an outlier', illness([a]), {}, ['moved', 'left', [a]]],
   ['the provider still has the failed primary', after(...failing(a)), { served: stale }, ['harmed', 'unwritten', [a]]],
   ['an override keeps the failed primary', after(overridden(a, 'up'), ...failing(a)), {}, ['harmed', 'failed', [a]]],
   ['its check may be wrong', after(overridden(a, 'up'), ...failing(a, { status: 404 })), {}, ['harmed', 'suspected', [a]]],
   ['both fail', after(...failing(a), ...failing(b)), {}, ['harmed', 'no-address', [a, b]]],
+  ['both fail, and a manual record stays', after(...failing(a), ...failing(b)), { served: manual }, ['unknown', 'unchecked', [a, b]]],
   ['the log of the primary has errors', errors({ [a]: 38 }, { [a]: 38 }), {}, ['harmed', 'errors', [a]]],
   ['its next report has none', errors({ [a]: 38 }, { [a]: 38 }, { [a]: 0 }), {}, ['usual', 'none', []]],
   ['the log of the primary has stopped', [], { stoppedLogs: new Map([[app, [{ address: a }]]]) }, ['unknown', 'stopped-log', [a]]],
