@@ -103,13 +103,17 @@ function hasOwnResources(files: Files, { unitFolders }: Systemd, unit: string): 
   );
 }
 
+/** With control groups of version 1, a weight moves services into CPU groups, where the kernel may refuse them real-time scheduling. */
+const fitToCgroups = (files: Files, text: string): string =>
+  files.existsSync('/sys/fs/cgroup/cgroup.controllers') ? text : text.replace(/^(?:#.*\n)?CPUWeight=.*\n/m, '');
+
 /** Returns the name of the unit, when the node is ready. */
 export async function startUnit(files: Files, mode: Mode, systemd: Systemd): Promise<string> {
   const unit = unitOf(mode);
   const text = newUnit(files, mode, systemd);
   if (text !== undefined) writeWhole(files, join(systemd.unitFolders[0], unit), text);
   if (mode === 'overwatch' && !hasOwnResources(files, systemd, unit))
-    writeDropIn(files, systemd, mode, shareHost, systemd.packagedUnit(shareHost));
+    writeDropIn(files, systemd, mode, shareHost, fitToCgroups(files, systemd.packagedUnit(shareHost)));
   for (const args of [['daemon-reload'], ['enable', '--now', unit]]) {
     const problem = await systemd.systemctl(args);
     if (problem === undefined) continue;

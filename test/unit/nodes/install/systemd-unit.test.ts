@@ -85,6 +85,18 @@ test('units lower the OOM score, and have no setting that changes the effect of 
 
 const dropIn = 'etc/opengslb-overwatch.service.d/10-share-host.conf';
 
+/** Only version 2 lists its controllers at the root. */
+const withCgroups = (version: 1 | 2) => ({
+  ...machine.files,
+  existsSync: (path) => (path === '/sys/fs/cgroup/cgroup.controllers' ? version === 2 : existsSync(path)),
+});
+
+test('leaves the CPU weight out with control groups of version 1', async (context) => {
+  const { at, host } = makeHost(context);
+  await startUnit(withCgroups(1), 'overwatch', host);
+  assert.deepEqual(readFileSync(at(dropIn), 'utf8').match(/^\w+=.*/gm), ['MemoryMin=256M', 'Slice=-.slice', 'LimitMEMLOCK=256M']);
+});
+
 for (const [file, line, isWritten] of [
   ['lib/opengslb-overwatch.service', 'OOMScoreAdjust=-500', true],
   ['etc/opengslb-overwatch.service.d/override.conf', 'MemoryMax=1G\n# MemoryLimit=1G', true],
@@ -97,7 +109,7 @@ for (const [file, line, isWritten] of [
     const { at, host } = makeHost(context);
     mkdirSync(dirname(at(file)), { recursive: true });
     writeFileSync(at(file), `[Service]\n${line}\n`);
-    await startUnit(machine.files, 'overwatch', host);
+    await startUnit(withCgroups(2), 'overwatch', host);
     const settings = existsSync(at(dropIn)) && readFileSync(at(dropIn), 'utf8').match(/^\w+=.*/gm);
     assert.deepEqual(settings, isWritten && ['CPUWeight=500', 'MemoryMin=256M', 'Slice=-.slice', 'LimitMEMLOCK=256M']);
   });
