@@ -28,12 +28,12 @@ import type { ServedZone } from '../projections/provider/served-zone.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 import { encodeDifferences } from './changed-values.ts';
 import { encodeFileNotes } from './file-notes.ts';
-import type { Identity } from './http/authentication.ts';
+import { type Identity, identityOf } from './http/authentication.ts';
 import { staysOnNode } from './http/compatibility.ts';
 import { ApiError, rejectionError } from './http/errors.ts';
 import { permitted } from './http/token-limits.ts';
 import { encodeMovedPrimaries } from './moved-primaries.ts';
-import { type answerChangeSchema, type dryRunSchema, reasonText, type SharedChange } from './operations/command-fields.ts';
+import { type answerChangeSchema, commandHeaders, type dryRunSchema, reasonText, type SharedChange } from './operations/command-fields.ts';
 import type { OverwatchContext, RouteContext } from './route-context.ts';
 import { encodeZoneWarnings } from './zone-warnings.ts';
 
@@ -63,6 +63,10 @@ export function commandEnvelope(identity: Identity, key: string | undefined, com
     ...(limits.services && { limit: { token: actor.name, services: limits.services } }),
   };
 }
+
+/** The same with the token and the idempotency key of the request. */
+export const requestEnvelope = (request: FastifyRequest, command: Command): CommandEnvelope =>
+  commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);
 
 export function senderOf({ actor, byToken }: Identity, key: string | undefined): Sender {
   return { actor, ...(key !== undefined && { idempotencyKey: key }), ...(byToken && { token: actor.name }) };

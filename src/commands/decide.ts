@@ -36,6 +36,7 @@ import { endFreezeEntries, freezeEntries } from './freezes/freezes.ts';
 import { guard, unguardedPlan } from './guard.ts';
 import { changeHostEntries, movesHost, removeHostEntries } from './hosts/change-host.ts';
 import { hostTrial } from './hosts/host-trial.ts';
+import { keptRegionEntries } from './hosts/kept-regions.ts';
 import { earlierExecution, requestOf } from './idempotency.ts';
 import { operatorEntries } from './intent/administrator-records.ts';
 import { apiTokenEntries, apiTokenRevocations } from './intent/api-tokens.ts';
@@ -124,9 +125,10 @@ function* decideUntried(
   yield;
   const isChange = origin !== undefined && entries.length > 0;
   const implied = isChange && entries.every(isShared) ? yield* impliedPrimaries(events, state) : [];
+  const written = isChange ? [...entries, ...implied, ...(yield* keptRegionEntries(decision, envelope, state))] : [];
   // An earlier release ignores the removal of a key, so it must not take the same command for a repetition.
   const sharedRequest = entries.some(isKeyRemoval) ? undefined : request;
-  const shared = isChange ? [yield* changeEvent([...entries, ...implied], envelope, origin, sharedRequest, state as Configured)] : [];
+  const shared = isChange ? [yield* changeEvent(written, envelope, origin, sharedRequest, state as Configured)] : [];
   let plan: TrialPlan | undefined;
   const onPlan = trial && ((planned: TrialPlan): void => void (plan = planned));
   const tooLarge = yield* beyondLimit(entries, state);

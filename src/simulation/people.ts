@@ -107,7 +107,7 @@ export function createPeople(options: PeopleOptions): People {
       const flags = ['--prune', ...(isForced ? ['--force'] : []), '--reason', 'applied by the team'];
       start(on, ['apply', writeAppliedFile(machine, part, fileName), ...flags], { file: part, services: [name], token });
     }
-    const limits = ['--role', 'operator', '--kind', 'human', '--services', name, '--actions', 'apply', 'overrides', 'domains'];
+    const limits = ['--role', 'operator', '--kind', 'human', '--services', name, '--actions', 'apply', 'overrides', 'domains', 'servers'];
     judge.countCommand();
     void grantAccess(machine, tokenName, limits, jwt ? options.issuer : undefined).then((access) => {
       if ('failure' in access) return note(`${on}: ${access.failure}`);

@@ -27,6 +27,8 @@ const files = {
   invitations: 'test/unit/cluster/peers/invitations.test.ts',
   leaving: 'test/simulation/leaving.test.ts',
   joins: 'test/integration/join.test.ts',
+  hostSources: 'test/unit/projections/hosts/hosts.test.ts',
+  hostWork: 'test/simulation/hosts.test.ts',
   hosts: 'test/simulation/replace-a-host.test.ts',
   encryption: 'test/unit/cluster/identity/credentials.test.ts',
   received: 'test/unit/nodes/agent/links/received-credentials.test.ts',
@@ -175,6 +177,7 @@ export const threatModel: Evidence<keyof typeof files> = {
         claim: 'A token with `services` reaches no other name through a region, wildcard, alias, CNAME, delegation, check or `--prune`',
         tests: ['teams'],
       },
+      { claim: 'A token with `services` changes no host', tests: ['teams', 'hostSources', 'hostWork'] },
       { claim: 'A limited token can `apply` only if its `actions` list `apply`', tests: ['teamFiles'] },
       { claim: 'The log records each change with the name of the token', tests: ['tokens'] },
       {

@@ -7,6 +7,7 @@ import { createResponder } from '../../src/dns/authority/responder.ts';
 import { answersOf } from '../../src/dns/publication/published-answers.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { proxyDomains } from '../../src/projections/configuration/wildcards.ts';
+import { hostsOf } from '../../src/projections/hosts/hosts.ts';
 import { serversOf } from '../../src/projections/servers/registry.ts';
 import type { State } from '../../src/projections/state.ts';
 import { choicesFrom } from '../../src/simulation/search/choices.ts';
@@ -134,4 +135,63 @@ it('keeps the answers of all other names, whatever a limited token sends', async
   assert.deepEqual(unreached, withoutSubject, 'requests that are always invalid prove nothing');
   for (const operation of ['POST /config/apply', 'POST /domains', 'PUT /records/{name}/{type}', 'POST /hosts/{host}/drain'])
     assert(accepted.has(operation) && limited.has(operation), operation);
+});
+
+it('keeps the hosts, and what a later add of them publishes, whatever a limited token sends', async () => {
+  const choices = choicesFrom(seededRandom(seed, 'hosts of limited tokens'));
+  const requests = limitedRequests(choices);
+  const operations = Object.keys(requests).filter((operation) => /apply|names|servers|backends$|domains\/\{name\}$/.test(operation));
+  const [ofEu, ofUs] = [[addresses[0], '2001:db8::1'], [addresses[1]]];
+  const empty = configurationOf({
+    ...unchecked,
+    regions: [],
+    domains: [],
+    dns: { zones: [{ name: 'example.com' }, { name: 'example.org' }] },
+  });
+  let recorded = 0;
+  for (let round = 0; round < triesAtLeast(6).numRuns; round += 1) {
+    const running = await runApi(undefined, { configuration: empty, intent: true, tokens });
+    async function asAdmin(operation: string, request: Request) {
+      const { status, body } = await send(running, 'admin', operation, { ...request, query: { force: 'true', reason: 'test' } });
+      assert(status < 300, JSON.stringify(body));
+      return body;
+    }
+    const add = (name: string, servers: unknown) => asAdmin('POST /names', { body: { url: `tcp://${name}:80`, servers } });
+    try {
+      const { state } = running.engine;
+      // Only the names of the team have these hosts.
+      for (const name of ownNames.slice(0, 1 + (round % 3)))
+        await add(name, [
+          { region: 'eu', addresses: ofEu },
+          { region: 'us', addresses: ofUs },
+        ]);
+      const before = hostsOf(state);
+      assert.deepEqual(
+        before.map((host) => host.addresses),
+        [ofEu, ofUs],
+      );
+      const sent: string[] = [];
+      for (let count = 0; count < requestsPerRound / 2; count += 1) {
+        const operation = choices.oneOf(operations);
+        const request = JSON.stringify(requests[operation]()).replaceAll('192.0.2.3', choices.oneOf(['192.0.2.3', '2001:db8::66']));
+        const id = (await send(running, 'team', operation, JSON.parse(request))).body?.change?.id;
+        if (id === undefined) continue;
+        recorded += 1;
+        sent.push(`${operation} ${request}`);
+        if (choices.chance(0.2)) {
+          await send(running, 'admin', 'POST /changes/{id}/undo', { params: { id }, query: { force: 'true', reason: 'test' } });
+          sent.push('undo');
+        }
+        assert.deepEqual(hostsOf(state), before, `seed ${seed}, round ${round}, after\n${sent.join('\n')}`);
+      }
+      await add('bank.example.com', [{ addresses: ['eu'] }, { addresses: ['us'] }, { addresses: ['2001:db8::66'] }]);
+      assert.deepEqual(
+        Array.from(serversOf(state.registry, 'bank.example.com'), ({ region, address }) => `${region} ${address}`),
+        [`eu ${ofEu[0]}`, `eu ${ofEu[1]}`, `us ${ofUs[0]}`, 'site-2001-db8--66 2001:db8::66'],
+      );
+    } finally {
+      await running.close();
+    }
+  }
+  assert(recorded > 50, `only ${recorded} requests have changed something`);
 });

@@ -293,3 +293,64 @@ test('takes a host in failover, shift, overrides, the drain of one name, and rec
   await seen(2_000);
   assert.deepEqual([await dig('mail.example.com'), await dig('mail.example.com', 'AAAA')], [a4, `${a6},${b6}`]);
 });
+
+test('keeps a host as its owner has stated it, on both overwatches, whatever a team does to its name', async () => {
+  const { world, hosts, run, dig, listed } = await install('', { web1: [a4], web2: [b4] });
+  const [shop, region, theirs] = ['shop.example.com', 'site-192-0-2-10', 'fd00:9::66'];
+  await run('web1', `add http://${shop}/ web1,${a6} web2 --failover`);
+  const { stdout } = await hosts.web1.run(wordsOf(`tokens create team --role operator --names ${shop}`));
+  async function team(line) {
+    const { code, stderr } = await hosts.web1.run(wordsOf(line), { env: { OPENGSLB_TOKEN: stdout.trim() } });
+    assert.equal(code, 0, stderr);
+  }
+  async function addresses() {
+    await world.pass(5_000);
+    const [one, other] = [await listed('web1'), await listed('web2')].map((all) => all.map((host) => String(host.addresses)));
+    assert.deepEqual(one, other);
+    return one;
+  }
+  await team(`remove ${shop} ${a6} --force --reason x`);
+  await team(`add ${shop} ${region}=${theirs} --force --reason x`);
+  assert.deepEqual(await addresses(), [`${a4},${a6}`, b4]);
+  await run('web2', 'add http://bank.example.com/ web1 web2 --failover');
+  await world.pass(10_000);
+  assert.equal(await dig('bank.example.com', 'AAAA'), a6);
+  await run('web2', 'remove bank.example.com --force --reason x');
+
+  for (const line of [`add http://${shop}:81/ --force --reason x`, `remove ${shop} ${theirs} --force --reason x`]) {
+    await run('web2', line);
+    assert.deepEqual(await addresses(), [`${a4},${a6}`, b4], line);
+    await run('web2', 'undo --force --reason x');
+    assert.deepEqual(await addresses(), [`${a4},${a6}`, b4], `undo of ${line}`);
+  }
+  await run('web2', `hosts replace web1 ${a4} --force --reason x`);
+  assert.deepEqual(await addresses(), [a4, b4]);
+  assert.match(
+    await run('web2', 'drain web1 --reason x --force --json'),
+    new RegExp(`"host_addresses":\\s*\\[\\s*"${a4}",\\s*"${theirs}"`),
+  );
+});
+
+test('takes the name of a host for the host after add has named a region like it', async () => {
+  const { world, run, dig } = await install();
+  await run('web1', `add http://shop.example.com/ web1=${a4},${a6} web2=${b4},${b6}`);
+  await world.pass(10_000);
+  await run('web1', `failover ${www} --to web2 --reason x`);
+  await world.pass(5_000);
+  assert.equal(await dig(www), b4);
+  await run('web1', 'drain web2 --reason x');
+  await world.pass(5_000);
+  assert.deepEqual([await dig(www), await dig(www, 'AAAA'), await dig('shop.example.com')], [a4, a6, a4]);
+  await run('web1', 'undrain web2');
+  assert.doesNotMatch(await run('web1', 'status'), /drain/);
+  await run('web1', 'drain web2 --over 1m --reason x');
+  assert.match(await run('web1', 'regions list'), /web2.*drain/);
+  await run('web1', 'undrain web2');
+  assert.doesNotMatch(await run('web1', 'status'), /drain/);
+});
+
+test('warns of a short secret in the URL of a check, without repeating it', async () => {
+  const { run } = await install();
+  const [warning] = (await run('web1', `add http://${www}/health?token=abc`)).match(/.*every viewer can read.*/);
+  assert.doesNotMatch(warning, /abc/);
+});

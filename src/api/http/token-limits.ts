@@ -96,7 +96,7 @@ function withinServices(command: Command, limit: NameLimit): Command {
   if (names.length === 0) throw rejectionError(otherName(limit, 'the request is not limited to any name', undefined, remedy));
   const other = names.find((each) => !matchesAny(each, limit.services));
   if (other !== undefined) throw rejectionError(otherName(limit, other, other));
-  return command;
+  return command.kind === 'addName' ? { ...command, isLimited: true } : command;
 }
 
 function limitedFile(command: ApplyFile, limit: NameLimit): ApplyFile {

@@ -2,7 +2,7 @@
 
 import type { Heartbeat, LabelledBackend } from '../../events/agents/heartbeats.ts';
 import type { ClusterName, ObjectKind, ReportProgress, SourceProblem } from '../../events/kubernetes/clusters.ts';
-import type { Mark } from '../../projections/agents/trust.ts';
+import type { Mark, Pin } from '../../projections/agents/trust.ts';
 import type { ClusterTerms } from '../../projections/kubernetes/cluster-terms.ts';
 
 /** The Kubernetes cluster from which an agent enrolls. */
@@ -13,19 +13,8 @@ export interface ClusterClaim {
 }
 
 /** Enrolls an agent whose proofs were verified, and pins its certificate. */
-export interface PinAgent {
+export interface PinAgent extends Pick<Pin, 'agent' | 'fingerprint' | 'certificate' | 'region' | 'services' | 'address' | 'legacy'> {
   readonly kind: 'pinAgent';
-  readonly agent: string;
-  /** null: a legacy agent, which has none. */
-  readonly fingerprint: string | null;
-  /** DER in base64. */
-  readonly certificate: string | null;
-  readonly region: string;
-  /** The services whose tokens the agent proved. */
-  readonly services: readonly string[];
-  /** The gossip address of the agent. */
-  readonly address: string;
-  readonly legacy: boolean;
   readonly claim?: ClusterClaim | undefined;
 }
 

@@ -15,7 +15,8 @@ import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import type { StaticRecord } from '../../events/settings/zones.ts';
 import { ownerOfSet, recordSetIn } from '../../projections/configuration/record-sets.ts';
 import { recordsAt, serversAt } from '../../projections/hosts/host-contents.ts';
-import { findHost, hostsOf, isAddedByCommand } from '../../projections/hosts/hosts.ts';
+import { findHost, hostsOf } from '../../projections/hosts/hosts.ts';
+import { isAddedByCommand } from '../../projections/hosts/stated-servers.ts';
 import { entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
 import { serverName, targetOfName, toJson } from '../../projections/intent/intent-subjects.ts';
 import { isSet } from '../../projections/overrides/override-origin.ts';
@@ -29,6 +30,7 @@ import { type Configured, currentValue, fieldsOf, type Valued, wholeSubject } fr
 import { plannedEntry } from '../intent/member-entries.ts';
 import { definedElsewhere } from '../names/add-name.ts';
 import type { ChangeHost, RemoveHost } from './host-commands.ts';
+import { movedKeptEntries } from './kept-regions.ts';
 import {
   type AddressChange,
   oldAddresses,
@@ -52,6 +54,7 @@ export function changeHostEntries(command: ChangeHost, state: Configured): Entri
     ...recordsAt(state, new Set(oldAddresses(renumbering))).map((set) => movedRecordEntries(set, renumbering.changes, state)),
     requestEntries(renumbering, command.isNewMachine, state),
     nameserverEntries(renumbering, state),
+    movedKeptEntries(renumbering, state),
     command.isNewMachine ? [] : movedReaderEntries(state, renumbering.host, (addresses) => renumbered(addresses, renumbering.changes)),
   ];
   return parts.find(isRejection) ?? parts.flatMap((part) => (isRejection(part) ? [] : part));

@@ -10,9 +10,8 @@ import { closestMatch } from '../../base/closest-match.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { families, familyOf } from '../../projections/answers/address-family.ts';
-import { recordsAt } from '../../projections/hosts/host-contents.ts';
+import { isAddressInUse } from '../../projections/hosts/host-contents.ts';
 import { findHost, hostsOf, hostWith, isOneMachine, type NamedHost } from '../../projections/hosts/hosts.ts';
-import { servicesAt } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { isRejection, type Rejection } from '../command.ts';
 import type { ChangeHost } from './host-commands.ts';
@@ -73,8 +72,7 @@ const runsNode = ({ overwatch, agents }: NamedHost): boolean => overwatch !== un
 
 /** An address of a larger site, or one that only records have, is a host by itself. */
 export function loneAddress(address: string, state: State): NamedHost | undefined {
-  const isInUse = servicesAt(state.registry, address).length + recordsAt(state, new Set([address])).length > 0;
-  return isInUse ? hostWith(address, [address]) : undefined;
+  return isAddressInUse(state, address) ? hostWith(address, [address]) : undefined;
 }
 
 function newAddresses(words: readonly string[], hosts: readonly NamedHost[]): readonly string[] | Rejection {

@@ -68,5 +68,7 @@ export interface AddName {
   readonly settings: Settings;
   /** The token of the sender may not change static records. */
   readonly keepsRecords?: true;
+  /** The token of the sender has `services`. */
+  readonly isLimited?: true;
   readonly force: boolean;
 }

@@ -10,6 +10,7 @@ import { canonicalAddress } from '../../base/values/addresses.ts';
 import { familyOf } from '../../projections/answers/address-family.ts';
 import type { NamedServer } from '../../projections/configuration/configuration.ts';
 import { findHost, hostsOf, type NamedHost } from '../../projections/hosts/hosts.ts';
+import { isAddedByCommand, statedServers } from '../../projections/hosts/stated-servers.ts';
 import { sharedNamesOf } from '../../projections/servers/dns-names.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import { allServers, type Server, serversOf } from '../../projections/servers/registry.ts';
@@ -39,13 +40,15 @@ export function withHostAddresses({ addresses, ...group }: ServerGroup, hosts: r
   return { ...group, addresses: addresses.flatMap(({ address: word, port }) => ofHost(word).map((address) => ({ address, port }))) };
 }
 
-export function placedServers({ service, port, servers, settings }: AddName, state: State): readonly PlacedServer[] | Rejection {
+export function placedServers({ service, port, servers, settings, isLimited }: AddName, state: State): readonly PlacedServer[] | Rejection {
   const { registry, configuration } = state;
   const present = [...serversOf(registry, service)];
   if (servers.length === 0)
     return present.filter(isByOperator).map(({ address, region, port: own }) => ({ address, region, port: port ?? own }));
   const own = [...present, ...sharedNamesOf(configuration, service).map(byName)];
-  const known = [...own, ...allServers(registry), ...[...(configuration?.named.values() ?? [])].flat().map(byName)];
+  // A limited token must not choose the region, and so the host, of an address in the names of others.
+  const others = allServers(registry).filter((server) => isLimited || !isAddedByCommand(server));
+  const known = [...own, ...statedServers(state), ...others, ...[...(configuration?.named.values() ?? [])].flat().map(byName)];
   const placed = new Map<string, PlacedServer>();
   const hosts = hostsOf(state);
   for (const group of servers.map((each) => withHostAddresses(each, hosts))) {
@@ -69,13 +72,13 @@ const byName = ({ dns_name: address, port, region }: NamedServer): PlacedServer 
 function regionOf(
   { region, addresses }: ServerGroup,
   placed: readonly PlacedServer[],
-  known: readonly PlacedServer[],
+  known: readonly Omit<PlacedServer, 'port'>[],
   hosts: readonly NamedHost[],
 ): string {
   if (region !== undefined) return region;
   const own = addresses.map(({ address }) => address);
   const ofHost = hosts.find((host) => host.addresses.some((address) => own.includes(address)))?.addresses ?? [];
-  const isOfHost = ({ address }: PlacedServer) => ofHost.includes(address) && !own.includes(address);
+  const isOfHost = ({ address }: Omit<PlacedServer, 'port'>) => ofHost.includes(address) && !own.includes(address);
   const found = known.find(({ address }) => own.includes(address)) ?? placed.find(isOfHost) ?? known.find(isOfHost);
   if (found !== undefined) return found.region;
   // A renumbered host keeps the region that is named after its first address, which another machine may have now.

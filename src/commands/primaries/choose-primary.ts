@@ -102,7 +102,7 @@ interface Target {
 function targetOf(to: string, state: State): Target {
   const address = canonicalAddress(to);
   if (address !== undefined) return { to, addresses: [address] };
-  return { to, addresses: state.configuration?.regions.has(to) ? [] : (findHost(hostsOf(state), to)?.addresses ?? []) };
+  return { to, addresses: findHost(hostsOf(state), to)?.addresses ?? [] };
 }
 
 function choiceOf(domain: Domain, target: Target, reason: string, state: Configured): Named | Rejection {

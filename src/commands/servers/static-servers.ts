@@ -11,6 +11,7 @@ import type { ActiveConfiguration } from '../../projections/configuration/config
 import { type NamesAndServers, resolvedServersOf } from '../../projections/servers/dns-names.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
+import { attributes } from './servers.ts';
 
 type ServerData = DataOf<'server.updated'> & Pick<DataOf<'server.registered'>, 'dns_name'>;
 /** By backend. */
@@ -101,13 +102,5 @@ export function* staticServers(regions: readonly Region[]): Steps<StaticServers>
 
 function serverData(region: string, server: Region['servers'][number], address: string): ServerData {
   const { service, port, weight, host, health_check } = server;
-  return {
-    service,
-    address,
-    port,
-    region,
-    weight,
-    ...(host !== undefined && { host }),
-    ...(health_check !== undefined && { health_check }),
-  };
+  return { service, address, port, ...attributes(region, weight, host, health_check) };
 }

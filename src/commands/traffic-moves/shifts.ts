@@ -100,8 +100,7 @@ function targetOfHost(
   servers: readonly Server[],
   state: Configured,
 ): TrafficShift['to'] | Rejection | undefined {
-  const isOther = canonicalAddress(word) !== undefined || state.configuration.regions.has(word);
-  const addresses = isOther ? [] : (findHost(hostsOf(state), word)?.addresses ?? []);
+  const addresses = canonicalAddress(word) !== undefined ? [] : (findHost(hostsOf(state), word)?.addresses ?? []);
   const own = servers.filter(({ address }) => addresses.includes(address));
   const [first] = own;
   if (first === undefined) return undefined;

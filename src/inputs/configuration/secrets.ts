@@ -218,9 +218,11 @@ function looksGenerated(run: string): boolean {
 }
 
 const secretParameter = /^[^=]*(?:auth|token|secret|pass|pwd|credential|key|session|sig|code)[^=]*=/i;
-/** The value of these is a secret however short it is. They must end the name, so that `bypass=cache` and `token_type=jwt` pass. */
+/** The value of these may be a secret however short it is. They must end the name, so that `bypass=cache` and `token_type=jwt` pass. */
 const secretName = /^(?:[^=]*(?:token|secret|password|passwd|pwd|credentials?|api[-_]?key)|(?:[^=]*[^a-z=])?(?:pw|pass))=./i;
 const isSwitch = (parameter: string): boolean => /^[^=]*=(?:true|false|0|1)$/.test(parameter);
+const namesSecret = (parameter: string): boolean => secretName.test(parameter.replace(/([a-z])([A-Z])/g, '$1_$2')) && !isSwitch(parameter);
+const parametersOf = (path: string): readonly string[] => path.split(/[?&]/).slice(1);
 
 function runsOf(part: string): readonly string[] {
   const runs = part.replace(/%[0-9a-f]{2}/gi, '-').split(/[^a-z0-9]/i);
@@ -230,10 +232,11 @@ function runsOf(part: string): readonly string[] {
 
 export function hasPathToken(path: string): boolean {
   if (replacePathSecrets(path, (part) => (runsOf(part).some(looksGenerated) ? '' : part)) !== path) return true;
-  const [, ...parameters] = path.split(/[?&]/);
-  const isNamed = (parameter: string) => secretName.test(parameter.replace(/([a-z])([A-Z])/g, '$1_$2')) && !isSwitch(parameter);
-  return parameters.some((parameter) => isNamed(parameter) || (secretParameter.test(parameter) && hasPathSecret(`?${parameter}`)));
+  return parametersOf(path).some((each) => (namesSecret(each) || secretParameter.test(each)) && hasPathSecret(`?${each}`));
 }
+
+/** A value that is too short to be rejected, as in `token=abc`, deserves a warning. */
+export const hasSecretName = (path: string): boolean => parametersOf(path).some(namesSecret);
 
 /*
  * Secrets in URLs:

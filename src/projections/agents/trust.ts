@@ -29,8 +29,10 @@ export interface Pin {
   readonly agent: string;
   /** null: a legacy agent. */
   readonly fingerprint: string | null;
+  /** DER in base64. */
   readonly certificate: string | null;
   readonly region: string;
+  /** Those whose tokens the agent proved. */
   readonly services: readonly string[];
   /** The gossip address of the agent; without a port, only the source of its connections. */
   readonly address: string;

@@ -5,20 +5,22 @@
  *     source         its addresses
  *     an overwatch   those of its nameserver, or of `join` until it is one; after `hosts set`, the new ones
  *     an agent       its public addresses, or else those of its servers if it has at most one of each family
- *     a region       those of its servers, if commands have added all of them and it has at most one of each family
+ *     a region       those of its `statedServers`, if it has at most one of each family, and the configuration file lists none in it
  *
+ * An agent needs only the token of one name, so it neither changes the addresses of an overwatch's host, nor takes the name of another host.
  * An address of several overwatches or of several agents, such as a floating one, belongs to no host: a drain of one machine must not
  * take it from the others.
  */
 
-import { getOrCreate, groupBy } from '../../base/maps.ts';
+import { groupBy } from '../../base/maps.ts';
 import { isLogReader } from '../agents/reader-tokens.ts';
 import { trusted } from '../agents/trust.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { announcedAddressesOf, type Member, membersOf, ownAddressesIn, plannedAddressesOf } from '../intent/peers.ts';
 import { isOfCluster } from '../kubernetes/cluster-names.ts';
-import { type Server, serversOf } from '../servers/registry.ts';
+import { allServers, type Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
+import { isAddedByCommand, type StatedServer, statedServers } from './stated-servers.ts';
 
 export interface HostOverwatch {
   /** Undefined: it is this node, which has no peers. */
@@ -40,13 +42,51 @@ type Sources = Pick<State, 'configuration' | 'intent' | 'registry' | 'trust' | '
 
 /** Sorted by name. It visits all servers. */
 export function hostsOf(state: Sources): readonly NamedHost[] {
-  const { ofAgents, ofRegions } = addressesOfServers(state);
-  const [overwatches, agents] = [overwatchHosts(state), agentHosts(state, ofAgents)];
-  const shared = new Set([...sharedAddresses(overwatches), ...sharedAddresses(agents)]);
-  const regions = [...ofRegions].flatMap(([name, addresses]) => (isOneMachine(addresses) ? hostWith(name, addresses) : []));
+  const [overwatches, described, regions] = [overwatchHosts(state), agentHosts(state), regionHosts(state)];
+  const fixed = merged([...overwatches, ...regions], sharedAddresses(overwatches)).filter(({ overwatch }) => overwatch !== undefined);
+  const taken = new Set(fixed.flatMap(({ addresses }) => addresses));
+  const namesakes = new Map([...regions, ...fixed].map(({ name, addresses }) => [name.toLowerCase(), addresses]));
+  const floating = sharedAddresses(described);
+  const agents = described.flatMap((agent) => {
+    const own = agent.addresses.filter((address) => !floating.has(address));
+    if (namesakes.get(agent.name.toLowerCase())?.some((address) => own.includes(address)) === false) return [];
+    return { ...agent, addresses: own.some((address) => taken.has(address)) ? own.filter((address) => taken.has(address)) : own };
+  });
+  const ownerless = [...sharedAddresses(overwatches), ...floating].filter((address) => !taken.has(address));
+  return merged([...fixed, ...agents, ...regions], new Set(ownerless));
+}
+
+/** For drains, which must miss nothing: each host also has the addresses that a limited token or an agent has put beside its own. */
+export function drainedHosts(state: Sources): readonly NamedHost[] {
+  const [hosts, overwatches, agents] = [hostsOf(state), overwatchHosts(state), agentHosts(state)];
+  const byRegion = groupBy(allServers(state.registry), ({ region }) => [region]);
+  const regions = [...byRegion].flatMap(([name, servers]) => (servers.every(isAddedByCommand) ? machineOf(name, servers) : []));
+  const wider = merged([...overwatches, ...agents, ...regions], new Set([...sharedAddresses(overwatches), ...sharedAddresses(agents)]));
+  const ofOverwatches = new Set(hosts.flatMap(({ overwatch, addresses }) => (overwatch === undefined ? [] : addresses)));
+  const byName = new Map(hosts.map((host) => [host.name, host]));
+  for (const host of wider) {
+    const beside = host.addresses.filter((address) => !ofOverwatches.has(address));
+    byName.set(host.name, { ...host, addresses: inOrder([...(byName.get(host.name)?.addresses ?? []), ...beside]) });
+  }
+  return [...byName.values()];
+}
+
+/** In the order of the configuration, which no change of a name alters. */
+function regionHosts(state: Sources): readonly NamedHost[] {
+  const stated = groupBy(statedServers(state), ({ region }) => [region]);
+  const isSite = (name: string): boolean => Boolean(state.configuration?.file.regions.get(name)?.servers.length);
+  return [...(state.configuration?.regions.keys() ?? [])].flatMap((name) => (isSite(name) ? [] : machineOf(name, stated.get(name) ?? [])));
+}
+
+function machineOf(region: string, servers: readonly StatedServer[]): readonly NamedHost[] {
+  const addresses = new Set(servers.map(({ address }) => address));
+  return isOneMachine(addresses) ? [hostWith(region, addresses)] : [];
+}
+
+function merged(sources: readonly NamedHost[], shared: ReadonlySet<string>): readonly NamedHost[] {
   const hosts = new Map<string, NamedHost>();
   const owners = new Map<string, string>();
-  for (const source of [...overwatches, ...agents, ...regions]) {
+  for (const source of sources) {
     const addresses = source.addresses.filter((address) => !shared.has(address));
     const [name = source.name, ...others] = new Set(addresses.flatMap((address) => owners.get(address) ?? []));
     // A source with the addresses of two hosts is a site.
@@ -79,8 +119,8 @@ export function isOneMachine(addresses: Iterable<string>): boolean {
   return families.length > 0 && new Set(families).size === families.length;
 }
 
-function sharedAddresses(hosts: readonly NamedHost[]): readonly string[] {
-  return [...groupBy(hosts, ({ addresses }) => addresses)].flatMap(([address, owners]) => (owners.length > 1 ? address : []));
+function sharedAddresses(hosts: readonly NamedHost[]): ReadonlySet<string> {
+  return new Set([...groupBy(hosts, ({ addresses }) => addresses)].flatMap(([address, owners]) => (owners.length > 1 ? address : [])));
 }
 
 function overwatchHosts(state: Sources): readonly NamedHost[] {
@@ -96,32 +136,15 @@ function overwatchHosts(state: Sources): readonly NamedHost[] {
   return [...hosts, withOverwatch(name, { member: undefined, announced: ownAddressesIn(own), wanted: ownAddressesIn(own) })];
 }
 
-function agentHosts({ trust, claims }: Sources, ofAgents: ReadonlyMap<string, ReadonlySet<string>>): readonly NamedHost[] {
+function agentHosts({ trust, claims, registry, configuration }: Sources): readonly NamedHost[] {
+  // The address of a container behind a reverse proxy is not that of its host.
+  const isOnHost = (server: Server): boolean => configuration?.domains.get(server.service)?.behind === undefined && !isOfCluster(server);
+  const byAgent = groupBy(trust.size === 0 ? [] : allServers(registry).filter(isOnHost), ({ agent }) => [agent]);
   return [...trust.keys()].flatMap((name) => {
     const described = claims.get(name)?.host?.publicAddresses ?? [];
-    const ofServers = ofAgents.get(name) ?? [];
+    const ofServers = new Set(byAgent.get(name)?.map(({ address }) => address));
     const addresses = described.length === 0 && isOneMachine(ofServers) ? ofServers : described;
     const pin = trusted(trust, name);
     return pin === undefined || isLogReader(pin) ? [] : { ...hostWith(name, addresses), agents: [name] };
   });
-}
-
-/** Whether a command has added the server, so that a command can give it another address. */
-export const isAddedByCommand = ({ source, dnsName }: Server): boolean => source === 'api' && dnsName === undefined;
-
-function addressesOfServers({ registry, configuration }: Sources): Record<'ofAgents' | 'ofRegions', Map<string, Set<string>>> {
-  const [ofAgents, ofRegions] = [new Map<string, Set<string>>(), new Map<string, Set<string>>()];
-  const sites = new Set<string>();
-  for (const service of registry.keys()) {
-    // The address of a container behind a reverse proxy is not that of its host.
-    const isBehindProxy = configuration?.domains.get(service)?.behind !== undefined;
-    for (const server of serversOf(registry, service)) {
-      const { agent, region, address } = server;
-      if (agent !== undefined && !isBehindProxy && !isOfCluster(server)) getOrCreate(ofAgents, agent, () => new Set()).add(address);
-      if (isAddedByCommand(server)) getOrCreate(ofRegions, region, () => new Set()).add(address);
-      else sites.add(region);
-    }
-  }
-  for (const region of sites) ofRegions.delete(region);
-  return { ofAgents, ofRegions };
 }

@@ -17,7 +17,7 @@ import { ownerName } from '../configuration/record-sets.ts';
 import { addressesOfRecord, nameserversOf } from '../configuration/removed-records.ts';
 import { isRequestedOut } from '../decision/condition.ts';
 import { formerAddressesOf } from '../hosts/host-contents.ts';
-import { hostsOf, type NamedHost } from '../hosts/hosts.ts';
+import { drainedHosts, type NamedHost } from '../hosts/hosts.ts';
 import { nameserverStatus } from '../provider/nameserver-waits.ts';
 import { servedCopy, servedReturn } from '../provider/served-waits.ts';
 import type { ServedZone } from '../provider/served-zone.ts';
@@ -115,7 +115,7 @@ const restsMax = 3;
 
 /** A host that is stopped takes all its addresses with it. `cachedSeconds`: of those that have left the answers. */
 function* restOfHosts(state: State, machines: ReadonlySet<string>, now: number): Steps<{ rests: RestOfHost[]; cachedSeconds: number }> {
-  const hosts = machines.size === 0 ? [] : hostsOf(state);
+  const hosts = machines.size === 0 ? [] : drainedHosts(state);
   const restOf = (host: NamedHost) => [...host.addresses, ...formerAddressesOf(host)].filter((address) => !machines.has(address));
   const partial = hosts.filter((host) => host.addresses.some((address) => machines.has(address)) && restOf(host).length > 0);
   const rests: RestOfHost[] = [];

@@ -142,10 +142,11 @@ const addServer: Effect = (line, context) => {
   const { host, port = 80 } = splitHostPort(endpoint);
   const at = (server: string) => setServer({ ...line, words: [name, server], options: { region } }, context);
   const extended = domains.map((known) => known && { ...known, regions: [...new Set([...known.regions, region])] });
+  const isOfTeam = (address: string) => context.truth.steps().some(({ step }) => step.team?.command?.includes(`=[${address}]`));
   return [
     ...(context.reader.possible('region', '', region).some(Boolean) ? [] : setRegion({ ...line, words: [region] }, context)),
     ...(domains.some((known) => known?.regions.includes(region) === false) ? [edit('domain', name, '', ...extended)] : []),
-    ...(overHost(host, context, (address) => at(joinHostPort(address, port))) ?? at(endpoint)),
+    ...(overHost(host, context, (address) => (isOfTeam(address) ? [] : at(joinHostPort(address, port)))) ?? at(endpoint)),
   ];
 };
 

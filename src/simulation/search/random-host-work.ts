@@ -6,6 +6,7 @@ import { choicesFrom } from './choices.ts';
 import { selectsHosts } from './random-hosts.ts';
 import { selectsMove } from './random-moves.ts';
 import { placed, scenesOf } from './random-steps.ts';
+import { selectsTeams } from './random-teams.ts';
 import { type GroupStep, type RandomInstallation, type RandomScene, randomZone, second } from './scene.ts';
 import { type Theme, themes } from './themes.ts';
 
@@ -91,6 +92,15 @@ const works: Readonly<Record<string, (cast: Cast) => readonly GroupStep[]>> = {
   },
 };
 
+/** The address of the team must not reach the other name. */
+function teamBesideHost(cast: Cast): readonly GroupStep[] {
+  const { domain, host, peer, configuration, addresses } = cast;
+  const region = configuration.regions.find(({ servers }) => servers.some(({ address }) => address === addresses[0]))?.name;
+  const other = configuration.domains.find(({ name }) => name !== domain.name) ?? domain;
+  const team = { on: peer, name: domain.name, command: `add ${domain.name} ${region}=[${newMachine[1]}]:80` };
+  return [{ team, for: 90 * second }, run(cast, 20, `add ${other.name} ${region}=${host}:80`, peer)];
+}
+
 /** After a renumbering, these steps would bring back an address that nothing ties to its machine any more. */
 const listsOldAddresses = ({ slip, team, run: own }: Step): boolean =>
   (slip ?? team) !== undefined || /^(servers|domains remove) /.test(own?.command ?? '');
@@ -107,7 +117,8 @@ export function withHostWork(seed: number, scenario: Scenario, configuration: Co
   const cast = { ...scene, host, peer, next, addresses: [machine.address, machine.ipv6 ?? []].flat() };
   const record = choices.chance(0.2) ? [run(cast, -50, `records set mail.${randomZone} A ${machine.address}`)] : [];
   const span = { from: (70 + choices.upTo(60)) * second, forMs: 15 * second };
-  const work = placed([...record, ...choices.oneOf(Object.values(works))(cast)], span);
+  const chosen = selectsTeams(seed) && scene.domain === scene.template ? teamBesideHost : choices.oneOf(Object.values(works));
+  const work = placed([...record, ...chosen(cast)], span);
   const renumbers = work.some((step) => step.run?.command.startsWith('hosts'));
   return [...others.filter((step) => !renumbers || !listsOldAddresses(step)), ...work].sort((one, other) => one.at - other.at);
 }

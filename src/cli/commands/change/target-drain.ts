@@ -44,7 +44,7 @@ export async function moveTarget(io: Io, action: Action, target: string, flags: 
   const clients = await nodesOf(io, flags);
   const address = parseTarget(target);
   const name = address === undefined ? target : targetText(address.address, address.port);
-  const scope: WaitScope = { ...(address ?? (await agentOrRegion(clients, action, name))), services: flags.service };
+  const scope: WaitScope = { ...(address ?? (await agentOrRegion(clients, action, name, flags))), services: flags.service };
   const undrain = shellCommand`opengslb undrain ${name} ${{ service: flags.service?.join() }}`;
   const followed = action === 'drain' ? drainOf(scope, undrain) : returnOf(scope);
   if ('region' in scope) {
@@ -77,14 +77,16 @@ async function warnOfRest(io: Io, clients: readonly NodeClient[], scope: WaitSco
 }
 
 /** The first node that knows the name decides, so that one in a lost region delays nothing. */
-async function agentOrRegion(clients: readonly NodeClient[], action: Action, name: string): Promise<WaitScope> {
+async function agentOrRegion(clients: readonly NodeClient[], action: Action, name: string, { over }: MoveFlags): Promise<WaitScope> {
   const kinds = await Promise.any(clients.map(async (client) => ({ client, ...(await kindsOf(client, name)) }))).catch(
     ({ errors }: AggregateError) => {
       const final = errors.find((error) => !(error instanceof NodeError) || error.kind === 'rejected');
       throw final ?? noneReachable(errors);
     },
   );
-  if (!kinds.isRegion) return kinds.addresses === undefined ? { agent: name } : { host: name, addresses: kinds.addresses };
+  const needsRegion = kinds.isRegion && (over !== undefined || (action === 'undrain' && kinds.isDrained));
+  if (kinds.addresses !== undefined && !needsRegion) return { host: name, addresses: kinds.addresses };
+  if (!kinds.isRegion) return { agent: name };
   if (!kinds.isAgent) return { region: name };
   const ofCluster = await scopeOfCluster(kinds.client, action, name);
   if (ofCluster !== undefined) return ofCluster;
@@ -105,8 +107,10 @@ async function scopeOfCluster(client: NodeClient, action: Action, name: string):
 
 interface Kinds {
   readonly isRegion: boolean;
+  /** Whether a region of that name has a drain. */
+  readonly isDrained: boolean;
   readonly isAgent: boolean;
-  /** Set if it is only the name of a host. */
+  /** Set if the node takes it for the name of a host. */
   readonly addresses?: readonly string[] | undefined;
 }
 
@@ -120,10 +124,11 @@ async function kindsOf(client: NodeClient, name: string): Promise<Kinds> {
       throw error;
     }),
   ]);
-  const isRegion = regions.some((region) => region.name === name) || drains.some(({ region }) => region === name);
+  const isDrained = drains.some(({ region }) => region === name);
+  const isRegion = isDrained || regions.some((region) => region.name === name);
   if (!(host instanceof NodeError))
-    return { isRegion, isAgent: host !== undefined && !host.host_addresses, addresses: host?.host_addresses };
-  if (isRegion) return { isRegion, isAgent: false };
+    return { isRegion, isDrained, isAgent: host !== undefined && !host.host_addresses, addresses: host?.host_addresses };
+  if (isRegion) return { isRegion, isDrained, isAgent: false };
   const remedy =
     host.reason === 'unknown-server'
       ? `for this name alone, add ${shellCommand`--service ${name}`} to an address, host or region`

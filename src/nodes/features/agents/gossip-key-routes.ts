@@ -3,7 +3,7 @@
  * fingerprint, and peers follow (`shared-keys.ts`). Only the response that generates a key contains it, and that key is not stored.
  */
 
-import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
+import { commandEnvelope, executeChange, requestEnvelope } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError } from '../../../api/http/errors.ts';
@@ -57,7 +57,7 @@ export function gossipKeyRoutes(api: Api, context: AgentContext): void {
 
     const secret = action === 'remove' ? undefined : keySharing?.secrets.add(key);
     const command = { kind: 'recordGossipKey', action: done[action], fingerprint, keys, ...(secret !== undefined && { secret }) } as const;
-    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     // The change is made already, so it is recorded also if the idempotency key was used before.
     const isUsed = !('facts' in decide(envelope, engine.state));
     const { change } = await executeChange(context, request, isUsed ? commandEnvelope(identityOf(request), undefined, command) : envelope);

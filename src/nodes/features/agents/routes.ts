@@ -5,8 +5,7 @@
 
 import type { z } from 'zod';
 import { encodeCluster, encodeInvited } from '../../../api/cluster-details.ts';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { cordonAgent, deleteAgent, forgetAgent, revokeAgent, uncordonAgent } from '../../../api/operations/agents/agent-changes.ts';
@@ -215,9 +214,9 @@ export function agentRoutes(api: Api, context: AgentContext): void {
 
   for (const { operation, done, kind } of changes) {
     serve(api, operation, async (request) => {
-      const { params, query, headers, body } = request;
+      const { params, query, body } = request;
       const command = { kind, agent: params.id, reason: body.reason, force: query.force };
-      const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
+      const envelope = requestEnvelope(request, command);
       if (query.dry_run) return executeDryRun(context, envelope);
       const { change } = await executeChange(context, request, envelope);
       const rejected = kind === 'cordonAgent' ? rejectedBackends(state, params.id) : [];
@@ -227,10 +226,10 @@ export function agentRoutes(api: Api, context: AgentContext): void {
   }
 
   serve(api, deleteAgent, async (request, reply) => {
-    const { params, query, headers } = request;
+    const { params, query } = request;
     const reason = query.reason ?? 'deleted';
     const command = { kind: 'revokeAgent', agent: params.id, reason, force: query.force } as const;
-    const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (query.dry_run) return executeDryRun(context, envelope);
     await executeChange(context, request, envelope);
     return withStatus(reply, 204, undefined);

@@ -1,6 +1,5 @@
 /** Replaces the agent tokens that overwatches created for a service. No response contains a token. */
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { replaceAgentToken } from '../../../api/operations/agents/tokens.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
@@ -10,7 +9,7 @@ export function agentTokenRoutes(api: Api, context: RouteContext): void {
   const { engine } = context;
   serve(api, replaceAgentToken, async (request) => {
     const { service } = request.params;
-    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], { kind: 'replaceAgentToken', service });
+    const envelope = requestEnvelope(request, { kind: 'replaceAgentToken', service });
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const { change } = await executeChange(context, request, envelope);
     const pins = [...engine.state.trust.values()].filter(({ revokedAt, services }) => revokedAt === null && services.includes(service));

@@ -1,6 +1,5 @@
 /** The API tokens that overwatches share, and those of this node's file. */
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { hashOfSecret } from '../../../api/http/shared-tokens.ts';
@@ -40,7 +39,7 @@ export function apiTokenRoutes(api: Api, context: RouteContext): void {
     if (expiresInMs !== null && !(expiresInMs > 0 && expiresInMs <= ttlMsMax))
       throw new ApiError('request-invalid', 'body.ttl: expected more than 0, and at most 100 years', 'omit it for a token without expiry');
     const command = { kind: 'createApiToken', hash: hashOfSecret(secret), grant, expiresInMs } as const;
-    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     return { repeated, change };
@@ -48,7 +47,7 @@ export function apiTokenRoutes(api: Api, context: RouteContext): void {
 
   serve(api, revokeApiToken, async (request) => {
     const command = { kind: 'revokeApiToken', name: request.params.name } as const;
-    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     const { left_behind, unconfirmed } = await reviewOf(context, command.name, true);

@@ -1,7 +1,6 @@
 /** The rules for tokens of identity providers, and blocks of their subjects. */
 import type { FastifyRequest } from 'fastify';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { fetchChangesOfPeers, reviewOf } from '../../../api/left-behind.ts';
@@ -11,7 +10,7 @@ import type { ResponseOf } from '../../../api/operations/operation.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { isSameActor, subjectIdIn } from '../../../base/values/token-rule.ts';
-import type { Command, CommandEnvelope } from '../../../commands/command.ts';
+import type { CommandEnvelope } from '../../../commands/command.ts';
 import { actorsMeant, recordedActors } from '../../../projections/intent/actors.ts';
 import type { Entry, Intent } from '../../../projections/intent/intent.ts';
 import { blocksIn, subjectBlockOf, subjectId, subjectName, tokenRulesIn } from '../../../projections/intent/token-rules.ts';
@@ -26,7 +25,7 @@ export function tokenRuleRoutes(api: Api, context: RouteContext): void {
 
   serve(api, setTokenRule, async (request) => {
     const { body: rule, params, query } = request;
-    const envelope = envelopeOf(request, { kind: 'setTokenRule', name: params.name, rule });
+    const envelope = requestEnvelope(request, { kind: 'setTokenRule', name: params.name, rule });
     if (query.dry_run) return executeDryRun(context, envelope);
     const outcome = await execute(request, envelope);
     await issuerKeys?.refresh(rule);
@@ -34,13 +33,13 @@ export function tokenRuleRoutes(api: Api, context: RouteContext): void {
   });
 
   serve(api, removeTokenRule, async (request) => {
-    const envelope = envelopeOf(request, { kind: 'setTokenRule', name: request.params.name, rule: null });
+    const envelope = requestEnvelope(request, { kind: 'setTokenRule', name: request.params.name, rule: null });
     return request.query.dry_run ? executeDryRun(context, envelope) : execute(request, envelope);
   });
 
   serve(api, blockSubject, async (request) => {
     const name = await subjectOf(context, request.params.subject, request.query.issuer, []);
-    const envelope = envelopeOf(request, { kind: 'blockSubject', name, isBlocked: true });
+    const envelope = requestEnvelope(request, { kind: 'blockSubject', name, isBlocked: true });
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const outcome = await execute(request, envelope);
     return { name, ...outcome, ...(await reviewOf(context, name)) };
@@ -49,13 +48,10 @@ export function tokenRuleRoutes(api: Api, context: RouteContext): void {
   serve(api, unblockSubject, async (request) => {
     const blocked = blocksIn(engine.state.intent).map(blockedName);
     const name = await subjectOf(context, request.params.subject, request.query.issuer, blocked);
-    const envelope = envelopeOf(request, { kind: 'blockSubject', name, isBlocked: false });
+    const envelope = requestEnvelope(request, { kind: 'blockSubject', name, isBlocked: false });
     return request.query.dry_run ? executeDryRun(context, envelope) : { name, ...(await execute(request, envelope)) };
   });
 }
-
-const envelopeOf = (request: FastifyRequest, command: Command): CommandEnvelope =>
-  commandEnvelope(identityOf(request), request.headers['idempotency-key'] as string | undefined, command);
 
 /**
  * The name of the one subject that a block concerns. A provider's users may choose their label, so a label alone identifies no subject.

@@ -1,7 +1,6 @@
 /** The servers of a domain with the paths and field names of the original OpenGSLB. They are those of `servers/routes.ts`. */
 import type { z } from 'zod';
-import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, requestEnvelope } from '../../../api/execute-command.ts';
 import { rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { addDomainBackend, type backendSchema, listDomainBackends } from '../../../api/operations/compat/domain-backends.ts';
@@ -45,7 +44,7 @@ export function compatDomainRoutes(api: Api, context: RouteContext): void {
     const { name: service } = request.params;
     const { address, port, weight, region = null } = request.body;
     const command = { kind: 'registerServer', service, address, port, region, weight, force: false } as const;
-    await executeChange(context, request, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
+    await executeChange(context, request, requestEnvelope(request, command));
     return withStatus(reply, 201, { backend: encodeBackend(engine.state, findServer(engine.state, service, address, port)) });
   });
 }

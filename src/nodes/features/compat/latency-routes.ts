@@ -1,6 +1,5 @@
 /** The latencies of client networks, in the format of the original. */
-import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { addLatency, listLatencies, removeLatencies } from '../../../api/operations/compat/latency.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
@@ -34,14 +33,14 @@ export function compatLatencyRoutes(api: Api, context: RouteContext): void {
   serve(api, addLatency, async (request, reply) => {
     const { subnet: network, backend: usedBy, region, latency_ms: latencyMs, samples } = request.body;
     const command = { kind: 'enterLatency', network, usedBy, region, rttUs: Math.round(1_000 * latencyMs), samples } as const;
-    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     const { change } = await executeChange(context, request, envelope);
     return withStatus(reply, 201, { success: true as const, message: effectOf(state.latencies, command), change });
   });
 
   serve(api, removeLatencies, async (request, reply) => {
     const command = { kind: 'clearLatencies', network: request.params.subnet } as const;
-    await executeChange(context, request, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
+    await executeChange(context, request, requestEnvelope(request, command));
     return withStatus(reply, 204, undefined);
   });
 }

@@ -4,8 +4,7 @@
  * null.
  */
 import type { z } from 'zod';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import {
@@ -122,7 +121,7 @@ export function compatServerRoutes(api: Api, context: RouteContext): void {
   serve(api, addCompatServer, async (request, reply) => {
     const { address, port, region = null, weight, metadata, service: named, name } = request.body;
     const service = serviceOf(metadata?.service ?? named ?? name);
-    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], {
+    const envelope = requestEnvelope(request, {
       kind: 'registerServer',
       service,
       address,
@@ -142,7 +141,7 @@ export function compatServerRoutes(api: Api, context: RouteContext): void {
   for (const operation of [putCompatServer, updateCompatServer]) {
     serve(api, operation, async (request) => {
       const { weight, region } = request.body;
-      const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], {
+      const envelope = requestEnvelope(request, {
         kind: 'updateServer',
         ...request.params.id,
         force: false,
@@ -155,7 +154,7 @@ export function compatServerRoutes(api: Api, context: RouteContext): void {
   }
 
   serve(api, removeCompatServer, async (request, reply) => {
-    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], {
+    const envelope = requestEnvelope(request, {
       kind: 'deregisterServer',
       ...request.params.id,
       force: false,
@@ -175,12 +174,12 @@ function healthCheckRoutes(api: Api, context: RouteContext): void {
   serve(api, getCompatHealthCheck, ({ params }) => shown(find(params.id)));
 
   serve(api, putCompatHealthCheck, async (request) => {
-    const { params, query, body, headers } = request;
+    const { params, query, body } = request;
     const server = find(params.id);
     const changes = changedSettings(body, encodeCheck(state, server));
     const healthCheck = Object.keys(changes).length === 0 ? {} : { healthCheck: { ...server.healthCheck, ...changes } };
     const command = { kind: 'updateServer', ...params.id, ...healthCheck, force: query.force } as const;
-    const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (query.dry_run) return executeDryRun(context, envelope);
     const { change } = await executeChange(context, request, envelope);
     return { ...shown(find(params.id)), change };

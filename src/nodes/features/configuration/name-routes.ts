@@ -1,6 +1,5 @@
 /** The route that adds a name with its servers and its health check. */
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { addName, type NameUrl } from '../../../api/operations/configuration/names.ts';
@@ -15,6 +14,7 @@ import type { AddName, ProviderLookup } from '../../../commands/names/name-comma
 import { isDnsName, isPing, withHostAddresses } from '../../../commands/names/placed-servers.ts';
 import { obstacleWarnings } from '../../../commands/names/provider-warnings.ts';
 import { unusedSettingsOf } from '../../../commands/settings/values/unused-check-settings.ts';
+import { hasSecretName } from '../../../inputs/configuration/secrets.ts';
 import { lookUpNames } from '../../../inputs/dns-names/name-trial.ts';
 import type { AnyCheck } from '../../../projections/health/check-parts.ts';
 import { domainCheckOf } from '../../../projections/health/check-settings.ts';
@@ -23,6 +23,8 @@ import type { Settings } from '../../../projections/intent/intent-subjects.ts';
 import type { State } from '../../../projections/state.ts';
 import { checkWithoutSecrets } from '../servers/check-schemas.ts';
 import { domainChanges } from './routes.ts';
+
+const storedSecret = 'every viewer can read the path of the check: if it has a secret, replace that, and use the configuration file';
 
 export function nameRoute(api: Api, context: OverwatchContext): void {
   serve(api, { ...addName, body: addName.body.extend({ settings: domainChanges.optional() }) }, async (request) => {
@@ -40,7 +42,7 @@ export function nameRoute(api: Api, context: OverwatchContext): void {
       force: request.query.force,
     };
     // A token that may not send the command causes no lookup.
-    const permitted = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    const permitted = requestEnvelope(request, command);
     const state = context.engine.state as Configured;
     const untaken = namesToTake(command, state);
     const [lookups, atProvider, ofPeers = []] = await Promise.all([
@@ -62,6 +64,7 @@ export function nameRoute(api: Api, context: OverwatchContext): void {
       ...obstacles.map(({ message, remedy }) => `${message}; ${remedy}`),
       ...ofPeers.map(({ peer, error }) => `${peer} cannot ping, so it cannot check these servers itself. On ${peer}, ${error}`),
       ...unused,
+      ...(hasSecretName(command.settings.health_check?.path ?? '') ? [storedSecret] : []),
       ...nameWarnings(command, state),
     ];
     return { name: service, warnings, ...present, next_step: nextStep(service, hasPeers, state), repeated, change };

@@ -3,11 +3,10 @@
 import { domainToUnicode } from 'node:url';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import type { commandHeaders, commandQuery } from '../../../api/operations/command-fields.ts';
+import type { commandQuery } from '../../../api/operations/command-fields.ts';
 import {
   addRecords,
   listRecords,
@@ -85,9 +84,8 @@ export function recordRoutes(api: Api, context: RouteContext): void {
 }
 
 function envelopeOf(request: FastifyRequest & RecordRequest, values: Pick<SetRecords, 'records' | 'only'>): CommandEnvelope {
-  const { params, query, headers } = request;
-  const command = { kind: 'setRecords', owner: params.name, type: params.type, ...values, force: query.force } as const;
-  return commandEnvelope(identityOf(request), headers['idempotency-key'], command);
+  const { params, query } = request;
+  return requestEnvelope(request, { kind: 'setRecords', owner: params.name, type: params.type, ...values, force: query.force });
 }
 
 function recordsIn(request: RecordRequest & WithRecords): SetRecords['records'] {
@@ -107,7 +105,6 @@ interface WithRecords {
 interface RecordRequest {
   readonly params: z.output<typeof params>;
   readonly query: z.output<typeof commandQuery>;
-  readonly headers: z.output<typeof commandHeaders>;
 }
 
 /** The first issue, of the form of records that the type has: with fields, or generic. */

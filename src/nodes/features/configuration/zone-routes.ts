@@ -1,7 +1,6 @@
 /** Adds and removes zones on all overwatches. */
 
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { addZone, removeZone } from '../../../api/operations/zones.ts';
@@ -49,12 +48,9 @@ export function zoneRoutes(api: Api, context: RouteContext): void {
   const { state } = context.engine;
 
   serve(api, addZone, async (request) => {
-    const {
-      params: { zone },
-      query,
-      headers,
-    } = request;
-    const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], {
+    const { params, query } = request;
+    const { zone } = params;
+    const envelope = requestEnvelope(request, {
       kind: 'setZone',
       zone,
       isServed: true,
@@ -77,17 +73,9 @@ export function zoneRoutes(api: Api, context: RouteContext): void {
   });
 
   serve(api, removeZone, async (request) => {
-    const {
-      params: { zone },
-      query,
-      headers,
-    } = request;
-    const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], {
-      kind: 'setZone',
-      zone,
-      isServed: false,
-      force: query.force,
-    });
+    const { params, query } = request;
+    const { zone } = params;
+    const envelope = requestEnvelope(request, { kind: 'setZone', zone, isServed: false, force: query.force });
     const warnings = await guardRemoval(context, envelope, zone, query.force);
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);

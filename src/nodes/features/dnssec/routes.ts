@@ -4,7 +4,7 @@
  */
 
 import type { z } from 'zod';
-import { commandEnvelope, executeCommand, senderOf } from '../../../api/execute-command.ts';
+import { commandEnvelope, executeCommand, requestEnvelope, senderOf } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -187,13 +187,13 @@ function changeRoutes(api: Api, context: DnssecContext): void {
 
   serve(api, abortRotation, async (request) => {
     const command = { kind: 'abortRotation', ...request.body, force: request.query.force } as const;
-    const repeated = await executeRemoval(context, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
+    const repeated = await executeRemoval(context, requestEnvelope(request, command));
     return after(request.body.zone, repeated);
   });
 
   serve(api, removeZoneKeys, async (request) => {
     const command = { kind: 'removeZoneKeys', ...request.body } as const;
-    const repeated = await executeRemoval(context, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
+    const repeated = await executeRemoval(context, requestEnvelope(request, command));
     return { success: true as const, message: `removed all keys of ${request.body.zone}`, repeated };
   });
 

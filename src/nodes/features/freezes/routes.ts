@@ -2,10 +2,8 @@
 
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { commandHeaders } from '../../../api/operations/command-fields.ts';
 import { endFreeze, startFreeze } from '../../../api/operations/freezes/freeze-changes.ts';
 import { type freezeSchema, heldBackMax, listFreezes } from '../../../api/operations/freezes/freezes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
@@ -33,7 +31,7 @@ export function freezeRoutes(api: Api, context: RouteContext): void {
   const listed = () => runInSlices(context.host.time, encodeAll());
 
   async function execute(request: FastifyRequest, command: FreezeCommand, isDryRun: boolean) {
-    const envelope = commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (isDryRun) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     return { freezes: await listed(), repeated, change };

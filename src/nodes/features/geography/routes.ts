@@ -3,8 +3,7 @@
  * set by the API is recorded as an event, survives restarts and takes precedence over the configuration.
  */
 import type { z } from 'zod';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
 import {
   listGeoMappings,
@@ -36,9 +35,9 @@ export function geoRoutes(api: Api, context: RouteContext, geography: Geography)
   setRoutes(api, context);
 
   serve(api, removeGeoMapping, async (request, reply) => {
-    const { params, query, headers } = request;
+    const { params, query } = request;
     const command = { kind: 'removeGeoMapping', cidr: params.cidr } as const;
-    const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (query.dry_run) return executeDryRun(context, envelope);
     await executeChange(context, request, envelope);
     return withStatus(reply, 204, undefined);
@@ -48,9 +47,9 @@ export function geoRoutes(api: Api, context: RouteContext, geography: Geography)
 function setRoutes(api: Api, context: RouteContext): void {
   for (const operation of [postGeoMapping, setGeoMapping]) {
     serve(api, operation, async (request, reply) => {
-      const { query, headers, body } = request;
+      const { query, body } = request;
       const mapping = { cidr: body.cidr, region: body.region, comment: body.comment ?? null };
-      const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], { kind: 'setGeoMapping', ...mapping });
+      const envelope = requestEnvelope(request, { kind: 'setGeoMapping', ...mapping });
       if (query.dry_run) return executeDryRun(context, envelope);
       const { repeated, change } = await executeChange(context, request, envelope);
       return withStatus(reply, 201, { ...encodeMapping({ ...mapping, source: 'api' }), repeated, change });

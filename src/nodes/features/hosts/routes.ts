@@ -1,16 +1,14 @@
 /** The routes that list hosts and change them. Their drains are in `traffic-moves/host-routes.ts`. */
 
 import type { FastifyRequest } from 'fastify';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { commandHeaders } from '../../../api/operations/command-fields.ts';
 import { listHosts } from '../../../api/operations/configuration/host-list.ts';
 import { removeHost, replaceHost, setHost } from '../../../api/operations/configuration/hosts.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { isRejection } from '../../../commands/command.ts';
-import type { ChangeHost, HostCommand } from '../../../commands/hosts/host-commands.ts';
+import type { ChangeHost } from '../../../commands/hosts/host-commands.ts';
 import { remainingSteps } from '../../../commands/hosts/remaining-steps.ts';
 import { renumberingOf } from '../../../commands/hosts/renumbering.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
@@ -19,11 +17,9 @@ import { listedHosts } from '../../../projections/hosts/listed-hosts.ts';
 
 export function hostRoutes(api: Api, context: RouteContext): void {
   const state = context.engine.state as Configured;
-  const envelopeOf = (request: FastifyRequest, command: HostCommand) =>
-    commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);
 
   async function renumber(request: FastifyRequest, command: ChangeHost, isDryRun: boolean) {
-    const envelope = envelopeOf(request, command);
+    const envelope = requestEnvelope(request, command);
     const zones = await context.providerZones?.('all');
     // The old addresses are known only before the change. A repeated command may find no host, and still has its result.
     const found = renumberingOf(command, state);
@@ -51,7 +47,7 @@ export function hostRoutes(api: Api, context: RouteContext): void {
   });
 
   serve(api, removeHost, async (request) => {
-    const envelope = envelopeOf(request, { kind: 'removeHost', ...request.params, force: request.query.force });
+    const envelope = requestEnvelope(request, { kind: 'removeHost', ...request.params, force: request.query.force });
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     return { repeated, change };

@@ -1,9 +1,7 @@
 /** Routes that start, end and list mutes. */
 import type { FastifyRequest } from 'fastify';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { commandHeaders } from '../../../api/operations/command-fields.ts';
 import { endMute, listMutes, startMute } from '../../../api/operations/webhooks/mutes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
@@ -30,7 +28,7 @@ export function muteRoutes(api: Api, context: RouteContext): void {
     }));
 
   async function execute(request: FastifyRequest, command: MuteCommand, isDryRun: boolean) {
-    const envelope = commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (isDryRun) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     const found = findTarget(command.target, state);

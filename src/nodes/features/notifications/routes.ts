@@ -1,5 +1,5 @@
 /** Adds, changes and removes shared webhooks. */
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
+import { commandEnvelope, executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -86,7 +86,7 @@ export function sharedWebhookRoutes(
 
   serve(api, removeWebhook, async (request) => {
     const command = { kind: 'setWebhook', name: request.params.name, settings: null } as const;
-    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (request.query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     return { repeated, change };

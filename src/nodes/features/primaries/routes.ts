@@ -1,6 +1,5 @@
 /** The route that chooses the primary of a failover service. */
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { choosePrimary } from '../../../api/operations/configuration/primaries.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
@@ -12,7 +11,7 @@ import { encodeShift } from '../traffic-moves/routes.ts';
 
 export function primaryRoutes(api: Api, context: RouteContext): void {
   serve(api, choosePrimary, async (request) => {
-    const { params, query, headers, body } = request;
+    const { params, query, body } = request;
     const { to, force, expires_in: expiresInMs, reason = 'no reason given' } = body;
     const command = {
       kind: 'choosePrimary',
@@ -22,7 +21,7 @@ export function primaryRoutes(api: Api, context: RouteContext): void {
       force,
       ...(expiresInMs !== undefined && { expiresInMs }),
     } as const;
-    const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     const { state } = context.engine;

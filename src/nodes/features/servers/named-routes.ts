@@ -1,10 +1,9 @@
 /** Routes that add, change and remove servers with a DNS name. Its addresses are listed with the other servers, once they are looked up. */
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import type { Api } from '../../../api/http/server.ts';
-import type { commandHeaders, commandQuery } from '../../../api/operations/command-fields.ts';
+import type { commandQuery } from '../../../api/operations/command-fields.ts';
 import { addNamedServer, removeNamedServer, updateNamedServer } from '../../../api/operations/servers.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
@@ -13,7 +12,6 @@ import type { ChangeNamedServer } from '../../../commands/command.ts';
 interface NamedRequest {
   readonly params: { readonly service: string; readonly server: Pick<ChangeNamedServer, 'dnsName' | 'port'> };
   readonly query: z.output<typeof commandQuery>;
-  readonly headers: z.output<typeof commandHeaders>;
 }
 
 export function namedServerRoutes(api: Api, context: RouteContext): void {
@@ -22,9 +20,9 @@ export function namedServerRoutes(api: Api, context: RouteContext): void {
     action: ChangeNamedServer['action'],
     settings: ChangeNamedServer['settings'],
   ) {
-    const { params, query, headers } = request;
+    const { params, query } = request;
     const command = { kind: 'changeNamedServer', action, service: params.service, ...params.server, settings, force: query.force } as const;
-    const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     return { repeated, change };

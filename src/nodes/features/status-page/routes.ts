@@ -1,8 +1,6 @@
 /** The routes that show and switch the status page. */
 import type { z } from 'zod';
-import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
-import { commandHeaders } from '../../../api/operations/command-fields.ts';
+import { executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { getStatusPage, type servedPage, setStatusPage } from '../../../api/operations/configuration/status-page.ts';
 import type { Routes } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
@@ -25,8 +23,7 @@ export function statusPageRoutes(listServed: () => Promise<z.output<typeof serve
       return { ...(sharedPageOf(state.intent) ?? defaultPage), names, exposure: exposureOf(names), overwatches };
     });
     serve(api, setStatusPage, async (request) => {
-      const key = commandHeaders.parse(request.headers)['idempotency-key'];
-      const envelope = commandEnvelope(identityOf(request), key, { kind: 'setStatusPage', ...request.body });
+      const envelope = requestEnvelope(request, { kind: 'setStatusPage', ...request.body });
       if (request.query.dry_run) return { ...(await executeDryRun(context, envelope)), exposure: exposureOf(publicNamesOf(state)) };
       const { repeated, change } = await executeChange(context, request, envelope);
       return { repeated, change };

@@ -2,12 +2,11 @@
 
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { commandEnvelope, executeBoundedDryRun, executeChange } from '../../../api/execute-command.ts';
+import { executeBoundedDryRun, executeChange, requestEnvelope } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { drainHost, getHostDrain, type hostDrain, undrainHost } from '../../../api/operations/agents/host-drains.ts';
-import { commandHeaders } from '../../../api/operations/command-fields.ts';
 import { listedNamesMax } from '../../../api/operations/fields.ts';
 import { parseTarget } from '../../../api/operations/targets.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
@@ -23,7 +22,8 @@ import { answerOf } from '../../../projections/answers/answers.ts';
 import { isSafeToStop } from '../../../projections/answers/fallback.ts';
 import { summaryOf } from '../../../projections/decision/condition.ts';
 import { formerAddressesOf, isAddressInUse } from '../../../projections/hosts/host-contents.ts';
-import { findHost, hostsOf } from '../../../projections/hosts/hosts.ts';
+import { drainedHosts, findHost, type NamedHost } from '../../../projections/hosts/hosts.ts';
+import { statedServers } from '../../../projections/hosts/stated-servers.ts';
 import type { Authority } from '../../../projections/overrides/overrides.ts';
 import { allServers } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -36,19 +36,27 @@ function hostNamed(name: string, state: State, isUndrain = false): Host {
   const pin = trusted(state.trust, name);
   // A log reader usually has the name of its host, and no server.
   const isAgent = pin === undefined ? state.cordons.has(name) : !isLogReader(pin);
-  const isOther = isAgent || state.configuration?.regions.has(name);
-  const host = target !== undefined || isOther ? undefined : findHost(hostsOf(state), name);
-  if (host === undefined) return target ?? { agent: name };
+  const host = target !== undefined || isAgent ? undefined : findHost(drainedHosts(state), name);
+  if (host === undefined || (state.configuration?.regions.has(name) && !exceedsRegion(host, name, state))) return target ?? { agent: name };
   // The drain of an unused address would outlast the move of the overwatch, and then belong to no host.
   const former = formerAddressesOf(host).filter((address) => isUndrain || isAddressInUse(state, address));
   return { name, addresses: [...host.addresses, ...former] };
+}
+
+/** `add URL web2=ADDRESS` names a region after the host of an overwatch. A drain of that region would miss the other names of the host. */
+function exceedsRegion({ overwatch, addresses }: NamedHost, region: string, state: State): boolean {
+  const servers = allServers(state.registry);
+  const stated = [...statedServers(state), ...servers.filter(({ source }) => source !== 'api')];
+  if (overwatch === undefined || stated.some((each) => each.region === region && !addresses.includes(each.address))) return false;
+  const isDrained = addresses.some((address) => state.addressDrains.has(address));
+  return isDrained || servers.some((each) => each.region !== region && addresses.includes(each.address));
 }
 
 export function hostDrainRoutes(api: Api, context: RouteContext): void {
   const { state } = context.engine;
 
   async function moveHost(request: FastifyRequest, command: DrainHost | UndrainHost, isDryRun: boolean) {
-    const envelope = commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);
+    const envelope = requestEnvelope(request, command);
     if (isDryRun) {
       const { dryRun, changed } = await executeBoundedDryRun(context, envelope, listedNamesMax);
       return { ...dryRun, changed_names: changed };

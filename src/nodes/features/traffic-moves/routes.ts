@@ -2,11 +2,9 @@
 
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { commandEnvelope, executeBoundedDryRun, executeChange, executeDryRun } from '../../../api/execute-command.ts';
-import { identityOf } from '../../../api/http/authentication.ts';
+import { executeBoundedDryRun, executeChange, executeDryRun, requestEnvelope } from '../../../api/execute-command.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { commandHeaders } from '../../../api/operations/command-fields.ts';
 import { listedNamesMax } from '../../../api/operations/fields.ts';
 import { drainRegion, endShift, getDrainProgress, startShift, undrainRegion } from '../../../api/operations/traffic-move-changes.ts';
 import {
@@ -21,7 +19,6 @@ import { serve } from '../../../api/serve.ts';
 import { formatDeadline } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { durationText } from '../../../base/values/duration.ts';
-import type { CommandEnvelope } from '../../../commands/command.ts';
 import type { DrainRegion, EndShift, StartShift, UndrainRegion } from '../../../commands/traffic-moves/move-commands.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { answerKeptSeconds } from '../../../projections/answers/record-ttls.ts';
@@ -62,8 +59,6 @@ type Scope = Pick<DrainRegion | UndrainRegion, 'kind' | 'region' | 'services'>;
 export function trafficMoveRoutes(api: Api, context: RouteContext): void {
   const { engine, generatedAt } = context;
   const { state } = engine;
-  const envelopeOf = (request: FastifyRequest, command: CommandEnvelope['command']) =>
-    commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);
   const secondsUntil = (at: number) => Math.max(0, at - context.clock.now()) / 1_000;
 
   const reportOf = ({ region, services }: Scope) => runInSlices(context.host.time, drainReportInSteps(state, region, services));
@@ -76,7 +71,7 @@ export function trafficMoveRoutes(api: Api, context: RouteContext): void {
   }
 
   async function moveRegion(request: FastifyRequest, command: DrainRegion | UndrainRegion, isDryRun: boolean) {
-    const envelope = envelopeOf(request, command);
+    const envelope = requestEnvelope(request, command);
     try {
       if (isDryRun) {
         const { dryRun, changed } = await executeBoundedDryRun(context, envelope, listedNamesMax);
@@ -94,7 +89,7 @@ export function trafficMoveRoutes(api: Api, context: RouteContext): void {
   }
 
   async function moveName(request: FastifyRequest, command: StartShift | EndShift, isDryRun: boolean) {
-    const envelope = envelopeOf(request, command);
+    const envelope = requestEnvelope(request, command);
     if (isDryRun) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     const [shift, now] = [state.shifts.get(command.service), context.clock.now()];

@@ -7,6 +7,7 @@ import { redactedSecret } from '../../../../src/events/settings/secret-paths.ts'
 import {
   hasPathSecret,
   hasPathToken,
+  hasSecretName,
   isPrivateUrl,
   redactSecrets,
   replacePathSecrets,
@@ -211,7 +212,10 @@ describe('a path in a command', () => {
     /S3HealthCheck /EC2StatusCheck /health?bypass=cache&code=200&auth=false&key_type=rsa /h?key=db /h?auth=ldap /h?sig=ok`;
   const tokens = `/status/6f1c09ab /ping/0b8f6c1e-7d52-4c3a-9e41-5a2f8d9c7b10 /dGhpcyBpcyBzZWNyZXQ /qwhzkdjfhsudhfks /h/12345678
     /health?token=opensesame /health?full=1&api_key=letmein /health?t=a8Kf93LmQz /health?a8Kf93LmQz
-    /h?password=admin /h?token=abcde /h?key=abcdef /h?a=1&secret=abc /h?pw=hunter2 /h?apiKey=123 /NinDYP_mxfhcBe_4RJpwmC`;
+    /h?key=abcdef /h?pw=hunter2 /NinDYP_mxfhcBe_4RJpwmC`;
   for (const path of ordinary.split(/\s+/)) it(`${path} has no token`, () => assert.equal(hasPathToken(path), false));
+  for (const path of ordinary.split(/\s+/)) it(`${path} needs no warning`, () => assert.equal(hasSecretName(path), false));
+  for (const path of ['/h?password=admin', '/h?token=abcde', '/h?a=1&secret=abc', '/h?apiKey=123'])
+    it(`${path} is accepted with a warning`, () => assert.deepEqual([hasPathToken(path), hasSecretName(path)], [false, true]));
   for (const path of tokens.split(/\s+/)) it(`${path} has a token`, () => assert.equal(hasPathToken(path), true));
 });
