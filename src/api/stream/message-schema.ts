@@ -16,7 +16,7 @@ export const closeCodes = {
 
 const answer = shownAnswerSchema.nullable().describe('null: the service is not served.');
 const status = effectiveStatus.nullable().describe('null: the server does not exist.');
-export const changeSchema = z.discriminatedUnion('kind', [
+export const changeSchema = z.union([
   z.strictObject({ kind: z.literal('answer'), service: z.string(), from: answer, to: answer }),
   z.strictObject({
     kind: z.literal('server'),

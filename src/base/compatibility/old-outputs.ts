@@ -88,6 +88,10 @@ const reason: Translation = {
 /** The body of every error response. */
 export const oldError: Translation = { fields: { reason } };
 
+/** The status of a server, or an answer. */
+const changedValue: Translation = { ...shortAnswer, values: serverStatuses };
+export const oldStreamMessage: Translation = { ...event, fields: { change: { fields: { from: changedValue, to: changedValue } } } };
+
 /** Successful responses by route, below `/api/v1`. */
 export const oldResponses: Translations = {
   'GET /services': { fields: { services: service } },
@@ -114,11 +118,8 @@ export const oldResponses: Translations = {
   'POST /dnssec/abort': zone,
   'POST /config/reload': { fields: { restart_required: { was: 'need_restart' } } },
   'GET /events': { fields: { events: event } },
+  'GET /events/stream': oldStreamMessage,
 };
-
-/** The status of a server, or an answer. */
-const changedValue: Translation = { ...shortAnswer, values: serverStatuses };
-export const oldStreamMessage: Translation = { ...event, fields: { change: { fields: { from: changedValue, to: changedValue } } } };
 
 const agentStatus: Translation = { fields: { overwatches: { fields: { problem: { was: 'trouble' } } } } };
 /** A reply on the control socket of an agent. */
