@@ -32,13 +32,20 @@ function given(count: number, address: string, more = {}) {
   const zone = startServedZone(world, parties, provider, settings.zone, names[0]);
   const run = (work: (overwatch) => Promise<void>) =>
     world.addMachine({ name: 'overwatch', addresses: ['192.0.2.53'] }).call(async (io: Io) => {
-      const watch = watchNameservers(io, { state: initialState(), clock: world, signal: new AbortController().signal, onDifference() {} });
-      const expect = (to: string) => watch.expect(view, new Map(names.map((name) => [name, servedName([to], [to], more)])));
+      const { signal } = new AbortController();
+      const options = { state: initialState(), clock: world, signal, onDifference() {}, askedAt: new Map() };
+      const watches = [watchNameservers(io, options)];
+      const [watch] = watches;
+      const expect = (to: string, own = watch) => own.expect(view, new Map(names.map((name) => [name, servedName([to], [to], more)])));
+      function addZone(): void {
+        watches.push(watchNameservers(io, options));
+        expect(address, watches[1]);
+      }
       /** Returns the largest number of queries to one nameserver. */
       async function pass(seconds: number): Promise<number> {
         const counts = () => zone.nameservers.map((nameserver) => nameserver.queriesOf('overwatch').length);
         const before = counts();
-        for (let second = 0; second < seconds; second += 1) await io.time.sleep(1_000).then(watch.tick);
+        for (let second = 0; second < seconds; second += 1) await io.time.sleep(1_000).then(() => watches.map((each) => each.tick()));
         return Math.max(...counts().map((count, index) => count - before[index]));
       }
       function move(to: string): void {
@@ -47,7 +54,7 @@ function given(count: number, address: string, more = {}) {
         expect(to);
       }
       expect(address);
-      await work({ watch, pass, move });
+      await work({ watch, pass, move, addZone });
     });
   return { zone, names, run };
 }
@@ -67,6 +74,14 @@ test('1,000 names cost three queries a minute, also while a nameserver is behind
     catchUp();
     await pass(70);
     assert.equal(behind().length, 0);
+  });
+});
+
+test('two zones take turns, so a nameserver gets three queries in any minute', async () => {
+  await given(1, '10.0.0.1').run(async ({ pass, addZone }) => {
+    addZone();
+    await pass(70);
+    for (let minute = 0; minute < 5; minute += 1) assert.equal(await pass(60), 3);
   });
 });
 

@@ -85,6 +85,17 @@ test('silence does not end the problem of a secondary that keeps the dead addres
   assert.equal(during + (await chatWithin(100_000)), '');
 });
 
+test('the problem of a secondary ends a quarter of an hour after it was switched off', async () => {
+  const { provider, replies, chatWithin, failPrimary, status } = await given();
+  const records = provider.records();
+  replies.of = (index) => (index === 1 ? { records } : {});
+  failPrimary();
+  await chatWithin(100_000);
+  replies.of = (index) => (index === 1 ? { isLost: true } : {});
+  assert.match(await chatWithin(1_100_000), /Resolved: .*at nameserver p2/);
+  assert.doesNotMatch((await status()).stdout, /still goes/);
+});
+
 test('an inner view is unknown, and raises no alarm at a failover', async () => {
   const { chatWithin, failPrimary, status } = await given((records) => ({ records, flags: AUTHORITATIVE_ANSWER | RECURSION_AVAILABLE }));
   assert.match((await status()).stdout, /as an inner view does/);

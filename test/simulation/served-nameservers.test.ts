@@ -85,6 +85,15 @@ test('a secondary that follows within 30 s only delays the message, and counts a
   assert(body.services[0].availability > 0.8 && body.services[0].availability < 0.9, JSON.stringify(body.services));
 });
 
+test('an overwatch that cannot read the zone learns of a failover from the nameservers, and blames none of them', async () => {
+  const { world, messagesWithin, shown, failPrimary } = await given();
+  world.network.cut({ from: 'ns2', to: zoneParty });
+  await world.pass(100_000);
+  failPrimary();
+  assert.doesNotMatch((await messagesWithin(150_000)).join(), /get errors|at nameserver/);
+  assert.doesNotMatch(await shown('ns2', 'status'), /still goes|0 of 1/);
+});
+
 test('a nameserver that cannot be asked is a notice, and is named in "safe to stop"', async () => {
   const { world, messagesWithin, shown, failPrimary } = await given();
   for (const host of both) world.network.cut({ from: 'provider-2', to: host });

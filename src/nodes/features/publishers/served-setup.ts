@@ -29,12 +29,13 @@ export function setupServedZone(
   /** By publisher. */
   const followed = new Map<string, { readonly records: ServedRecords; readonly watch: NameserverWatch }>();
   const peers = followPeerViews(channel, current, clock.now);
+  const askedAt = new Map<string, number>();
   let joined: ServedZone | undefined;
   let recordedRevision: number | undefined;
   let cancel: (() => void) | undefined;
 
   function follow(): { readonly records: ServedRecords; readonly watch: NameserverWatch } {
-    const watch = watchNameservers(host, { state, clock, signal: stopping.signal, onDifference: refresh });
+    const watch = watchNameservers(host, { state, clock, signal: stopping.signal, onDifference: refresh, askedAt });
     return { watch, records: followServedRecords(state, log.node, { watch, peers }, clock.now) };
   }
 

@@ -31,6 +31,8 @@ interface OpenLag extends Lag {
 
 export interface NameserverCopy {
   lagOf(name: string): Lag | undefined;
+  /** Whether these are neither the records of the zone, nor those that the nameserver had before. */
+  isUnexpected(name: string, records: NameRecords): boolean;
   /** Call it after the zone has got the change. */
   noteChange(name: string, before: Lag): void;
   forget(name: string): void;
@@ -81,6 +83,7 @@ export function createNameserverCopy(zone: ReadonlyMap<string, ExpectedRecords>)
 
   return {
     lagOf: (name) => lags.get(name),
+    isUnexpected: (name, records) => ![zone.get(name), lags.get(name)].some((known) => known && isSameRecords(known, records)),
     noteChange(name, before) {
       const known = lags.get(name);
       const lag = known?.staleSince === undefined ? before : known;

@@ -4,9 +4,10 @@
  *     situation                                                        next round        names
  *     a lag began in the last 10 s or is ending, or a round failed     after 1 s         3
  *     a lag began in the last 2 min, or `hurry` was called             after 5 s         3
+ *     a write became due in the last 2 min, and requests fail          after 5 s         3
  *     otherwise                                                        after 1 min       1
  *
- * Further zones lengthen the last interval, because they usually have the same nameservers.
+ * Further zones lengthen the last interval and take turns, because they usually have the same nameservers.
  */
 import type { ObservedNameserver } from '../../../events/node/publishers.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -30,6 +31,8 @@ const limits = {
   failuresMax: 2,
   /** A nameserver with stale replies gets this time too, so that a few lost packets do not end its problem. */
   staleSilenceMs: 60_000,
+  /** After so long a silence, a nameserver is probably switched off, and resolvers ask the others. */
+  goneMs: 900_000,
   lookupMs: 3_600_000,
   nameserversMax: 16,
 } as const;
@@ -42,6 +45,8 @@ export interface NameserverWatch {
   /** Requests a round, as for a wait. */
   hurry(): void;
   lagsOf(name: string): readonly Omit<NameserverLag, 'dead'>[];
+  /** The addresses to which a nameserver has changed by itself since the view got its records. Undefined: none has. */
+  newerThan(view: ProviderView, name: string): readonly string[] | undefined;
   nameservers(): readonly ServedNameserver[];
   /** It changes with what the replies show. */
   revision(): number;
@@ -53,6 +58,8 @@ export interface WatchOptions {
   readonly signal: AbortSignal;
   /** A nameserver may be ahead of the last read of the zone. */
   readonly onDifference: () => void;
+  /** By nameserver, when the last quiet round of any zone has begun. */
+  readonly askedAt: Map<string, number>;
 }
 
 interface Nameserver {
@@ -64,6 +71,7 @@ interface Nameserver {
   isAsked: boolean;
   failuresInRow: number;
   repliedAt: number;
+  isGone: boolean;
   /** Whether it has shown an ownership record, and so serves the view of the zone that is written. */
   isOfWrittenView: boolean;
   /** All failed rounds. Each moves on to the next address, unless it got SERVFAIL. */
@@ -81,7 +89,7 @@ interface Nameserver {
 const isAnswering = ({ doubt }: Nameserver): boolean => doubt === undefined || doubt === 'private';
 
 export function watchNameservers(host: Host, options: WatchOptions): NameserverWatch {
-  const { state, clock } = options;
+  const { state, clock, askedAt } = options;
   const expected = new Map<string, ExpectedRecords>();
   let zone: AskedZone | undefined;
   let servers = new Map<string, Nameserver>();
@@ -113,14 +121,17 @@ export function watchNameservers(host: Host, options: WatchOptions): NameserverW
         if (server.copy.lagOf(name) !== undefined) server.lagBeganAt = clock.now();
       }
     }
-    zone = { view, expected };
+    const unseen = view.failure === undefined ? [] : [...asked].filter(([, { differsSince }]) => differsSince !== undefined);
+    const unseenSince = unseen.reduce((last, [, { differsSince = last }]) => Math.max(last, differsSince), -Infinity);
+    const newer = zone !== undefined && zone.view.records === view.records ? zone.newer : new Map();
+    zone = { view, expected, newer, unseen: unseen.map(([name]) => name), unseenSince };
   }
 
   /** Implements the table above. */
-  function gapMs(server: Nameserver): number {
+  function gapMs({ unseenSince }: AskedZone, server: Nameserver): number {
     const lagMs = server.copy.openNames().length === 0 ? Infinity : clock.now() - server.lagBeganAt;
     if (isAnswering(server) && (lagMs < limits.soonForMs || server.isRecovering || server.failuresInRow > 0)) return limits.soonMs;
-    if (lagMs < limits.alertForMs || server.isHurried) return limits.alertMs;
+    if (Math.min(lagMs, clock.now() - unseenSince) < limits.alertForMs || server.isHurried) return limits.alertMs;
     return limits.quietMs * Math.max(1, providerZonesOf(state.configuration?.configuration).length);
   }
 
@@ -129,9 +140,11 @@ export function watchNameservers(host: Host, options: WatchOptions): NameserverW
     tick() {
       if (zone === undefined || expected.size === 0) return;
       for (const server of servers.values()) {
-        const gap = gapMs(server);
-        if (clock.now() < server.endedAt + gap) continue;
+        const gap = gapMs(zone, server);
+        const turnAt = gap < limits.quietMs ? 0 : (askedAt.get(server.name) ?? 0) + limits.quietMs;
+        if (clock.now() < Math.max(server.endedAt + gap, turnAt)) continue;
         server.endedAt = Infinity;
+        if (gap >= limits.quietMs) askedAt.set(server.name, clock.now());
         void askRound(host, options, zone, server, gap < limits.quietMs && isAnswering(server)).then((isChanged) => {
           server.endedAt = clock.now();
           if (isChanged) revision += 1;
@@ -144,10 +157,11 @@ export function watchNameservers(host: Host, options: WatchOptions): NameserverW
     lagsOf: (name) =>
       [...servers.values()].flatMap((server) => {
         const lag = server.copy.lagOf(name);
-        // Silence does not show that a nameserver has followed, so a lag that was a problem stays one.
-        const counts = isAnswering(server) || server.repliedAt - (lag?.staleSince ?? Infinity) >= lagMsMax;
+        // Silence does not show that a nameserver has followed, so a lag that was a problem stays one until it is gone.
+        const counts = isAnswering(server) || (!server.isGone && server.repliedAt - (lag?.staleSince ?? Infinity) >= lagMsMax);
         return lag && counts ? { nameserver: server.name, addresses: lag.addresses, isOwned: lag.isOwned, staleSince: lag.staleSince } : [];
       }),
+    newerThan: ({ records }, name) => (zone?.view.records === records ? zone?.newer.get(name) : undefined),
     nameservers: () =>
       Array.from(servers.values(), ({ name, doubt, isAsked }) =>
         expected.size === 0 ? { name, isAsked: true } : { name, isAsked, ...(doubt && { doubt }) },
@@ -159,6 +173,10 @@ export function watchNameservers(host: Host, options: WatchOptions): NameserverW
 interface AskedZone {
   readonly view: ProviderView;
   readonly expected: ReadonlyMap<string, ExpectedRecords>;
+  readonly newer: Map<string, readonly string[]>;
+  /** While requests fail, only the nameservers can show that these names have got their change, from a peer or a person. */
+  readonly unseen: readonly string[];
+  readonly unseenSince: number;
 }
 
 /** A transfer is newer than the daily inspection. Cloudflare ignores NS records that a person has stored for the zone itself. */
@@ -179,6 +197,7 @@ function newNameserver(name: string, expected: AskedZone['expected']): Nameserve
     isAsked: false,
     failuresInRow: 0,
     repliedAt: -Infinity,
+    isGone: false,
     isOfWrittenView: false,
     failures: 0,
     rounds: 0,
@@ -190,8 +209,8 @@ function newNameserver(name: string, expected: AskedZone['expected']): Nameserve
 }
 
 /** The names that may be stale, the one that changed last, and then all in turn. A quiet round takes the next one of these. */
-function sampleOf({ expected }: AskedZone, { copy, rounds }: Nameserver, isAlert: boolean): readonly string[] {
-  const names = [...expected.keys()];
+function sampleOf({ expected, unseen }: AskedZone, { copy, rounds }: Nameserver, isAlert: boolean): readonly string[] {
+  const names = unseen.length > 0 ? unseen : [...expected.keys()];
   const [last] = [...expected].reduce((one, other) => (other[1].changedAt > one[1].changedAt ? other : one));
   const open = copy.openNames();
   const telling = open.length > 0 ? open : [last];
@@ -219,7 +238,8 @@ async function addressesOf(
 /** Resolves to whether anything has changed. It never rejects. */
 async function askRound(host: Host, options: WatchOptions, zone: AskedZone, server: Nameserver, isAlert: boolean): Promise<boolean> {
   const { clock, signal, onDifference } = options;
-  const [sample, before] = [sampleOf(zone, server, isAlert), `${server.isAsked} ${server.doubt}`];
+  const summary = (): string => `${server.isAsked} ${server.doubt} ${server.isGone}`;
+  const [sample, before] = [sampleOf(zone, server, isAlert), summary()];
   [server.isHurried, server.rounds] = [false, server.rounds + 1];
   const addresses = await addressesOf(host, options, zone, server);
   const address = addresses[server.failures % addresses.length];
@@ -243,16 +263,19 @@ async function askRound(host: Host, options: WatchOptions, zone: AskedZone, serv
     const hasGivenUp = server.failuresInRow >= limits.failuresMax * Math.max(1, addresses.length) && !isAwaited;
     // The silence of one address changes nothing that another address has shown.
     if (hasGivenUp && (isAnswering(server) || hasResponded)) [server.isAsked, server.doubt] = [true, failure];
-    return before !== `${server.isAsked} ${server.doubt}`;
+    server.isGone = clock.now() - server.repliedAt >= limits.goneMs;
+    return before !== summary();
   }
   const isForPublic = [...zone.expected.values()].some((records) => records.addresses.some(isPublic));
   [server.isAsked, server.failuresInRow, server.doubt] = [true, 0, isForPublic && !isPublic(address) ? 'private' : undefined];
-  server.repliedAt = clock.now();
+  [server.repliedAt, server.isGone] = [clock.now(), false];
+  const newer = [...replies].filter(([name, records]) => records.isOwned && server.copy.isUnexpected(name, records));
+  for (const [name, records] of newer) zone.newer.set(name, records.addresses);
   const result = server.copy.noteReplies(replies, clock.now());
   server.isRecovering = result === 'recovering';
   if (result === 'changed' && server.copy.openNames().length > 0) {
     server.lagBeganAt = clock.now();
     onDifference();
   }
-  return result === 'changed' || before !== `${server.isAsked} ${server.doubt}`;
+  return result === 'changed' || newer.length > 0 || before !== summary();
 }

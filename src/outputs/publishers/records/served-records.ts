@@ -11,7 +11,7 @@ import { ranks } from '../../../projections/decision/ranks.ts';
 import { handoverOf } from '../../../projections/intent/handovers.ts';
 import type { NameserverLag, ServedName, ServedZone } from '../../../projections/provider/served-zone.ts';
 import type { State } from '../../../projections/state.ts';
-import type { NameserverWatch } from '../nameservers/nameserver-watch.ts';
+import type { NameserverWatch as Watch } from '../nameservers/nameserver-watch.ts';
 import type { PeerViews } from '../nameservers/peer-views.ts';
 import { type ProviderView, shownUnion } from '../writer/provider-publisher.ts';
 import { heldAddresses } from '../writer/shared-addresses.ts';
@@ -24,7 +24,7 @@ import { unknownTtlSeconds } from './zone-memory.ts';
 type Names = ServedZone['names'];
 
 interface Observers {
-  readonly watch: NameserverWatch;
+  readonly watch: Watch;
   readonly peers: PeerViews;
 }
 
@@ -48,9 +48,10 @@ export function followServedRecords(state: State, node: string, { watch, peers }
       const { zone, publisher, role, writer, awaited, notes, held, failure, records, inspection } = view;
       const [union, at] = [shownUnion(view), now()];
       const contents = notes.map(({ content }) => content);
-      const selection = JSON.stringify([role, awaited, union, held, contents, failure?.isRejection, inspection?.nameservers]);
+      const ofFailure = failure && [failure.isRejection, watch.revision()];
+      const selection = JSON.stringify([role, awaited, union, held, contents, ofFailure, inspection?.nameservers]);
       if (compared?.selection !== selection || compared.records !== records) {
-        const next = servedNames(state, view, view.desired(), inZone, at);
+        const next = servedNames(state, view, watch, view.desired(), inZone, at);
         if (next !== undefined && records !== undefined) watch.expect(view, next);
         [compared, inZone, watched] = [next && { records, selection }, next ?? new Map(), undefined];
       }
@@ -65,7 +66,7 @@ export function followServedRecords(state: State, node: string, { watch, peers }
         const isOfZone = () =>
           configuration && isAtProvider(configuration, name) && providerZoneFor(configuration, name)?.settings.zone === zone.settings.zone;
         if (isReady || !isOfZone()) return managed.get(name);
-        return servedNames(state, view, { names: new Set([name]), sets: [] }, managed, at)?.get(name);
+        return servedNames(state, view, watch, { names: new Set([name]), sets: [] }, managed, at)?.get(name);
       }
       const isStatic = (name: string) => !managed.has(name) && !inspection?.nameservers.includes(name);
       return {
@@ -150,7 +151,7 @@ function assumedAddresses({ algorithm, candidates }: ServiceAnswer, view: Provid
 }
 
 /** Undefined: the wanted records are not known yet. Only a name that differs costs an answer. */
-function servedNames(state: State, view: ProviderView, desired: DesiredRecords | undefined, before: Names, now: number) {
+function servedNames(state: State, view: ProviderView, watch: Watch, desired: DesiredRecords | undefined, before: Names, now: number) {
   const [active, found] = [state.configuration, view.records?.found];
   if (desired === undefined || active === undefined) return undefined;
   const [wantedSets, foundSets] = [groupBy(desired.sets, ({ name }) => [name]), groupBy(found?.sets ?? [], ({ name }) => [name])];
@@ -160,7 +161,11 @@ function servedNames(state: State, view: ProviderView, desired: DesiredRecords |
     if (domain === undefined) continue;
     const answerNow = () => answerFor(state, domain.name);
     const sets = (foundSets.get(name) ?? []).filter(({ values }) => values.length > 0);
-    const addresses = (found === undefined ? assumedAddresses(answerNow(), view) : sets.flatMap(({ values }) => values)).toSorted();
+    // While the zone cannot be read, a nameserver that changes is ahead of the last read, and must not be blamed for a lag.
+    const newer = view.failure?.isRejection === false ? watch.newerThan(view, name) : undefined;
+    const addresses = (
+      found === undefined ? assumedAddresses(answerNow(), view) : (newer ?? sets.flatMap(({ values }) => values))
+    ).toSorted();
     const wanted = (wantedSets.get(name) ?? []).flatMap(({ values }) => values).sort();
     const differs = wanted.length > 0 && !isSameList(addresses, wanted);
     const isServer = (value: string) => answerNow().candidates.some(({ address }) => address === value);

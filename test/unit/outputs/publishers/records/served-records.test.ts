@@ -27,7 +27,7 @@ test('an outlier at the provider is a harm for the writer, and not for a peer wh
 test('a rejected change marks only the names that wait for one, and their records are current', () => {
   const publishers = { cloudflare: [{ zone: 'example.com', policy: 'sync', token: 'token' }] };
   const state = stateOf(...healthyPair({}, { overwatch: { zone_at_provider: true }, publishers }));
-  const watch = { expect() {}, lagsOf: () => [], nameservers: () => [], revision: () => 0 };
+  const watch = { expect() {}, newerThan() {}, lagsOf: () => [], nameservers: () => [], revision: () => 0 };
   function shown(wanted: string, isRejection: boolean): readonly string[] {
     const setOf = (address: string) => ({ name: app, type: 'A', ttlSeconds: 60, values: [address], owner: 'opengslb' });
     const served = followServedRecords(state, 'web1', { watch, peers: watch }, () => 0).current({
