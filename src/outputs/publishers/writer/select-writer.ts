@@ -3,6 +3,7 @@
  *
  *     the peer                                                   counts as
  *     is dead, or has stopped                                    gone
+ *     has ended a silence in the last 10 s, without a union      awaited
  *     has sent a message in the last 5 s                         present
  *     is silent, and was cut off in the last five minutes        present, by its last note
  *     is silent otherwise, or has sent nothing since the start   awaited
@@ -41,13 +42,16 @@ export interface Selection {
   readonly notes: readonly PeerNote[];
 }
 
+/** The checks of `add` that began during a silence have ended by then, and new ones have passed. A write before would drop a working host. */
+const recheckMs = 10_000;
+
 const orderOf = ({ fitness }: Contender): number => fitnesses.indexOf(fitness);
 const namesOf = (peers: readonly KnownPeer[]): readonly string[] => peers.map(({ name }) => name);
 
 export function selectWriter(own: Contender, peers: readonly KnownPeer[], now: number): Selection {
   const living = peers.filter(({ life }) => life !== 'dead');
   const present = living.flatMap((peer) => {
-    const isPresent = peer.life === 'alive' && (!isSilent(peer, now) || now < peer.unionUntil);
+    const isPresent = peer.life === 'alive' && ((!isSilent(peer, now) && now - peer.returnedAt >= recheckMs) || now < peer.unionUntil);
     return isPresent && peer.note !== undefined ? { ...peer, note: peer.note, fitness: peer.note.fitness } : [];
   });
   const awaited = namesOf(living).filter((name) => !present.some((peer) => peer.name === name));
