@@ -6,6 +6,7 @@
  *
  *     a result                                                      the results that wait     the looks at the endpoint
  *     continues a failure that began without looks                  it does not wait          go on
+ *     is scheduled, and such a failure changes its error            it does not wait          pause as in any doubt
  *     is the second good one of three repetitions                   count                     go on
  *     is a good repetition of the only check after such a proof     count                     go on
  *     is still bad after the calm time, and a delay                 count                     go on, with another doubt after a minute
@@ -260,7 +261,7 @@ function continuesRun({ runs, limit }: Endpoint, check: SharedCheck, result: Ser
 
 /** Returns whether the result counts without waiting. */
 function addToDoubt(own: Endpoint, check: SharedCheck, seen: Seen, isKnown: boolean, now: number): boolean {
-  const { result, isLook, mayWait } = seen;
+  const { result, isLook } = seen;
   const symptom = symptomOf(result);
   const isFirst = own.doubt === undefined;
   const isRejection = !result.ok && result.status !== null;
@@ -273,10 +274,16 @@ function addToDoubt(own: Endpoint, check: SharedCheck, seen: Seen, isKnown: bool
   // A limit may pass a repetition after a look has waited in vain, so that would prove nothing.
   if ((isLook && isTimeout(result.error ?? '')) || isResting(own, now)) own.doubt.repetitions = 0;
   if (isLook && (isFirst || symptom === delay)) return true;
+  const mayWait = seen.mayWait && (isLook || !isOut(own, own.doubt, check));
   // No result may be recorded after a newer one. And without late looks between them, many timeouts would make a late server dead.
   if (!mayWait || (!result.ok && mayBeQueued(own.doubt, result))) takeWaiting(own, check);
   if (mayWait) own.doubt.waiting.push({ check, seen });
   return !mayWait;
+}
+
+/** Whether the server has failed by itself repeatedly, and has served nothing since. A host that shuts down first refuses, and then falls silent. */
+function isOut({ runs }: Endpoint, { servedAt }: Doubt, check: SharedCheck): boolean {
+  return [...runs].some(([symptom, run]) => symptom !== delay && run.check === check && run.lastAt > Math.max(run.since, servedAt));
 }
 
 function takeWaiting({ doubt }: Endpoint, check: SharedCheck): readonly Seen[] {

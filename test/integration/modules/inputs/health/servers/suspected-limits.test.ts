@@ -187,3 +187,11 @@ describe('a real illness', () => {
     assert.deepEqual(await pair.wait(10), {});
   });
 });
+
+it('removes a host by its threshold that refuses connections, and then falls silent', async () => {
+  const pair = await pairOf(() => well);
+  let refusedAt: number | undefined;
+  pair.servers[a] = (now) => (now < (refusedAt ??= now) + 3_500 ? 'refused' : 'dropped');
+  const { [`${a} is out`]: second } = await pair.wait(40);
+  assert.ok(second <= 20, `it is out after ${second} s`);
+});
