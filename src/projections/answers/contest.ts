@@ -12,6 +12,7 @@ import {
   type Contender,
   type Contest,
   type Inheritance,
+  isUnchecked,
   isUsable,
   ofFamily,
   type PrimaryMemory,
@@ -164,8 +165,10 @@ export function withOnlyPrimary(
   if (memory === undefined || olderRulesOf(state).answersStandbys) return groups;
   const awaited = awaitedPrimaryOf(state, domain.name, allowed);
   const primaries = groups.flatMap(({ candidates }) => candidates.filter(({ address, family }) => address === memory.primary[family]));
-  if (awaited === undefined && primaries.every(isUsable) && families.every((family) => memory.takeoverSince[family] === null))
-    return groups;
+  // IPv4 leads in routing, so an unchecked standby would take the clients of a primary that has only IPv6.
+  const isLed = memory.primary.A === null && !olderRulesOf(state).trustsNewIpv4 && groups[0]?.candidates.some(isUnchecked);
+  const isWaiting = families.some((family) => memory.takeoverSince[family] !== null);
+  if (awaited === undefined && primaries.every(isUsable) && !isWaiting && !isLed) return groups;
   const working = new Set(primaries.filter(isUsable).map(({ family }) => family));
   const returnsUnhealthy = ['last_healthy', 'all'].includes(fallbackPolicyOf(active.configuration, domain));
   return groups.map((group) => {

@@ -5,6 +5,7 @@ import {
   type Contender,
   type Contest,
   eligibleIn,
+  isAwaited,
   isTakenOut,
   isUnchecked,
   isUsable,
@@ -103,7 +104,8 @@ function waitForAbsent(memory: PrimaryMemory, contest: Contest): Wait {
   const [since] = families.flatMap((family) => memory.takeoverSince[family] ?? []);
   const ipv4 = ofFamily(contenders, 'A');
   const followsIpv4 = first.family === 'AAAA' && (olderRules.awaitsAnyIpv4 || ipv4.some((each) => sharesRegion(each, first)));
-  const awaitsIpv4 = followsIpv4 && ipv4.some(isUnchecked);
+  const awaitsIpv4 =
+    followsIpv4 && ipv4.some((each) => (olderRules.trustsNewIpv4 ? isUnchecked(each) : isAwaited(each, contenders, olderRules)));
   const mayFollow = named.length > 0 ? first.isSelfRegistered : awaitsIpv4 || inheritance.region !== undefined;
   if (mayFollow) return waitOf(since, first.waitMs, now);
   return first.isSelfRegistered && !olderRules.followsArrival ? waitOf(since, arrivalMs, now) : undefined;

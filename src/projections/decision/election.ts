@@ -11,6 +11,7 @@ import {
   eligibleIn,
   inRegionOrder,
   isAwaited,
+  isTakenOut,
   isUnchecked,
   isUsable,
   leadersOfRegions,
@@ -67,6 +68,7 @@ function withAbsentIpv4(elected: Primary, before: PrimaryMemory, contest: Contes
  *     none yet, an earlier server has no address     any                    none yet; with `manual`, after the wait the first healthy server
  *     its region or an earlier one lacks checks      any                    the first healthy server, after the wait
  *     none yet, and no earlier server is awaited     any                    the first healthy server
+ *     unchecked, with weight 0                       any                    the first healthy server
  *     not healthy, or that earlier server            any                    the first healthy server, at once or after a wait: `takeover.ts`
  */
 function electOne(primary: Contender | undefined, waitsSince: number | null, contest: Contest): Primary {
@@ -82,7 +84,8 @@ function electOne(primary: Contender | undefined, waitsSince: number | null, con
   if (awaitsAddress && contest.failback !== 'manual') return primaryAt(null, contest);
   const earlier = contenders.slice(0, contenders.indexOf(first));
   const expected = primary ?? earlier.find((each) => isAwaited(each, healthy, olderRules));
-  const isAtOnce = expected === undefined ? !awaitsAddress : takesOverAtOnce(first.proof, expected.failure, olderRules);
+  const isDisabled = primary !== undefined && isUnchecked(primary) && isTakenOut(primary) && !olderRules.awaitsWeightless;
+  const isAtOnce = expected === undefined ? !awaitsAddress : isDisabled || takesOverAtOnce(first.proof, expected.failure, olderRules);
   if (isAtOnce && !awaitsRegion(primary, earlier, contest)) return primaryAt(first.address, contest);
   const since = waitsSince ?? now;
   const dueAt = since + (expected ?? first).waitMs;

@@ -59,6 +59,12 @@ const endedWith = {
   takesTurns: '0.7',
   /** A server has recovered from real errors although three of its first forty requests fail. */
   recoversByChance: '0.7',
+  /** Behind a lossy uplink, a dead server on the own host counts as one that only loses packets. */
+  keepsDeadOwnHost: '0.7',
+  /** Beside a healthy IPv6 server, a new IPv4 server is awaited although it has only failed, and answered although it is a standby. */
+  trustsNewIpv4: '0.7',
+  /** A new primary of weight 0 keeps the role until its first result, and is answered if that is a failure. */
+  awaitsWeightless: '0.7',
 } as const satisfies Record<string, Release>;
 
 /** The rules of the compatibility mode of 0.3.0. No version selects those that the table above lacks. */

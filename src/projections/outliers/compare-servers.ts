@@ -188,7 +188,7 @@ function compare(state: State, service: string, before: Result): Result {
   const moves = before.moves?.filter((move) => forgottenAt(move) > state.at) ?? [];
   const membersOf = (candidates: readonly Candidate[]) => {
     const checked = candidates.flatMap((each) => memberOf(state, each, state.at - firstAt) ?? []);
-    return seenFromOutside(withMoves(withRequests(state, checked, errors), moves), uplink?.addresses);
+    return seenFromOutside(withMoves(withRequests(state, checked, errors), moves), uplink?.addresses, olderRulesOf(state));
   };
   const { members: all, excused } = membersOf(candidatesWithin(state, service, undefined));
   const recovered = recoveredIn(state, errors);

@@ -210,6 +210,42 @@ const cases: Record<keyof OlderRules, Case> = {
     older: [b],
     current: [a, b],
   },
+  keepsDeadOwnHost: {
+    play(start) {
+      const name = illName([a, b], {}, detecting({ outside_checks: true }));
+      name.record(start);
+      name.play(40, { [a]: 'sst.', [b]: 't.s.' });
+      name.record({ type: 'uplink.judged', data: { service: app, addresses: [a], witnesses: [] } });
+      name.play(40, { [b]: 't.s.' });
+      name.play(15, { [a]: 'x', [b]: 't.s.' }, 1);
+      return name.answered();
+    },
+    older: [a, b],
+    current: [b],
+  },
+  trustsNewIpv4: {
+    play(start) {
+      const state = given.stateOf(
+        at(
+          0,
+          start,
+          ...given.configured(given.oneDomain([a6, inUs(b), inUs(b6)], { ...manual, address_families: 'ipv4_first' })),
+          ...up(a6, b, b6),
+        ),
+        at(130_000, overridden(b, 'down')),
+        at(140_000, registered(c), deregistered(a6), checked(c, 'failed')),
+      );
+      const { candidates } = answerOf(state, app);
+      return candidates.flatMap(({ address, answers }) => (answers ? address : []));
+    },
+    older: [],
+    current: [b6],
+  },
+  awaitsWeightless: {
+    play: ofFile([a, inUs(b)], manual, up(a, b), [registered(c, { weight: 0 }), deregistered(a)], failing(c)),
+    older: [c],
+    current: [b],
+  },
   recoversByChance: {
     play(start) {
       const name = illName([a, b], { routing_algorithm: 'failover', answers: undefined });
@@ -314,6 +350,9 @@ const releasesOf = {
   skipsUnprovenPrimary: ['0.6.0', '0.7.0'],
   takesTurns: ['0.6.0', '0.7.0'],
   recoversByChance: ['0.6.0', '0.7.0'],
+  keepsDeadOwnHost: ['0.6.0', '0.7.0'],
+  trustsNewIpv4: ['0.6.0', '0.7.0'],
+  awaitsWeightless: ['0.6.0', '0.7.0'],
   ...Object.fromEntries(ofSixth.map((rule) => [rule, ['0.5.0', '0.6.0']])),
 };
 
