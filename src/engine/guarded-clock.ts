@@ -143,6 +143,11 @@ export function createGuardedClock(
     onChange: (listener) => void listeners.push(listener),
     isPlausible: () => isConfirmed || agrees(clock.now()),
     resumedAt: () => Math.min(resumption.get(), clock.now()),
+    noteDoubted(time) {
+      const before = earliest;
+      earliest = earliestOf([earliest ?? 0, time]);
+      if (!isConfirmed && earliest !== before) notify();
+    },
     compare(time, machine) {
       const now = clock.now();
       const before = others.get(machine);

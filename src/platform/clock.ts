@@ -29,6 +29,8 @@ export interface ClockTrust {
   isPlausible(): boolean;
   /** The end of the last long downtime; 0: none. It may have been shorter than it seems, so it counts for no wait that must not end early. */
   resumedAt(): number;
+  /** Takes the system time of a machine that doubts it. That confirms nothing, but signatures must not begin after it. */
+  noteDoubted(time: number): void;
   /** Takes the plausible system time of another machine. Event time may leap forward in this call. */
   compare(time: number, machine: string): void;
 }

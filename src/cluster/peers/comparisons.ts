@@ -50,7 +50,8 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
     const response = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
     const { node: name, version, now, doubted, shifted, buckets, writable, data = 'complete' } = response;
     // Before the merge, whose times count from event time.
-    if (!doubted) clock.trust?.compare(now, name);
+    if (doubted) clock.trust?.noteDoubted(now);
+    else clock.trust?.compare(now, name);
     const respondedAt = clock.now();
     links.succeeded(peer, {
       name,

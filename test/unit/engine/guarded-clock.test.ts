@@ -130,6 +130,13 @@ test('still allows for the time of a lost peer after a step of a clock that is a
   assert.equal(node.trust.earliestTime(), last);
 });
 
+test('allows for the time of a peer that doubts it, which confirms nothing', (context) => {
+  const { trust } = started(context, last);
+  trust.noteDoubted(last - 10 * day);
+  trust.noteDoubted(last);
+  assert.equal(trust.earliestTime(), last - 10 * day);
+});
+
 test('without a log, covers the time of one peer too, and follows two', (context) => {
   const wrong = last + 3 * year;
   const { clock, trust } = started(context, wrong, { lastEventAt: 0 });
