@@ -700,6 +700,20 @@ test('an outage that the webhook has missed is one summary for the group, only w
   }
 });
 
+test('a missed outage in which the overwatch reached no server has a summary too, if visitors were affected', async () => {
+  for (const level of [1, 2] as const) {
+    const { nodes, see, pass, messages } = cluster(['a'], 'json', essential);
+    nodes[0].outcome = { kind: 'rejected', reason: 'refused' };
+    see({ ...cause('view:a', level), kind: 'view' });
+    await pass(minute);
+    see();
+    await pass(5 * minute);
+    nodes[0].outcome = { kind: 'accepted' };
+    await pass(20 * minute);
+    assert.equal(messages.length, level - 1);
+  }
+});
+
 test('an outage that a peer has reported, or that outlasts the failure of the webhook, has no summary', async () => {
   for (const failing of [1, 2]) {
     const { nodes, see, pass, story } = cluster(['a', 'b'], 'json', essential);

@@ -19,7 +19,9 @@ export type MissedOutages = Map<string, Missed>;
 export function noteMissed(missed: MissedOutages, changes: readonly CauseChange[], isDoubtful: boolean, now: number): void {
   for (const change of changes) {
     const { key, kind, level, before } = change;
-    const isNew = kind !== 'view' && level > (missed.get(key)?.change.level ?? 0) && (before?.level ?? 0) === 0;
+    // If all servers fall silent, the cause is the view of this overwatch, also when visitors get errors.
+    const isOutage = kind !== 'view' || (level === 2 && !isDoubtful);
+    const isNew = isOutage && level > (missed.get(key)?.change.level ?? 0) && (before?.level ?? 0) === 0;
     if (isNew && missed.size < sentLimits.openMax) missed.set(key, { change, seenAt: now, isDoubtful });
   }
 }
