@@ -36,6 +36,12 @@ export function truthOf(scene: Scene, steps: () => Steps): Truth {
   const nodeOf = (name: string): ScenarioNode => nodes.get(name) as ScenarioNode;
   const isAgent = (name: string): boolean => !overwatches.some((overwatch) => overwatch.name === name);
   const hosts = new Map([...agents, ...overwatches].flatMap(({ machine }) => machine.addresses.map((address) => [address, machine])));
+  function reaches(node: string, overwatch: string, address = overwatch): boolean {
+    if (node === overwatch || !nodeOf(node).hasProcess() || !nodeOf(overwatch).hasProcess()) return false;
+    return isAgent(node) ? network.isOpen(node, address, 'gossip') : arePeers && network.isOpen(node, address, 'peers');
+  }
+  const reachesSpare = (node: string, overwatch: string): boolean =>
+    hostOfNode(scenario, overwatch)?.spare?.some((address) => reaches(node, overwatch, address)) === true;
   return {
     now: world.now,
     configuration,
@@ -62,10 +68,8 @@ export function truthOf(scene: Scene, steps: () => Steps): Truth {
     move: scene.moving,
     runningSince: (node) => nodeOf(node).runningSince(),
     wasPaused: (node) => nodeOf(node).wasPaused(),
-    areConnected(node, overwatch) {
-      if (node === overwatch || !nodeOf(node).hasProcess() || !nodeOf(overwatch).hasProcess()) return false;
-      return isAgent(node) ? network.isOpen(node, overwatch, 'gossip') : arePeers && network.isOpen(node, overwatch, 'peers');
-    },
+    areConnected: (node, overwatch) => reaches(node, overwatch),
+    mayBeConnected: (node, overwatch) => reaches(node, overwatch) || reachesSpare(node, overwatch) || reachesSpare(overwatch, node),
     isReliable: (node, overwatch, tolerated) => network.isReliable(node, overwatch, isAgent(node) ? 'gossip' : 'peers', tolerated),
     mayDelayWebhooks: (overwatch) =>
       scene.stalls.agoMs('webhook') === 0 ||

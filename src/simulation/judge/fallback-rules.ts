@@ -44,7 +44,9 @@ export function checkFallback(answer: Answer, memory: FallbackMemory, witnesses:
   const isKnown = memory.servedAt > name.changedAt;
   if (isKnown && (isLastHealthy || name.isFrozen)) checkBlindness(answer, memory, hasNoneLeft, witnesses.truth);
   else if (isKnown && policy !== undefined) answer.results.excuses('blindness-keeps-answers', 'fallback-setting');
-  if (haveAllFailed && (policy === 'servfail' || policy === 'nodata')) checkNothingIsLeft(answer, listed);
+  // A server that only responds late serves clients better than no address, also with `failback: manual`.
+  const mayBeLate = listed.some(({ suspicion, mayBeReached }) => suspicion?.mayRespond && mayBeReached);
+  if (haveAllFailed && !mayBeLate && (policy === 'servfail' || policy === 'nodata')) checkNothingIsLeft(answer, listed);
   if (!isLastHealthy || name.mayBeFrozen) return;
   checkNewServers(answer, memory, witnesses);
   for (const address of view.possible) {

@@ -165,7 +165,7 @@ export function createLedger(truth: Truth, links: Links, initial: readonly Edit[
     const senders = [...(isAgent(origin) ? [origin] : []), ...(truth.agents.some(({ name }) => name === origin) ? [] : overwatches)];
     // The second round reaches the peer of a peer.
     for (const to of [...overwatches, ...overwatches])
-      if (!mayBeOn.has(to) && senders.some((from) => mayBeOn.has(from) && truth.areConnected(from, to))) mayBeOn.add(to);
+      if (!mayBeOn.has(to) && senders.some((from) => mayBeOn.has(from) && truth.mayBeConnected(from, to))) mayBeOn.add(to);
     const hasSent = (from: string, to: string): boolean =>
       now() - (mustBeOn.get(from) ?? Infinity) > sharedWithinMs &&
       links(from, to) > (isAgent(from) ? agentReconnectsMs : sharedWithinMs) &&

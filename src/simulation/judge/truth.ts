@@ -31,6 +31,8 @@ export interface Truth {
   wasPaused(node: string): boolean;
   /** Whether both have a process, and the network may pass their messages. A paused process receives them later. */
   areConnected(node: string, overwatch: string): boolean;
+  /** The same, or one of them reaches a spare address of the other, to which that host may have moved. */
+  mayBeConnected(node: string, overwatch: string): boolean;
   /** Whether the network passes all their messages in time, which a lossy or very slow link need not do. */
   isReliable(node: string, overwatch: string, tolerated?: RoundTrip): boolean;
   mayDelayWebhooks(overwatch: string): boolean;

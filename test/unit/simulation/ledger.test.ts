@@ -13,6 +13,7 @@ function twoOverwatches() {
     agents: [],
     runningSince: () => 0,
     areConnected: (one, other) => one !== other && !world.isCut,
+    mayBeConnected: (one, other) => truth.areConnected(one, other),
     isReliable: () => !world.isLossy,
     hasFullDisk: () => false,
     hasRightClock: (node) => node !== world.wrongClock,

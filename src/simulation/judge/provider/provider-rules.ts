@@ -183,7 +183,9 @@ function checkWrite({ truth, service, all, memory, results }: Context, { before,
   memory.written = current.filter((address) => !edited.includes(address));
   // Resolvers cache the lack of a family for much longer than an address.
   const isPassing = all.length === truth.overwatches.length && answeredMs < familyGapMs;
-  const lost = old.find((address) => !current.some((each) => isSameFamily(each, address)) && isEverywhere(all, address, isUsable));
+  // An address whose pages may fail would keep the clients that prefer its family away from a working host.
+  const isWell = (each: Address): boolean => isUsable(each) && !each.suspicion?.mayBeEjected;
+  const lost = old.find((address) => !current.some((each) => isSameFamily(each, address)) && isEverywhere(all, address, isWell));
   const deleted = current.length === 0 ? 'all its addresses' : isPassing && lost && `the family of ${lost}, which works`;
   if (!memory.mayHaveGone) results.check('last-record-stays', deleted && `an overwatch has deleted ${deleted}`);
   if (partitionMs(truth) === undefined) return;
