@@ -9,6 +9,8 @@ export interface Change {
   readonly cause: { readonly event: Event } | { readonly deadline: Deadline };
   readonly at: number;
   readonly services: Services;
+  /** Whether further events of the same batch follow, so that nobody sees the state in between. */
+  readonly isPartial?: boolean;
 }
 
 /** Called after each event and each fired deadline, with the resulting state. Must not throw. */
@@ -39,7 +41,7 @@ export function createPublishedFold(state: MutableState, listeners: readonly Lis
     foldEvents(events) {
       for (const event of events) {
         if (event.at > state.at) passTime(event.at);
-        publish({ cause: { event }, at: event.at, services: evolve(state, event) });
+        publish({ cause: { event }, at: event.at, services: evolve(state, event), isPartial: event !== events.at(-1) });
       }
     },
   };

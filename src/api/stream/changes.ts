@@ -7,10 +7,13 @@
  *     event 7 ── changes by event 7 ── deadlines that passed, and their changes ── event 8 ── ...
  *                └────────────────── all at position 7 ─────────────────────┘
  *
+ * DNS never answers from the middle of a batch, so a service that several events of one batch affect changes once, with the last of them.
+ *
  * The recent changes of many services are derived from a copy of their state, in slices, after DNS has published them. Later
  * changes queue behind them, so the list is the same as if all were derived at once.
  */
 import type { z } from 'zod';
+import { groupBy } from '../../base/maps.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { Listener } from '../../engine/engine.ts';
 import { createCheckpointJoiner } from '../../engine/log/joined-checkpoints.ts';
@@ -69,6 +72,18 @@ export function follows(frame: ChangeFrame, position: number): boolean {
   return frame.position > position || (frame.position === position && frame.by === 'deadline');
 }
 
+/** Collects the services of a batch. After its last event, it returns them by the position of the last event that affects each. */
+function collectBatch(): (position: number, services: Services, isPartial: boolean) => readonly (readonly [number, Services])[] {
+  const positions = new Map<string, number>();
+  return (position, services, isPartial) => {
+    for (const service of services) positions.set(service, position);
+    if (isPartial || positions.size === 0) return [];
+    const groups = groupBy(positions.keys(), (service) => [positions.get(service) as number]);
+    positions.clear();
+    return [...groups].sort(([a], [b]) => a - b);
+  };
+}
+
 /** The changes of more services than this are derived in slices. */
 const atOnceMax = 256;
 /** While DNS publishes, deriving waits: for so long at most, and checks at this interval. */
@@ -104,6 +119,7 @@ export function createRecentChanges(
   let queued = 0;
   let isDeriving = false;
   let isNotifying = false;
+  const collect = collectBatch();
 
   /** Not while the engine applies events: a slow client must not delay the engine. */
   function notifySoon(): void {
@@ -138,9 +154,8 @@ export function createRecentChanges(
   }
 
   /** `by`: undefined for the baseline, which is not reported. */
-  function derive(views: Views, changed: Services, now: State, by: ChangeFrame['by'] | undefined): void {
-    const services = [...new Set(changed)];
-    const { position, at } = now;
+  function derive(views: Views, services: Services, now: State, by: ChangeFrame['by'] | undefined, position: number): void {
+    const { at } = now;
     const isLarge = services.length > atOnceMax;
     const detached = isLarge ? detachedServices(now, services) : undefined;
     const ready = isLarge ? [] : services.map((service) => viewOf(service, now));
@@ -179,10 +194,11 @@ export function createRecentChanges(
   }
 
   return {
-    listener({ cause, services }, now) {
-      if (services.length === 0) return;
-      for (const notify of touchListeners) notify(now.position);
-      if (known !== undefined) derive(known, services, now, 'event' in cause ? 'event' : 'deadline');
+    listener({ cause, services, isPartial = false }, now) {
+      if (services.length > 0) for (const notify of touchListeners) notify(now.position);
+      if (known === undefined) return;
+      for (const [position, changed] of collect(now.position, services, isPartial))
+        derive(known, changed, now, 'event' in cause ? 'event' : 'deadline', position);
     },
     get oldest() {
       return dropped;
@@ -195,7 +211,7 @@ export function createRecentChanges(
       if (known === undefined) {
         known = new Map();
         completeAfter = state.position;
-        derive(known, allServices(state), state, undefined);
+        derive(known, allServices(state), state, undefined, state.position);
       }
       if (position < completeAfter) return undefined;
       const first = frames.findIndex((frame) => follows(frame, position));
@@ -220,17 +236,18 @@ export interface PastChanges {
   skip(event: Event): void;
   /** Notes the answers with which later ones are compared. Call it before `apply` if that follows `resume` or `skip`. */
   begin(): Steps<void>;
-  /** Applies the next event. Returns the changes of deadlines before it, then its own. */
-  apply(event: Event): { readonly before: ChangeFrame[]; readonly after: ChangeFrame[] };
+  /** Applies the next event. Returns the changes of deadlines before it, and with the last event of a batch those of the batch. */
+  apply(event: Event, isPartial: boolean): readonly ChangeFrame[];
 }
 
 export function createPastChanges(): PastChanges {
   let state = initialState();
   const views: Views = new Map();
   const beginning = createCheckpointJoiner({ isBeginning: true });
-  const changeFrames = (services: Services, by: ChangeFrame['by']): ChangeFrame[] =>
-    [...new Set(services)].flatMap((service) =>
-      framesOf(views, service, viewOf(service, state), { position: state.position, at: state.at, by }),
+  const collect = collectBatch();
+  const changeFrames = (services: Services, by: ChangeFrame['by'], isPartial: boolean): ChangeFrame[] =>
+    collect(state.position, services, isPartial).flatMap(([position, changed]) =>
+      changed.flatMap((service) => framesOf(views, service, viewOf(service, state), { position, at: state.at, by })),
     );
   const isBeginning = ({ type }: Event): boolean => state.position === 0 && (type === 'log.checkpoint' || type === 'log.checkpoint_part');
   function skip(event: Event): void {
@@ -249,21 +266,20 @@ export function createPastChanges(): PastChanges {
     },
     skip,
     begin,
-    apply(event) {
+    apply(event, isPartial) {
       if (isBeginning(event)) {
         // The state at the start of the log is the baseline and not reported as a change.
         skip(event);
         runSteps(begin());
-        return { before: [], after: [] };
+        return [];
       }
       const before: ChangeFrame[] = [];
       if (event.at > state.at) {
         for (let fired = advanceOnce(state, event.at); fired !== undefined; fired = advanceOnce(state, event.at)) {
-          for (const frame of changeFrames(fired.services, 'deadline')) before.push(frame);
+          for (const frame of changeFrames(fired.services, 'deadline', false)) before.push(frame);
         }
       }
-      const services = evolve(state, event);
-      return { before, after: changeFrames(services, 'event') };
+      return [...before, ...changeFrames(evolve(state, event), 'event', isPartial)];
     },
   };
 }

@@ -56,6 +56,6 @@ export async function verifiedCursor(log: EventLog, text: string): Promise<Curso
 }
 
 export function historyDiffers(problem: string): ApiError {
-  const remedy = 'the log was restored, repaired or replaced, or this is another node: read the present state, and begin anew';
+  const remedy = 'the log was restored, repaired or replaced, or this is another node: begin anew, and then read the present state';
   return new ApiError('history-differs', problem, remedy);
 }

@@ -1,4 +1,5 @@
 /** The changes of a stream that starts before those in memory. They are derived by replaying the log from the nearest snapshot. */
+import { getOrCreate } from '../../base/maps.ts';
 import type { EventLog } from '../../engine/log/log.ts';
 import type { PastStateOptions } from '../../history/past-state.ts';
 import { type ChangeFrame, createPastChanges } from './changes.ts';
@@ -35,26 +36,28 @@ export function createPastReader(): PastReader {
     const restored = applied === 0 ? await restore?.({ position: from - 1 }) : undefined;
     if (restored !== undefined) fold.resume(restored);
     applied = restored?.position ?? applied;
-    let [changes, size] = [new Map<number, EventChanges>(), 0];
-    for await (const { events } of log.read(applied === 0 ? {} : { from: applied + 1 })) {
+    let [changes, size] = [new Map<number, Record<keyof EventChanges, ChangeFrame[]>>(), 0];
+    for await (const { events, last } of log.read(applied === 0 ? {} : { from: applied + 1 })) {
       for (const event of events) {
         await pause?.();
         applied = event.position;
-        if (applied < from) {
+        if (last < from) {
           fold.skip(event);
           hasBegun = false;
           continue;
         }
         for (const _ of hasBegun ? [] : fold.begin()) await pause?.();
         hasBegun = true;
-        const frames = fold.apply(event);
-        const [before, after] = [frames.before.filter(isWanted), frames.after.filter(isWanted)];
-        if (before.length + after.length > 0) changes.set(applied, { before, after });
-        size += 1 + before.length + after.length;
-        if (size < partSize) continue;
-        yield { last: applied, changes };
-        [changes, size] = [new Map(), 0];
+        const frames = fold.apply(event, applied < last).filter(isWanted);
+        for (const frame of frames) {
+          const [position, side] = frame.by === 'event' ? [frame.position, 'after' as const] : [applied, 'before' as const];
+          getOrCreate(changes, position, () => ({ before: [], after: [] }))[side].push(frame);
+        }
+        size += 1 + frames.length;
       }
+      if (size < partSize) continue;
+      yield { last: applied, changes };
+      [changes, size] = [new Map(), 0];
     }
     yield { last: applied, changes };
   };

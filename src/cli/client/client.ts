@@ -295,6 +295,8 @@ const errorShape = z.object({ error: z.string(), reason: z.string(), remedy: z.s
 
 function rejection(endpoint: string, status: number, body: unknown): NodeError {
   const parsed = errorShape.safeParse(body);
+  if (!parsed.success && status === 413)
+    return new NodeError('not-a-node', endpoint, `a proxy in front of ${endpoint} rejects the size of the request`, 'raise its limit');
   if (!parsed.success) return notANode(endpoint, `status ${status} without an error of this API`);
   const { error, reason, remedy } = parsed.data;
   return new NodeError('rejected', endpoint, printableLines(rejectionText(error)), printable(remedy), reason);

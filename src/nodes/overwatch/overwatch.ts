@@ -127,8 +127,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const traffic = setupTraffic(node, answers.readers, peers, connections);
     const { preview: previewReadiness, facts: loadFacts } = setupReadiness(node, traffic, served);
     const { answersLike, adoptPrimaries } = peers.joining;
-    const { fetchKeys } = dnssec;
-    recovery.start({ fetchKeys, answersLike, adoptPrimaries, isChecked: checks.isReady, isPublished });
+    recovery.start({ fetchKeys: dnssec.fetchKeys, answersLike, adoptPrimaries, isChecked: checks.isReady, isPublished });
     await peers.open({ isPublished, namesLeft: answers.publisher.namesLeft, servesKeys: dnssec.servesKeys });
     await takeClusterReports();
     await Promise.all([takeTakeovers(), ownHost.takeReports()]);

@@ -99,7 +99,7 @@ it('writes a bundle with all parts, also if it ends before them', async () => {
 it('derives the changes of a stream from all parts', async () => {
   const past = createPastChanges();
   const events = (await collect((await compacted()).log.read())).flatMap((batch) => batch.events);
-  const frames = events.map((event) => past.apply(event).after);
+  const frames = events.map((event) => past.apply(event, false));
   assert.deepEqual(frames.slice(0, -1).flat(), []);
   assert.match(JSON.stringify(frames.at(-1)), /192\.0\.2\.3/);
 });

@@ -5,7 +5,7 @@ import { messageSchema } from '../../../../../../src/api/stream/message-schema.t
 import type { EventLog } from '../../../../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../../../src/platform/clock.ts';
-import { a, app, b, clearingOverride, oneDomain, order, settingOverride, unchecked } from '../../../../../support/given.ts';
+import { a, app, applying, b, c, clearingOverride, oneDomain, order, settingOverride, unchecked } from '../../../../../support/given.ts';
 import { ask, runApi } from '../../../../../support/running-api.ts';
 import { type Frame, isChange, isEvent, type RunningStream, runStream } from '../../../../../support/running-stream.ts';
 
@@ -106,6 +106,25 @@ describe('a cursor', () => {
     assert.equal((await page(running, `cursor=${early.cursor}`)).reason, 'log-dropped');
     assert.deepEqual(await (await running.open(`cursor=${early.cursor}`)).closed, { code: 4410, reason: String(late.next) });
   });
+});
+
+test('the events of one command change an answer once, also for a reader that continues between them', async (t) => {
+  const running = await runStream(t, { clock: virtualClock(start), configuration });
+  const live = await running.open('changes=true&cursor=');
+  await running.engine.execute(order(applying(oneDomain([c, '192.0.2.4', '192.0.2.5'], { answers: 'all' }, unchecked))));
+  await running.engine.execute(order(settingOverride(c, 'down')));
+  const isOverride = (frame: Frame) => Object(frame).type === 'override.set';
+  const all = withoutBookmarks(await live.until((frames) => frames.some(isOverride)));
+  const frames = all.slice(0, all.findIndex(isOverride));
+  const answers = frames.map((frame) => Object(frame).change).filter((change) => change?.kind === 'answer');
+  const sizes = answers.map(({ from, to }) => [from.A.addresses.length, to.A.addresses.length]);
+  assert.deepEqual(sizes, [[2, 3]]);
+  const later = await restored(t, running.log, running.log.end.position);
+  for (const [index, frame] of frames.slice(0, -1).entries()) {
+    const rest = frames.slice(index + 1);
+    const again = await received(later, `changes=true&cursor=${cursorOf(frame)}`, rest.length);
+    assert.deepEqual(again.slice(0, rest.length), rest);
+  }
 });
 
 test('a negative `from` counts from the end, as far as the log goes', async (t) => {

@@ -242,7 +242,7 @@ describe('changes', () => {
     const running = await runStream(t, { clock: virtualClock(start), configuration, changesBytesMax });
     const first = running.log.synced.position + 1;
     const many = range(1, 40);
-    await observed(running, ...many.map((number) => registered(`10.0.0.${number}`)));
+    for (const number of many) await observed(running, registered(`10.0.0.${number}`));
     const late = await running.open(`from=${first}&changes=true`);
     await late.until(reached(first + many.length - 1));
     await running.engine.execute(order(settingOverride(b, 'down')));
