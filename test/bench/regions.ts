@@ -205,7 +205,9 @@ async function measureRequests(fleet: Fleet): Promise<void> {
   const { waitMs } = await measure(fleet, checked(hosts / 4));
   console.log(`\nWhile three quarters of the hosts failed at once, /live waited for up to ${waitMs.toFixed(0)} ms.`);
   await queryAll(fleet);
-  await measureAll(fleet, 'outage', cases);
+  // The recorded month is the same, and takes long.
+  const others = cases.filter(([name]) => !name.includes('from=-35d'));
+  await measureAll(fleet, 'outage', others);
 
   const standbys = hostsOf(hosts, true).filter(({ server }) => server.port === ports[1]);
   const sharing = standbys.slice(0, sharingHosts).map(({ region, server }) => ({ region, server: { ...server, service: `all.${zone}` } }));
