@@ -61,7 +61,7 @@ function hostsOf(count: number, hasOwnRegions: boolean) {
 }
 
 /** The servers are added at run time, because those of a file are no hosts. */
-async function apply({ apiUrl }: ProbedNode, hosts: ReturnType<typeof hostsOf>, algorithmOf: (name: string) => string): Promise<void> {
+async function apply({ apiUrl }: ProbedNode, hosts: ReturnType<typeof hostsOf>, settings: object): Promise<void> {
   const health_check = { type: 'tcp', interval: '60s', success_threshold: 1, failure_threshold: 1 };
   const [byRegion, byName] = [new Map<string, object[]>(), new Map<string, string[]>()];
   for (const { region, server } of hosts) {
@@ -70,7 +70,7 @@ async function apply({ apiUrl }: ProbedNode, hosts: ReturnType<typeof hostsOf>, 
   }
   const { status, body } = await api(`${apiUrl}/config/apply?force=true&reason=bench`, 'POST', {
     regions: Array.from(byRegion, ([name, servers]) => ({ name, servers })),
-    domains: Array.from(byName, ([name, regions]) => ({ name, regions, routing_algorithm: algorithmOf(name), health_check })),
+    domains: Array.from(byName, ([name, regions]) => ({ name, regions, routing_algorithm: 'failover', health_check, ...settings })),
   });
   assert.equal(status, 200, JSON.stringify(body).slice(0, 500));
 }
@@ -113,7 +113,7 @@ async function start(hosts: number, hasOwnRegions: boolean): Promise<Fleet> {
   await recordTraffic(join(folder, 'data'), hostsOf(hosts, hasOwnRegions));
   const fleet = { hosts, folder, metrics, statusPage, node: await startProbedNode(join(folder, 'config.yaml')) };
   running.add(fleet);
-  await apply(fleet.node, hostsOf(hosts, hasOwnRegions), () => 'failover');
+  await apply(fleet.node, hostsOf(hosts, hasOwnRegions), {});
   await checkAll(fleet.node, hosts);
   await queryAll(fleet);
   return fleet;
@@ -199,6 +199,7 @@ async function measureRequests(fleet: Fleet): Promise<void> {
     ...pages.map((fragment) => [`page #/${fragment}`, () => openPage(fragment, node.apiUrl)] as const),
   ];
   const checked = (healthy: number) => () => checkAll(node, healthy).then(() => ({ bytes: 0, clientMs: 0 }));
+  await apply(node, hostsOf(hosts, true), { public: true });
   await measureAll(fleet, 'healthy', cases);
 
   for (const web of [webs[0], webs[2]]) web?.close();
@@ -211,7 +212,7 @@ async function measureRequests(fleet: Fleet): Promise<void> {
 
   const standbys = hostsOf(hosts, true).filter(({ server }) => server.port === ports[1]);
   const sharing = standbys.slice(0, sharingHosts).map(({ region, server }) => ({ region, server: { ...server, service: `all.${zone}` } }));
-  await apply(node, sharing, () => 'round-robin');
+  await apply(node, sharing, { routing_algorithm: 'round-robin' });
   await checkAll(node, hosts / 4 + sharing.length);
   await measureAll(
     fleet,

@@ -210,7 +210,7 @@ for (const [kind, configuration] of Object.entries({
         node.create('eu', a);
         assert.match(node.status(), /cluster us has deleted the primary 192.0.2.2/);
         const before = digest(node.state);
-        serviceLossesOf(node.state, shop);
+        runSteps(serviceLossesOf(node.state, shop));
         assert.equal(digest(node.state), before);
         node.create('us', c, { draining: 'no endpoint' });
         assert.deepEqual(node.answered(), [c]);

@@ -203,7 +203,7 @@ describe('an unready cluster is not planned', () => {
 
   it('is a failed server for readiness, unless it has the weight 0', () => {
     const node = twoClusters({ dns: { return_drained: true, return_last_healthy: false } });
-    const failureWithoutUs = () => serviceLossesOf(node.state, shop).losses.find(({ region }) => region === 'us').failure;
+    const failureWithoutUs = () => runSteps(serviceLossesOf(node.state, shop)).losses.find(({ region }) => region === 'us').failure;
     node.unready(a);
     assert.equal(failureWithoutUs(), 'dead');
     node.report(a, { weight: 0, draining: noEndpoint });
