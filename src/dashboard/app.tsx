@@ -1,6 +1,8 @@
 /** Opens a source, and follows its changes and the address of the page. */
+
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { describeError } from '../base/program-error.ts';
+import { tryOr } from '../base/try-or.ts';
 import { type Dashboard, DashboardContext } from './parts/dashboard-context.ts';
 import { Failure } from './parts/elements.tsx';
 import { usePeriod } from './parts/loaded.ts';
@@ -127,11 +129,7 @@ function useUtc(): readonly [boolean, (isUtc: boolean) => void] {
 
 /** A report in a sandboxed frame has no storage, and must open nevertheless. */
 function withStorage<T>(use: (storage: Storage) => T): T | undefined {
-  try {
-    return use(localStorage);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => use(localStorage), undefined);
 }
 
 /** The address, in the URL and the browser's history. */

@@ -2,10 +2,12 @@
  * A caching stub resolver for one name: queries one server over UDP, and over TCP if the response was truncated. Answers are
  * cached for exactly their TTL, failures are not cached. It retries once after two seconds.
  */
+
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import { decode, encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
+import { tryOr } from '../base/try-or.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { DnsAnswer, DnsClientKind, DnsFailure } from './client-log.ts';
 
@@ -132,11 +134,7 @@ function read(bytes: Buffer): Reply | undefined {
   if (bytes.length < 12 || bytes.length > answerBytesMax) return undefined;
   const counts = [4, 6, 8, 10].map((offset) => bytes.readUInt16BE(offset));
   if (counts.some((count) => count > recordsMax)) return undefined;
-  try {
-    return decode(bytes);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => decode(bytes), undefined);
 }
 
 /** Undefined: timeout. A server without alternatives gets all of that time, also after a socket error, because it may be restarting. */

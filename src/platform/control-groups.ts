@@ -2,19 +2,17 @@
  * The control groups of this process (cgroups(7)), whose limits are below the machine in containers and services. Node and the C
  * library see only the processors of the machine.
  */
+
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { tryOr } from '../base/try-or.ts';
 
 /** Returns the text of a file; undefined: missing or unreadable. */
 export type ReadText = (path: string) => string | undefined;
 
 /** Reads a file; a missing one is normal, because the kernel or the group does not provide it. */
 export function readControlFile(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => readFileSync(path, 'utf8'), undefined);
 }
 
 /** Processors that this process can use, at least one: those of the machine, or fewer if a group has a CPU quota. */

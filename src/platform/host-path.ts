@@ -8,6 +8,7 @@
  */
 
 import { win32 } from 'node:path';
+import { tryOr } from '../base/try-or.ts';
 import type { System } from './host/system.ts';
 
 const systemFolder = /^\/(?:etc|var\/lib|run)\/opengslb(?=\/|$)/;
@@ -41,9 +42,5 @@ export function withHostPaths<T>(value: T, env: NodeJS.ProcessEnv, platform: Nod
 /** A container's user may have neither `HOME` nor an account; container runtimes then use `/`. */
 export function homeFolder(system: System, { HOME: home }: NodeJS.ProcessEnv): string {
   if (home) return home;
-  try {
-    return system.homeFolder();
-  } catch {
-    return '/';
-  }
+  return tryOr(() => system.homeFolder(), '/');
 }

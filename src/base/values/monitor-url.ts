@@ -8,7 +8,9 @@
  *     dns                     dns://192.0.2.53/example.com?type=MX&answer=10+mail.example.com
  *     grpc, grpcs             grpc://192.0.2.7:50051/shop.v1   the path is the name of the service; without one: the whole server
  */
+
 import { domainToASCII } from 'node:url';
+import { tryOr } from '../try-or.ts';
 import { canonicalAddress } from './addresses.ts';
 import { checkTypes, type MonitorScheme, monitorSchemes } from './check-types.ts';
 import { hostOf } from './host-port.ts';
@@ -65,11 +67,7 @@ export function parseMonitorUrl(text: string): MonitorUrl | string {
 
 /** A percent sign that begins no character stays as it is. */
 export function decodeLogin(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return tryOr(() => decodeURIComponent(text), text);
 }
 
 function isScheme(text: string): text is MonitorScheme {

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
 import { shellCommand } from '../../base/shell-command.ts';
+import { tryOr } from '../../base/try-or.ts';
 import type { EngineClient } from '../../inputs/discovery/docker/engine-client.ts';
 import { EngineError } from '../../inputs/discovery/docker/engine-error.ts';
 import { type Description, deploymentLabel, descriptionLabel } from './container-settings.ts';
@@ -91,11 +92,7 @@ function containerOf(listed: z.output<typeof listedContainers>[number]) {
 
 /** A damaged label differs from every service, so the container is replaced. */
 function descriptionOf(text = '{}'): Description {
-  try {
-    return z.record(z.string(), z.string()).parse(JSON.parse(text));
-  } catch {
-    return {};
-  }
+  return tryOr(() => z.record(z.string(), z.string()).parse(JSON.parse(text)), {});
 }
 
 async function imageIdOf(engine: EngineClient, image: string): Promise<string | undefined> {

@@ -27,7 +27,9 @@
  *
  *     0x4f 'O'   version 1   type   MessagePack array: the fields by position   [MAC, 16 bytes, over all before it]
  */
+
 import { Decoder, Encoder } from '@msgpack/msgpack';
+import { tryOr } from '../../base/try-or.ts';
 import { agentRejectionReasons } from '../../base/values/vocabulary.ts';
 import { reportedNetworksMax } from '../../events/clients/latency.ts';
 import { clusterLimits } from '../../events/kubernetes/clusters.ts';
@@ -309,11 +311,7 @@ export function decodeAgentMessage(received: Uint8Array): Decoded {
 function readBody(type: MessageType, message: Uint8Array): Record<string, unknown> | typeof invalid {
   const body = message.subarray(headBytes);
   if (!isWellFormed(body, identityLimits.nestingMax)) return invalid;
-  try {
-    return fieldsOf[type].read(decoder.decode(body));
-  } catch {
-    return invalid;
-  }
+  return tryOr(() => fieldsOf[type].read(decoder.decode(body)), invalid);
 }
 
 /** Whether the MAC is valid. A message without a MAC is not authenticated. */

@@ -5,6 +5,7 @@
  * they contain no health data.
  */
 
+import { tryOr } from '../../base/try-or.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
@@ -106,11 +107,7 @@ function predictiveOf({ bleeding, bleed_reason, cpu_percent, mem_percent, error_
 }
 
 function parseJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)), undefined);
 }
 
 /** A copy without a prototype, so that names such as `constructor` are not inherited. */

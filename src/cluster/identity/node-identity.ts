@@ -3,8 +3,10 @@
  * pinned the old one accept it. Both renew at their start and while they run, also when a clock is corrected after a renewal with wrong
  * dates.
  */
+
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
+import { tryOr } from '../../base/try-or.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -46,12 +48,8 @@ export function overwatchPaths(secrets: string, node: string): IdentityPaths {
 
 /** The name in an existing certificate. */
 function nameIn(files: Files, role: Role, certPath: string): string | undefined {
-  let text: string;
-  try {
-    text = files.readFileSync(certPath, 'utf8');
-  } catch {
-    return undefined;
-  }
+  const text = tryOr(() => files.readFileSync(certPath, 'utf8'), undefined);
+  if (text === undefined) return undefined;
   const certificate = readCertificate(certificateIn(text) ?? new Uint8Array());
   const prefix = commonNameOf(role, '');
   return certificate?.commonName.startsWith(prefix) ? certificate.commonName.slice(prefix.length) : undefined;
@@ -84,11 +82,7 @@ export function agentPaths(host: Host, { identity, state_dir: stateDir }: AgentF
 }
 
 function isOfOriginal(files: Files, certPath: string): boolean {
-  try {
-    return new X509Certificate(files.readFileSync(certPath)).toLegacyObject().subject.O === 'OpenGSLB Agent';
-  } catch {
-    return false;
-  }
+  return tryOr(() => new X509Certificate(files.readFileSync(certPath)).toLegacyObject().subject.O === 'OpenGSLB Agent', false);
 }
 
 export interface RenewingIdentity {

@@ -11,6 +11,7 @@ import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } fr
 import { dirname } from 'node:path';
 import { CodedError } from '../../base/program-error.ts';
 import { shellCommand } from '../../base/shell-command.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -234,11 +235,7 @@ function readPending(files: Files, paths: IdentityPaths): Uint8Array | undefined
 }
 
 function isKeyPair(der: Uint8Array, privateKey: KeyObject): boolean {
-  try {
-    return new X509Certificate(der).checkPrivateKey(privateKey);
-  } catch {
-    return false;
-  }
+  return tryOr(() => new X509Certificate(der).checkPrivateKey(privateKey), false);
 }
 
 /** DER of the certificate, empty if the file contains none; undefined: no such file. */

@@ -3,7 +3,9 @@
  * fingerprints and both nonces proves it, so a proof is valid only for this pair and this handshake. The two key pairs give one
  * shared key, which authenticates all messages. Each label ends with its version.
  */
+
 import { createHmac, diffieHellman, hkdfSync, type KeyObject, sign, timingSafeEqual, verify } from 'node:crypto';
+import { tryOr } from '../../base/try-or.ts';
 
 export const proofBytes = 32;
 export const macBytes = 16;
@@ -93,11 +95,7 @@ export function signRotation(previousKey: KeyObject, previousFingerprint: string
 }
 
 export function verifyRotation(previousKey: KeyObject, previousFingerprint: string, fingerprint: string, signature: Uint8Array): boolean {
-  try {
-    return verify('sha256', rotationStatement(previousFingerprint, fingerprint), previousKey, signature);
-  } catch {
-    return false;
-  }
+  return tryOr(() => verify('sha256', rotationStatement(previousFingerprint, fingerprint), previousKey, signature), false);
 }
 
 function rotationStatement(previousFingerprint: string, fingerprint: string): Buffer {

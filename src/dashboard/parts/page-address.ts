@@ -10,6 +10,7 @@
  *     #/agents?status=stale&region=fra              a list, filtered
  *     #/monitors/shop?period=7d                     a monitor, with its last week
  */
+import { tryOr } from '../../base/try-or.ts';
 import { parseTime, restorePlus } from '../../history/moments/parse-moment.ts';
 
 const pages = [
@@ -85,9 +86,5 @@ export function pageAddressText(address: PageAddress): string {
 }
 
 function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return tryOr(() => decodeURIComponent(text), text);
 }

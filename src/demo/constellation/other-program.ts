@@ -1,6 +1,8 @@
 /** Programs that are not part of opengslb, such as etcd: finds them on this machine, and starts them as children of the demo. */
+
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { succeeds } from '../../base/try-or.ts';
 import { type Child, siblingFile } from '../child.ts';
 import type { ProcessGroup } from '../processes.ts';
 
@@ -21,12 +23,7 @@ export function findProgram(name: string, folders: readonly string[] = []): stri
 }
 
 function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => accessSync(path, constants.X_OK));
 }
 
 export function startProgram(children: ProcessGroup, program: OtherProgram, within: readonly string[] = []): Child {

@@ -1,5 +1,7 @@
 /** Reads and verifies a backup: its checksums, the hash chain of its log, and that this version can decode every event. */
+
 import { createPrivateKey } from 'node:crypto';
+import { succeeds } from '../../base/try-or.ts';
 import type { Event } from '../../events/event.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { parseJson } from '../../platform/parse-json.ts';
@@ -67,7 +69,7 @@ export async function readBackup(
       else {
         files.push(name);
         changes.add(next.value);
-        if (name.startsWith(keyFolder) && isPrivateKey(bytes)) validKeys.add(name);
+        if (name.startsWith(keyFolder) && succeeds(() => createPrivateKey(Buffer.from(bytes)))) validKeys.add(name);
         receiver.onFile?.(next.value);
       }
     }
@@ -113,15 +115,6 @@ function noteKeys(used: Set<string>, { type, data }: Event): void {
 function modeIn({ type, data }: Event): string | undefined {
   if (type === 'configuration.applied') return data.configuration.mode;
   return type === 'log.checkpoint' ? data.configuration?.configuration.mode : undefined;
-}
-
-function isPrivateKey(bytes: Uint8Array): boolean {
-  try {
-    createPrivateKey(Buffer.from(bytes));
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function headerOf(entry: Entry | undefined, file: string): BackupHeader {

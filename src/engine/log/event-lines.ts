@@ -2,6 +2,7 @@
  * Reads events from the lines of an NDJSON export or a bundle, and validates each line. An invalid line stops reading with an error that
  * names its location; with `skipBad` it is skipped and counted. Needs no file system, so a browser reads bundles with it too.
  */
+import { isUtf8 } from 'node:buffer';
 import { ProgramError } from '../../base/program-error.ts';
 import type { BundleEnd, BundleHeader } from '../../events/bundle.ts';
 import type { Event } from '../../events/event.ts';
@@ -167,15 +168,6 @@ function linesOf(bytes: Uint8Array): (string | undefined)[] {
     end = bytes.indexOf(lineEnd, start);
     return !text.includes('\uFFFD') || isUtf8(bytes.subarray(start, end)) ? text : undefined;
   });
-}
-
-function isUtf8(bytes: Uint8Array): boolean {
-  try {
-    new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /**

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ClassicLevel } from 'classic-level';
 import { runSteps } from '../../base/steps.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { type Codec, codec as ownCodec } from './batch-codec.ts';
 import type { BatchStore } from './batch-store.ts';
 import { blockBytesDefault, blockInstead } from './blocks/block-maker.ts';
@@ -160,11 +161,7 @@ export async function writeLevelLog(
 
 /** Batches that give no valid block are written as they are; a reader of the new log reports what is wrong with them. */
 function blockOrNone(records: readonly StoredRecord[]): StoredRecord | undefined {
-  try {
-    return runSteps(blockInstead(records, blockBytesDefault));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => runSteps(blockInstead(records, blockBytesDefault)), undefined);
 }
 
 async function openDatabase(

@@ -8,7 +8,9 @@
  *     one of some words           http, HTTP                    the word as the schema spells it
  *     anything else               any                           text
  */
+
 import { z } from 'zod';
+import { tryOr } from '../../base/try-or.ts';
 import { schemasAt } from './known-keys.ts';
 
 /** What the schema accepts at one place. Places below it are computed once, so that long lists cost no more than their values. */
@@ -65,9 +67,5 @@ export function typedArgument(text: string, type: SettingType): unknown {
 
 /** The schema rejects the text, with the name of the setting. */
 function jsonOrText(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
+  return tryOr(() => JSON.parse(text), text);
 }

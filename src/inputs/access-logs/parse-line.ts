@@ -10,8 +10,10 @@
  *                      console form, which ends with JSON
  *     traefik          JSON with DownstreamStatus                         RequestHost
  */
+
 import { familySpans, numberOfNetwork } from '../../base/client-networks.ts';
 import { addressBits } from '../../base/network-bits.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 
 export type LogFormat = 'common' | 'combined' | 'proxy-manager' | 'caddy' | 'traefik';
@@ -126,11 +128,7 @@ const firstOf = (header: unknown): string | undefined => textOf(Array.isArray(he
 const isAccessLogger = (logger: unknown): boolean => textOf(logger)?.startsWith('http.log.access') === true;
 
 function objectIn(text: string): Fields {
-  try {
-    return fieldsOf(JSON.parse(text));
-  } catch {
-    return {};
-  }
+  return tryOr(() => fieldsOf(JSON.parse(text)), {});
 }
 
 function parseJson(line: string): ParsedLine {

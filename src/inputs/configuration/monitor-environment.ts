@@ -6,6 +6,7 @@
 import { constants } from 'node:fs';
 import { join } from 'node:path';
 import { ProgramError } from '../../base/program-error.ts';
+import { succeeds } from '../../base/try-or.ts';
 import { joinHostPort } from '../../base/values/host-port.ts';
 import { configurationProblems } from '../../commands/settings/validate.ts';
 import { type Configuration, configuration } from '../../events/settings/configuration.ts';
@@ -88,10 +89,5 @@ export function dataFolder(
 }
 
 function isWritable(files: Files, folder: string): boolean {
-  try {
-    files.accessSync(folder, constants.W_OK | constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => files.accessSync(folder, constants.W_OK | constants.X_OK));
 }

@@ -7,6 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import { constants } from 'node:fs';
 import { dirname } from 'node:path';
 import { shellCommand } from '../../base/shell-command.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
 import type { Files } from '../../platform/host/files.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -66,11 +67,7 @@ const isStandardInput = (file: string) => file === '-' || file === '/dev/stdin';
 
 /** Whether it is standard input or another pipe, such as that of `<(command)`. */
 export function isPipe(files: Files, file: string): boolean {
-  try {
-    return isStandardInput(file) || files.statSync(file).isFIFO();
-  } catch {
-    return false;
-  }
+  return tryOr(() => isStandardInput(file) || files.statSync(file).isFIFO(), false);
 }
 
 /** Where the paths of other files begin that this file names. A pipe has no folder of its own. */
@@ -156,9 +153,5 @@ function firstLineNotUtf8(bytes: Buffer): number {
 
 /** Returns an identity that is equal for all paths to the same file. */
 export function fileIdentity(files: Files, file: string): string {
-  try {
-    return files.realpathSync(file);
-  } catch {
-    return file;
-  }
+  return tryOr(() => files.realpathSync(file), file);
 }

@@ -1,6 +1,8 @@
 /** JSON values by monitor, which the nodes of a datacenter share through the store of their lease. Every node polls them. */
+
 import type { z } from 'zod';
 import { describeError } from '../../base/program-error.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { UnconfirmedRequestError, updateValue, type ValueStore } from '../../cluster/leases/value-store.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -58,11 +60,7 @@ export function shareValues(store: ValueStore, datacenter: string, clock: Clock,
     table<T>(kind: string, schema: z.ZodType<T>): Table<T> {
       const prefix = `monitors:${encodeURIComponent(datacenter)}/${kind}/`;
       function parse(text: string | undefined): T | undefined {
-        try {
-          return text === undefined ? undefined : schema.parse(JSON.parse(text));
-        } catch {
-          return undefined;
-        }
+        return text === undefined ? undefined : tryOr(() => schema.parse(JSON.parse(text)), undefined);
       }
       return {
         async list() {

@@ -7,7 +7,9 @@
  *     are open only to one user other than root, as with Caddy    `User=`, without access to the home of that user
  *     any other                                                   the capability to read all files, without the usual places of keys
  */
+
 import { dirname, join } from 'node:path';
+import { tryOr } from '../../base/try-or.ts';
 import type { Files } from '../../platform/host/files.ts';
 
 export interface LogRights {
@@ -34,11 +36,7 @@ const placesOfKeys = [
 ];
 
 function textOf(files: Files, path: string): string {
-  try {
-    return files.readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
+  return tryOr(() => files.readFileSync(path, 'utf8'), '');
 }
 
 /** The fields of the first account of /etc/passwd or /etc/group that has this name or id. */

@@ -2,8 +2,10 @@
  * A log file of limited size, for the output of a service. A full file is renamed between two lines, and the oldest is deleted:
  * `agent.log`, `agent.log.1` .. `agent.log.4`.
  */
+
 import { closeSync, fstatSync, mkdirSync, openSync, renameSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { succeeds } from '../../base/try-or.ts';
 
 export interface LogFile {
   /** Text that the disk does not accept is lost. */
@@ -54,10 +56,5 @@ export function openLogFile(path: string, bytesMax = 10 * 1024 * 1024): LogFile 
 
 /** Returns whether the file exists and no other program has it open. */
 function rename(from: string, to: string): boolean {
-  try {
-    renameSync(from, to);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => renameSync(from, to));
 }

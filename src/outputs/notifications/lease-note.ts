@@ -7,7 +7,9 @@
  * A third and fourth element are the status and time of a message that may have arrived. For webhooks with reminders, `sent_at` has the time
  * of the last message about each monitor. Release 075815ea ignores it.
  */
+
 import { z } from 'zod';
+import { tryOr } from '../../base/try-or.ts';
 import { type Notified, nothingSent, type SentStatus } from './monitor-changes.ts';
 
 /** Of one webhook, by id of the monitor. */
@@ -36,12 +38,8 @@ function encodeSent([monitor, { status, since, unconfirmed }]: readonly [string,
 
 /** Undefined: it is damaged, or of a later version. */
 export function decodeNote(text: string): SentByWebhook | undefined {
-  let parsed: z.output<typeof noteWithTimes>;
-  try {
-    parsed = noteWithTimes.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  const parsed = tryOr(() => noteWithTimes.parse(JSON.parse(text)), undefined);
+  if (parsed === undefined) return undefined;
   const timeOf = (name: string, monitor: string) => {
     const sentAt = parsed.sent_at?.[name]?.[monitor];
     return typeof sentAt === 'number' ? { sentAt } : {};

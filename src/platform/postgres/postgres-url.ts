@@ -2,12 +2,14 @@
  * The meaning of a connection string of PostgreSQL, as in libpq: `postgres://user:password@host:5432,host2/database?sslmode=require`.
  * Several servers are one database with its replicas.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { type ConnectionOptions, checkServerIdentity, rootCertificates, type SecureContext, type SecureVersion } from 'node:tls';
 import { describeError } from '../../base/program-error.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import { machine } from '../host/machine.ts';
 import { createClientContext, systemBundles, TlsFileError } from '../tls-files.ts';
@@ -36,8 +38,9 @@ export interface PostgresTarget {
 /** Throws a `PostgresError`, which never contains the password. */
 export function parsePostgresUrl(url: string, environment: NodeJS.ProcessEnv = process.env): PostgresTarget {
   const parameters = readPostgresParameters(url, environment);
-  const { user = ofSystem(() => userInfo().username) ?? environment.USER ?? '', dbname: database = user, options } = parameters;
-  const { PGTZ: timezone, PGGEQO: geqo, HOME: home = ofSystem(homedir) ?? '/' } = environment;
+  // The user of a container may have no account.
+  const { user = tryOr(() => userInfo().username, environment.USER ?? ''), dbname: database = user, options } = parameters;
+  const { PGTZ: timezone, PGGEQO: geqo, HOME: home = tryOr(homedir, '/') } = environment;
   const servers = serversOf(parameters, transportsOf(parameters, join(home, '.postgresql'), environment));
   const order = new Map(servers.map((server, index) => [server, parameters.load_balance_hosts === 'random' ? Math.random() : index]));
   const settings = Object.entries({ options, timezone, geqo }).filter(([, value]) => !/^(?:default)?$/i.test(value ?? ''));
@@ -48,15 +51,6 @@ export function parsePostgresUrl(url: string, environment: NodeJS.ProcessEnv = p
     startup: { user, database, application_name: name, ...Object.fromEntries(settings) },
     passfile: parameters.passfile ?? join(home, '.pgpass'),
   };
-}
-
-/** The user of a container may have no account. */
-function ofSystem(read: () => string): string | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
 }
 
 /** Of Debian, Red Hat and the official image. */

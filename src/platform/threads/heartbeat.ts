@@ -2,8 +2,10 @@
  * The side of a worker thread in `watched-thread.ts`: a counter in shared memory, which its event loop increments. `workerUrl` loads this
  * module in every thread.
  */
+
 import { readlinkSync } from 'node:fs';
 import { getEnvironmentData } from 'node:worker_threads';
+import { tryOr } from '../../base/try-or.ts';
 
 /** The key of the shared words in the environment data of a thread. */
 export const heartbeatKey = 'opengslb.heartbeat';
@@ -19,11 +21,7 @@ export function beat(): void {
 }
 
 function kernelId(): number {
-  try {
-    return Number(readlinkSync('/proc/thread-self').split('/').at(-1));
-  } catch {
-    return 0;
-  }
+  return tryOr(() => Number(readlinkSync('/proc/thread-self').split('/').at(-1)), 0);
 }
 
 // The bundle of a thread may contain a second copy of this module.

@@ -3,7 +3,9 @@
  * invalid field rejects the whole message. Outbound, an invalid field is an internal error and throws before it can spread
  * through the cluster.
  */
+
 import assert from 'node:assert/strict';
+import { tryOr } from '../../../base/try-or.ts';
 import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
 import type { Field } from './msgpack.ts';
 import { type Rejection, type RejectionReason, wireLimits } from './wire-limits.ts';
@@ -113,11 +115,7 @@ export function createFieldReader(fields: ReadonlyMap<string, Field>): FieldRead
 function decodeText(value: Uint8Array): string | undefined {
   // Most names are ASCII, and `TextDecoder` would take longer than the rest of the message.
   if (value.every((byte) => byte < 0x80)) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1');
-  try {
-    return strictText.decode(value);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => strictText.decode(value), undefined);
 }
 
 const isAddress = (value: Uint8Array) => value.length === 4 || value.length === 16;

@@ -3,8 +3,10 @@
  * before it is used or recorded. A missing, damaged or exposed key is never replaced by a new one, which would make
  * the zone bogus for resolvers that have the DS of the first.
  */
+
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { basename, join } from 'node:path';
+import { tryOr } from '../../../base/try-or.ts';
 import type { GeneratedKey } from '../../../commands/keys/key-commands.ts';
 import type { KeyAlgorithm } from '../../../events/keys/keys.ts';
 import type { Host } from '../../../platform/host/host.ts';
@@ -149,15 +151,7 @@ function read(host: Host, path: string): SigningKey | undefined {
   const pem = readPrivateFile(host, path, keyLimits.fileBytesMax);
   if (pem === undefined) return undefined;
   if (pem === 'not-valid') throw damaged(path, 'is not a key file');
-  return parsed(pem);
-}
-
-function parsed(pem: Buffer): SigningKey | undefined {
-  try {
-    return signingKey(createPrivateKey(pem));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => signingKey(createPrivateKey(pem)), undefined);
 }
 
 function damaged(path: string, problem: string): SecretsError {

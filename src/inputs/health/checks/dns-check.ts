@@ -2,11 +2,13 @@
  * Checks a DNS server with one query: it must answer with records of the type, and with those that the check names. The query is sent over
  * UDP, and again over TCP if the response was truncated.
  */
+
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { type DecodedPacket, decode, encode, RECURSION_DESIRED, TRUNCATED_RESPONSE } from 'dns-packet';
+import { tryOr } from '../../../base/try-or.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { type DnsQuestion, dnsQuestionOf } from '../../../base/values/monitor-url.ts';
 import { type Attempt, attempt } from '../attempt.ts';
@@ -88,11 +90,7 @@ type Response = DecodedPacket & { readonly rcode?: string };
 
 /** Undefined: this is no DNS message. */
 function decodeResponse(message: Buffer): Response | undefined {
-  try {
-    return decode(message);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => decode(message), undefined);
 }
 
 const headerBytes = 12;

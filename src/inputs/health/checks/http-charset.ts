@@ -9,7 +9,9 @@
  *     <meta>             HTML that is not in UTF-8, in the first 16 KiB
  *     none               UTF-8
  */
+
 import { isAscii } from 'node:buffer';
+import { tryOr } from '../../../base/try-or.ts';
 
 const prescanBytes = 1_024;
 const lateMetaBytes = 16_384;
@@ -73,9 +75,5 @@ function charsetOfMeta(html: string): string | undefined {
 const declaredInAscii = (label: string | undefined): string | undefined => knownCharset(label)?.replace(/^utf-16.*/, 'utf-8');
 
 function knownCharset(label: string | undefined): string | undefined {
-  try {
-    return label === undefined ? undefined : new TextDecoder(label).encoding;
-  } catch {
-    return undefined;
-  }
+  return label === undefined ? undefined : tryOr(() => new TextDecoder(label).encoding, undefined);
 }

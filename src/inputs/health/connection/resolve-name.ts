@@ -3,8 +3,10 @@
  * the C library itself (`dns.lookup`) blocks a thread for each name, and Node runs two of them at a time: a slow name would delay the checks
  * of all others. Other sources of `/etc/nsswitch.conf`, such as mDNS, are not used.
  */
+
 import { isIP } from 'node:net';
 import { getOrCreate } from '../../../base/maps.ts';
+import { tryOr } from '../../../base/try-or.ts';
 import { errorCode } from '../../../platform/error-code.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { isDenial, type Resolver } from '../../../platform/host/resolver-fallback.ts';
@@ -78,11 +80,7 @@ function fileContent<T>(file: string, parse: (text: string) => T): (host: Host) 
     const current = `${mtimeMs} ${size} ${ino}`;
     if (current === version) return content;
     version = current;
-    try {
-      content = parse(files.readFileSync(path, 'utf8'));
-    } catch {
-      content = parse('');
-    }
+    content = tryOr(() => parse(files.readFileSync(path, 'utf8')), undefined) ?? parse('');
     return content;
   };
 }

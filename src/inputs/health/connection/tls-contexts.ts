@@ -2,9 +2,11 @@
  * TLS settings of connections, by file and version. Each combination is prepared once, because parsing the certificate authorities
  * costs more than a whole check. Files are read again after a reload; if that fails, the previous content stays in use.
  */
+
 import { readFileSync } from 'node:fs';
 import { rootCertificates } from 'node:tls';
 import { createMemo } from '../../../base/memoize.ts';
+import { tryOr } from '../../../base/try-or.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { machine } from '../../../platform/host/machine.ts';
 import type { TrustAnchors } from '../../../platform/host/trust-anchors.ts';
@@ -74,13 +76,7 @@ export function createTlsContexts(readDefaults?: () => readonly string[], host: 
 
   return {
     get,
-    find(target) {
-      try {
-        return get(target);
-      } catch {
-        return undefined;
-      }
-    },
+    find: (target) => tryOr(() => get(target), undefined),
     reload() {
       defaults = readDefaults?.();
       host.defaultAuthorities?.(0);
@@ -109,10 +105,6 @@ function parsedOnce(texts: () => readonly string[]): () => Authorities {
   return () => (authorities ??= parseAuthorities(texts()));
 }
 
-const builtInAuthorities = parsedOnce(() => {
-  try {
-    return [...rootCertificates, readFileSync(process.env.NODE_EXTRA_CA_CERTS ?? '', 'utf8')];
-  } catch {
-    return rootCertificates;
-  }
-});
+const builtInAuthorities = parsedOnce(() =>
+  tryOr(() => [...rootCertificates, readFileSync(process.env.NODE_EXTRA_CA_CERTS ?? '', 'utf8')], rootCertificates),
+);

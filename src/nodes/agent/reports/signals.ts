@@ -2,8 +2,10 @@
  * Predictive signals of the host: CPU, memory, and backend failures per minute. They are measured at an interval; a signal becomes
  * bad at its threshold. Signals that the host does not provide are omitted.
  */
+
 import { cpus, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { tryOr } from '../../../base/try-or.ts';
 import type { Claims, Signals as SignalsMessage } from '../../../cluster/identity/agent-messages.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { groupFolders, type ReadText } from '../../../platform/control-groups.ts';
@@ -48,11 +50,7 @@ export function loadReader(host: Host, options: LoadReaderOptions = {}): ReadLoa
 
 /** A missing file is normal, because the kernel or the group does not provide it. */
 function textOrNone(files: Files, path: string): string | undefined {
-  try {
-    return files.readFileSync(path, 'utf8');
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => files.readFileSync(path, 'utf8'), undefined);
 }
 
 /** The counters of the machine in the format of Linux, for systems without such files. */
