@@ -68,16 +68,7 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
       },
       gossipWaiting,
     );
-    let time = 100;
-    await until(
-      'both serfs take a broadcast of ours',
-      () => {
-        time += 1;
-        guest.gossip.broadcast(serfEvent('by-gossip', 'x'.repeat(200), time), 'event');
-        return took(first, 'by-gossip') && took(second, 'by-gossip');
-      },
-      gossipWaiting,
-    );
+    const time = 100;
     guest.gossip.send('serf-1', serfEvent('by-datagram', 'short', time + 1));
     guest.gossip.send('serf-1', serfEvent('by-tcp', 'y'.repeat(3_000), time + 2), { reliable: true });
     host.gossip.send('serf-2', serfEvent('by-tcp-compressed', 'z'.repeat(9_000), time + 3), { reliable: true });
@@ -99,7 +90,7 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
       for (const name of members) assert.equal(await agent.status(name), 'alive');
     }
     const counters = await guest.gossip.counters();
-    assert.ok(counters.roundTrips.count >= 10, `serf answered ${counters.roundTrips.count} probes`);
+    assert.ok(counters.received.ack >= 10, `serf answered ${counters.received.ack} probes`);
     assert.ok(counters.received.ping >= 5, `serf probed ${counters.received.ping} times`);
     assert.ok(counters.sent.pushPull + counters.received.pushPull >= 4, 'state was exchanged periodically');
     assert.deepEqual(nonZero(counters.rejected), {}, 'every message of serf was decoded');

@@ -61,30 +61,17 @@ for (const thread of [true, false]) {
       b.gossip.send(a.gossip.advertised, bytes('by address'));
       const long = 'x'.repeat(1_000_000);
       b.gossip.send('c', bytes(long), { reliable: true });
-      // Few copies are sent, to random members and with probes, so sometimes all of them reach the same member.
-      const again = setInterval(() => c.gossip.broadcast(bytes('to all members')), 500);
-      c.gossip.broadcast(bytes('to all members'));
       const expected = [
-        ...['by address', 'to all members'].map((text) => ({ at: a, text })),
-        ...['by name', 'to all members'].map((text) => ({ at: b, text })),
+        { at: a, text: 'by address' },
+        { at: b, text: 'by name' },
         { at: c, text: long },
       ];
       const missing = () => expected.filter(({ at, text }) => !at.texts().includes(text)).map(({ text }) => text.slice(0, 20));
-      await until('each message arrives', () => missing().length === 0, { ...gossipWaiting, instead: missing }).finally(() =>
-        clearInterval(again),
-      );
+      await until('each message arrives', () => missing().length === 0, { ...gossipWaiting, instead: missing });
       assert.deepEqual(a.messages.find(({ bytes: of }) => Buffer.from(of).toString() === 'by address')?.from, b.gossip.advertised);
       const { swim, sent, received } = await b.gossip.counters();
       assert.equal(sent.user, 2);
-      assert.ok(received.user >= 2 && swim.suspicions === 0);
-    });
-
-    it('updates its metadata', async () => {
-      const { a, b } = await startThree({ thread });
-      await a.gossip.updateMeta(bytes('new'));
-      await until('b receives of it', () => Buffer.from(b.view('a')?.meta ?? []).toString() === 'new', gossipWaiting);
-      assert.ok(b.told().includes('updated a'));
-      assert.equal(Buffer.from(a.view('a')?.meta ?? []).toString(), 'new');
+      assert.ok(received.user === 1 && swim.suspicions === 0);
     });
 
     it('leaves, and rejoins with the same name at another address', async () => {
@@ -107,7 +94,9 @@ for (const thread of [true, false]) {
 
     it('rejoins after a restart with a lower incarnation', async () => {
       const { key, a, b } = await startThree({ thread });
-      for (const meta of ['1', '2', '3']) await b.gossip.updateMeta(bytes(meta));
+      const { address } = b.gossip.advertised;
+      // Each change of the address raises the incarnation.
+      for (const each of ['127.0.0.98', '127.0.0.99', address]) b.gossip.advertise(each);
       await until('a knows a high incarnation', () => (a.view('b')?.incarnation ?? 0) >= 4, gossipWaiting);
       const place = b.place;
       await b.gossip.close();
@@ -226,7 +215,7 @@ describe('a busy main thread', { timeout: 60_000 }, () => {
   it('does not cause a suspicion or lose messages', async () => {
     const { key, a, b, c } = await startThree({ timing: { probeIntervalMs: 250, probeTimeoutMs: 100 } });
     assert.ok(key);
-    const before = (await b.gossip.counters()).roundTrips.count;
+    const before = (await b.gossip.counters()).received.ack;
     a.gossip.send('b', bytes('before'));
     c.gossip.send('b', bytes('before, too'));
     // This thread owns all three members, and is blocked for 5 s.
@@ -241,7 +230,7 @@ describe('a busy main thread', { timeout: 60_000 }, () => {
         [],
       );
     }
-    const probes = (await b.gossip.counters()).roundTrips.count - before;
+    const probes = (await b.gossip.counters()).received.ack - before;
     assert.ok(probes >= 15, `in 5 s there are 20 turns, and b was answered ${probes} times`);
   });
 });

@@ -52,7 +52,7 @@ const input: fc.Arbitrary<Input> = fc.oneof(
   fc.record({ type: fc.constant('streamFailed' as const), stream, reason: fc.constant('no') }),
   fc.record({ type: fc.constant('sendFailed' as const), to: place, remote: fc.boolean() }),
   fc.record({ type: fc.constant('join' as const), addresses: fc.array(place, { maxLength: 3 }), remember: fc.boolean() }),
-  fc.record({ type: fc.constant('updateMeta' as const), meta }),
+  fc.record({ type: fc.constant('advertise' as const), address: fc.constantFrom('10.0.0.1', '10.0.0.9') }),
   fc.record({ type: fc.constant('leave' as const), timeoutMs: fc.constantFrom(0, 1_000) }),
 );
 

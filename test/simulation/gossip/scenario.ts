@@ -119,9 +119,10 @@ const troubles: readonly Trouble[] = [
       if (member.runs === run) cluster.crash(member);
     });
   },
-  function describe(cluster) {
+  function raiseIncarnation(cluster) {
     const member = pickWhere(cluster, (one) => isRunning(one) && !one.stopped);
-    if (member !== undefined) cluster.step(member, { type: 'updateMeta', meta: Uint8Array.of(cluster.draws.whole(256)) });
+    if (member === undefined) return;
+    for (const address of ['192.0.2.1', member.place.address]) cluster.step(member, { type: 'advertise', address });
   },
 ];
 

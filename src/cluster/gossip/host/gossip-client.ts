@@ -183,11 +183,6 @@ export async function openGossipClient(
       post({ type: 'sendUser', to, bytes: new Uint8Array(bytes), reliable, answered }),
     authenticated: (name, address) => post({ type: 'authenticated', name, address }),
     answer: (to, bytes) => post({ type: 'answerUser', to, bytes: new Uint8Array(bytes) }),
-    broadcast: (bytes, key) => post({ type: 'broadcast', bytes: new Uint8Array(bytes), ...(key === undefined ? {} : { key }) }),
-    async updateMeta(meta) {
-      await send({ type: 'updateMeta', meta: new Uint8Array(meta) });
-      members.set(self.name, { ...(members.get(self.name) ?? self), meta: new Uint8Array(meta) });
-    },
     leave: (timeoutMs) => send({ type: 'leave', timeoutMs }),
     keys: {
       list: () => send({ type: 'listKeys' }),

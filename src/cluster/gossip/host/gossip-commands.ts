@@ -31,7 +31,6 @@ export type KeyAction = 'install' | 'use' | 'remove';
 
 export type MemberCommand =
   | Extract<Input, { readonly type: 'sendUser' | 'answerUser' | 'authenticated' | 'advertise' }>
-  | { readonly type: 'broadcast'; readonly bytes: Uint8Array; readonly key?: string }
   /** The owner has processed the last batch. */
   | { readonly type: 'acknowledge' }
   | ({ readonly id: number } & MemberRequest);
@@ -39,7 +38,6 @@ export type MemberCommand =
 /** A command with a response. */
 export type MemberRequest =
   | { readonly type: 'join'; readonly addresses: readonly Address[]; readonly remember: boolean }
-  | { readonly type: 'updateMeta'; readonly meta: Uint8Array }
   | { readonly type: 'leave'; readonly timeoutMs: number }
   | { readonly type: 'listKeys' }
   | { readonly type: 'changeKeys'; readonly action: KeyAction; readonly key: string }
@@ -50,7 +48,6 @@ export type MemberRequest =
 /** The response to each type of request. */
 export interface MemberResponses {
   readonly join: readonly JoinResult[];
-  readonly updateMeta: undefined;
   readonly leave: boolean;
   readonly listKeys: readonly GossipKeyView[];
   readonly changeKeys: GossipKeyOutcome;

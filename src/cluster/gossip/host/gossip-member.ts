@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { assertNever } from '../../../base/assert-never.ts';
 import { type Clock, systemClock } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
-import type { Time } from '../../../platform/host/time.ts';
 import type { Address } from '../swim/address.ts';
 import { createSwim, swimSettings } from '../swim/swim.ts';
 import type { Input, Member, MemberState, Output, Swim } from '../swim/swim-interface.ts';
@@ -18,7 +17,6 @@ import type { GossipCounters } from './gossip.ts';
 import type { MemberCommand, MemberNotification, MemberRequest, MemberResponses, MemberSettings, Started } from './gossip-commands.ts';
 import { changeKeys, keyViews, ringOf } from './gossip-keys.ts';
 import { createInbox, type Inbox } from './inbox.ts';
-import { createRoundTrips, type RoundTrips } from './round-trips.ts';
 import { createTimer, type Timer } from './timer.ts';
 import { createUdpProbes, type UdpProbes } from './udp-probes.ts';
 
@@ -33,7 +31,6 @@ interface MemberParts {
   readonly notify: (notification: MemberNotification) => void;
   readonly clock: Clock;
   readonly inbox: Inbox;
-  readonly roundTrips: RoundTrips;
   readonly sent: Record<Message['type'], number>;
   readonly received: Record<Message['type'], number>;
   ring: KeyRing;
@@ -46,7 +43,6 @@ interface RunningMember extends MemberParts {
   readonly udpProbes: UdpProbes;
   /** Ids of pending requests. A join is identified by its first address object. */
   readonly joins: Map<Address, number>;
-  readonly metaUpdates: number[];
   readonly leaves: number[];
   /** Result of the leave; undefined: it has not left. */
   left: boolean | undefined;
@@ -68,7 +64,6 @@ export async function startMember(
     clock: systemClock(host.time),
     ring: ringOf(settings.keys),
     inbox: createInbox(settings.limits),
-    roundTrips: createRoundTrips(),
     sent: zeros(messageTypes),
     received: zeros(messageTypes),
   };
@@ -85,7 +80,7 @@ export async function startMember(
       isMember: (address) => member !== undefined && isMemberAddress(member, address),
       now: parts.clock.now,
     },
-    transportEvents(host.time, () => member),
+    transportEvents(() => member),
   );
   const running = startProtocol(host, parts, transport);
   member = running;
@@ -93,7 +88,7 @@ export async function startMember(
   const self = running.swim.members().find(({ name }) => name === settings.name);
   assert(self !== undefined, 'the member list contains the local member');
   const started = { advertised: { address: self.address, port: self.port }, port: transport.port, self: compact(self) };
-  return { started, execute: (command) => executeCommand(host.time, running, command) };
+  return { started, execute: (command) => executeCommand(running, command) };
 }
 
 function startProtocol(host: Host, parts: MemberParts, transport: Transport): RunningMember {
@@ -106,14 +101,11 @@ function startProtocol(host: Host, parts: MemberParts, transport: Transport): Ru
     ...parts,
     transport,
     swim,
-    timer: createTimer(clock, receivedCount, () => step(host.time, member, { type: 'tick' })),
+    timer: createTimer(clock, receivedCount, () => step(member, { type: 'tick' })),
     joins: new Map(),
-    metaUpdates: [],
     leaves: [],
     left: undefined,
-    udpProbes: createUdpProbes(clock, (message, to) =>
-      sendDatagram(host.time, member, { type: 'send', messages: [message], to, crc: false }),
-    ),
+    udpProbes: createUdpProbes(clock, (message, to) => sendDatagram(member, { type: 'send', messages: [message], to, crc: false })),
     memberAddresses: undefined,
     isBatchScheduled: false,
     isClosed: false,
@@ -121,7 +113,7 @@ function startProtocol(host: Host, parts: MemberParts, transport: Transport): Ru
   return member;
 }
 
-function transportEvents(time: Time, current: () => RunningMember | undefined): TransportEvents {
+function transportEvents(current: () => RunningMember | undefined): TransportEvents {
   const withMember = (action: (member: RunningMember) => void) => {
     const member = current();
     if (member !== undefined) action(member);
@@ -129,25 +121,22 @@ function transportEvents(time: Time, current: () => RunningMember | undefined): 
   return {
     received: (messages, from) =>
       withMember((member) => {
-        for (const message of messages) {
-          member.received[message.type] += 1;
-          if (message.type === 'ack') member.roundTrips.acknowledged(message.seqNo, from, time.monotonic());
-        }
+        for (const message of messages) member.received[message.type] += 1;
         const others = messages.filter((message) => message.type !== 'ack' || !member.udpProbes.acknowledged(message.seqNo));
-        step(time, member, { type: 'datagram', messages: others, from });
+        step(member, { type: 'datagram', messages: others, from });
       }),
-    sendFailed: (to, remote) => withMember((member) => step(time, member, { type: 'sendFailed', to, remote })),
+    sendFailed: (to, remote) => withMember((member) => step(member, { type: 'sendFailed', to, remote })),
     request: (stream, message, from) =>
       withMember((member) => {
         countStreamMessage(member, message);
-        step(time, member, { type: 'request', stream, message, from });
+        step(member, { type: 'request', stream, message, from });
       }),
     response: (stream, message) =>
       withMember((member) => {
         countStreamMessage(member, message);
-        step(time, member, { type: 'response', stream, message });
+        step(member, { type: 'response', stream, message });
       }),
-    failed: (stream, reason) => withMember((member) => step(time, member, { type: 'streamFailed', stream, reason })),
+    failed: (stream, reason) => withMember((member) => step(member, { type: 'streamFailed', stream, reason })),
     broken: (error) =>
       withMember(async (member) => {
         if (member.isClosed) return;
@@ -163,17 +152,17 @@ function countStreamMessage({ received, transport }: RunningMember, message: Mes
 }
 
 /** Applies one input, and executes the outputs in order. */
-function step(time: Time, member: RunningMember, input: Input): void {
+function step(member: RunningMember, input: Input): void {
   if (member.isClosed) return;
-  for (const output of member.swim.step(input, member.clock.now())) executeOutput(time, member, output);
+  for (const output of member.swim.step(input, member.clock.now())) executeOutput(member, output);
   member.timer.set(member.swim.nextDeadline());
 }
 
-function executeOutput(time: Time, member: RunningMember, output: Output) {
+function executeOutput(member: RunningMember, output: Output) {
   const { transport, sent, inbox } = member;
   switch (output.type) {
     case 'send':
-      return sendDatagram(time, member, output);
+      return sendDatagram(member, output);
     case 'open':
       sent[output.message.type] += 1;
       return transport.open({ ...output, timeoutMs: Math.max(0, output.deadline - member.clock.now()) });
@@ -189,14 +178,8 @@ function executeOutput(time: Time, member: RunningMember, output: Output) {
     case 'user':
       if (!inbox.addMessage({ from: output.from, bytes: output.bytes })) transport.counts.dropped['inbox-full'] += 1;
       return scheduleBatch(member);
-    case 'userState':
-      // Only other programs send application state; it is ignored.
-      return;
     case 'joined':
       return respondToJoin(member, output.results);
-    case 'metaUpdated':
-      for (const id of member.metaUpdates.splice(0)) respond(member, id, 'updateMeta', undefined);
-      return;
     case 'left':
       member.left = output.complete;
       for (const id of member.leaves.splice(0)) respond(member, id, 'leave', output.complete);
@@ -206,10 +189,8 @@ function executeOutput(time: Time, member: RunningMember, output: Output) {
   }
 }
 
-function sendDatagram(time: Time, { sent, roundTrips, transport }: RunningMember, { messages, to, crc }: Output & { type: 'send' }): void {
+function sendDatagram({ sent, transport }: RunningMember, { messages, to, crc }: Output & { type: 'send' }): void {
   for (const message of messages) sent[message.type] += 1;
-  const [first] = messages;
-  if (first?.type === 'ping') roundTrips.pinged(first.seqNo, to, time.monotonic());
   transport.send(messages, to, crc);
 }
 
@@ -223,29 +204,23 @@ function respondToJoin(member: RunningMember, results: MemberResponses['join']):
 }
 
 /** Executes a command of the owner. A closed member does not respond. */
-function executeCommand(time: Time, member: RunningMember, command: MemberCommand) {
+function executeCommand(member: RunningMember, command: MemberCommand) {
   if (member.isClosed) return;
   switch (command.type) {
     case 'sendUser':
     case 'answerUser':
     case 'authenticated':
     case 'advertise':
-      return step(time, member, command);
-    case 'broadcast':
-      return step(time, member, {
-        type: 'broadcastUser',
-        bytes: command.bytes,
-        ...(command.key === undefined ? {} : { key: command.key }),
-      });
+      return step(member, command);
     case 'acknowledge':
       member.inbox.acknowledge();
       return scheduleBatch(member);
     default:
-      return executeRequest(time, member, command, command.id);
+      return executeRequest(member, command, command.id);
   }
 }
 
-function executeRequest(time: Time, member: RunningMember, request: MemberRequest, id: number) {
+function executeRequest(member: RunningMember, request: MemberRequest, id: number) {
   switch (request.type) {
     case 'join': {
       // Copies, because each join is identified by its first address object.
@@ -253,15 +228,12 @@ function executeRequest(time: Time, member: RunningMember, request: MemberReques
       const [first] = addresses;
       if (first === undefined) return respond(member, id, 'join', []);
       member.joins.set(first, id);
-      return step(time, member, { type: 'join', addresses, remember: request.remember });
+      return step(member, { type: 'join', addresses, remember: request.remember });
     }
-    case 'updateMeta':
-      member.metaUpdates.push(id);
-      return step(time, member, { type: 'updateMeta', meta: request.meta });
     case 'leave':
       if (member.left !== undefined) return respond(member, id, 'leave', member.left);
       member.leaves.push(id);
-      return step(time, member, { type: 'leave', timeoutMs: request.timeoutMs });
+      return step(member, { type: 'leave', timeoutMs: request.timeoutMs });
     case 'listKeys':
       return respond(member, id, 'listKeys', keyViews(member.ring));
     case 'changeKeys': {
@@ -306,18 +278,18 @@ function isMemberAddress(member: RunningMember, address: string): boolean {
   return member.memberAddresses.has(address);
 }
 
-function countersOf({ sent, received, transport, swim, roundTrips }: RunningMember): GossipCounters {
+function countersOf({ sent, received, transport, swim }: RunningMember): GossipCounters {
   const members: Record<MemberState, number> = { alive: 0, suspect: 0, dead: 0, left: 0 };
   for (const member of swim.members()) members[member.state] += 1;
   return {
     sent: { ...sent },
     received: { ...received },
-    ...structuredClone(transport.counts),
+    rejected: { ...transport.counts.rejected },
+    dropped: { ...transport.counts.dropped },
     swim: swim.counters(),
     members,
     queueLength: swim.queueLength(),
     awareness: swim.awareness(),
-    roundTrips: roundTrips.counts(),
   };
 }
 

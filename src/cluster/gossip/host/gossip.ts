@@ -6,7 +6,7 @@ import { CodedError } from '../../../base/program-error.ts';
 import type { Address } from '../swim/address.ts';
 import type { Member, MemberChange, MemberState, Sender, SwimCounters } from '../swim/swim-interface.ts';
 import type { Timing, TimingPreset } from '../swim/timing.ts';
-import type { DropReason, FlowCounts, TransportLimits } from '../transport/transport-limits.ts';
+import type { DropReason, TransportLimits } from '../transport/transport-limits.ts';
 import type { KeyError } from '../wire/key-ring.ts';
 import type { Message } from '../wire/messages.ts';
 import type { RejectionReason } from '../wire/wire-limits.ts';
@@ -48,7 +48,7 @@ export interface GossipOptions {
 
 /** Called in the owner's thread, one at a time. Exceptions are not caught. */
 export interface GossipListeners {
-  /** Application messages, in any order. Broadcasts arrive several times. */
+  /** Application messages, in any order. */
   readonly messages?: (batch: readonly UserMessage[]) => void;
   /** Membership events; see `MemberUpdate`. */
   readonly members?: (batch: readonly MemberUpdate[]) => void;
@@ -99,10 +99,6 @@ export interface Gossip {
    * that address counts, whatever the gossip claims, and the member has priority in a full member list.
    */
   authenticated(name: string, address: Address): void;
-  /** Broadcasts a message of at most `swimLimits.userBytes`. A newer message with the same key replaces an older one. */
-  broadcast(bytes: Uint8Array, key?: string): void;
-  /** Updates the metadata, at most 512 bytes. Resolves when the broadcast reached its retransmit limit. */
-  updateMeta(meta: Uint8Array): Promise<void>;
   /** Leaves the cluster; call `close` afterwards. True: the broadcast was completed, or there were no other members. */
   leave(timeoutMs: number): Promise<boolean>;
   readonly keys: GossipKeys;
@@ -151,8 +147,6 @@ export interface GossipCounters {
   /** Messages sent and accepted, by type. */
   readonly sent: Readonly<Record<Message['type'], number>>;
   readonly received: Readonly<Record<Message['type'], number>>;
-  readonly datagrams: Readonly<FlowCounts>;
-  readonly streams: Readonly<FlowCounts>;
   /** Rejected input by reason; `undecryptable`: no key decrypts it. */
   readonly rejected: Readonly<Record<RejectionReason, number>>;
   /** Dropped because of a limit or a network error. */
@@ -165,15 +159,6 @@ export interface GossipCounters {
   readonly queueLength: number;
   /** Current health score. 0: healthy; up to 7: this member misses responses and probes more slowly. */
   readonly awareness: number;
-  readonly roundTrips: RoundTripCounts;
-}
-
-/** Round trips of direct probes over UDP. */
-export interface RoundTripCounts {
-  readonly count: number;
-  readonly sumMs: number;
-  /** Cumulative histogram. */
-  readonly buckets: readonly { readonly upperBoundMs: number; readonly count: number }[];
 }
 
 /** Stable error codes. */

@@ -10,8 +10,8 @@
 import type { Message } from '../wire/messages.ts';
 
 export interface Broadcast {
-  /** A newer broadcast with the same name replaces it; undefined: nothing does. */
-  readonly name: string | undefined;
+  /** A newer broadcast with the same name replaces it. */
+  readonly name: string;
   readonly message: Message;
   /** The encoded size. */
   readonly bytes: number;
@@ -27,11 +27,10 @@ export interface BroadcastQueue {
   /** Names with a queued broadcast; a name is removed when its broadcast was completed or dropped. */
   readonly byName: Map<string, QueuedBroadcast>;
   enqueued: number;
-  length: number;
 }
 
 export function emptyQueue(): BroadcastQueue {
-  return { tiers: [], byName: new Map(), enqueued: 0, length: 0 };
+  return { tiers: [], byName: new Map(), enqueued: 0 };
 }
 
 const isBefore = (entry: QueuedBroadcast, bytes: number, order: number) =>
@@ -61,50 +60,37 @@ function insert(queue: BroadcastQueue, entry: QueuedBroadcast): void {
   tier.splice(indexIn(tier, entry.bytes, entry.order), 0, entry);
 }
 
-function removeEntry(queue: BroadcastQueue, entry: QueuedBroadcast): void {
-  queue.length--;
-  if (entry.name !== undefined && queue.byName.get(entry.name) === entry) queue.byName.delete(entry.name);
-}
-
 /** Adds a broadcast. Beyond `lengthMax`, the most transmitted one is dropped. Returns the number dropped. */
 export function enqueue(queue: BroadcastQueue, broadcast: Broadcast, lengthMax: number): number {
-  const older = broadcast.name === undefined ? undefined : queue.byName.get(broadcast.name);
+  const older = queue.byName.get(broadcast.name);
   if (older !== undefined) {
     const tier = tierOf(queue, older.transmits);
     tier.splice(indexIn(tier, older.bytes, older.order), 1);
-    removeEntry(queue, older);
   }
   const entry = { order: queue.enqueued++, transmits: 0, ...broadcast };
   insert(queue, entry);
-  queue.length++;
-  if (entry.name !== undefined) queue.byName.set(entry.name, entry);
+  queue.byName.set(entry.name, entry);
   return prune(queue, lengthMax);
 }
 
 /** Drops the most transmitted broadcasts, of these the shortest and oldest, until at most `lengthMax` are left. */
 function prune(queue: BroadcastQueue, lengthMax: number): number {
   let dropped = 0;
-  for (let transmits = queue.tiers.length - 1; transmits >= 0 && queue.length > lengthMax; transmits--) {
+  for (let transmits = queue.tiers.length - 1; transmits >= 0 && queue.byName.size > lengthMax; transmits--) {
     const tier = queue.tiers[transmits] as QueuedBroadcast[];
-    while (tier.length > 0 && queue.length > lengthMax) {
-      removeEntry(queue, tier.pop() as QueuedBroadcast);
+    while (tier.length > 0 && queue.byName.size > lengthMax) {
+      queue.byName.delete((tier.pop() as QueuedBroadcast).name);
       dropped++;
     }
   }
   return dropped;
 }
 
-interface TakenBroadcasts {
-  readonly messages: readonly Message[];
-  /** Remaining budget in bytes. */
-  readonly left: number;
-}
-
 /**
  * Takes broadcasts for one packet of `budget` bytes, each with `overhead` more bytes. Each counts as one transmission;
  * broadcasts that reached `limit` are removed, the others are queued again, but not taken twice for one packet.
  */
-export function takeBroadcasts(queue: BroadcastQueue, budget: number, overhead: number, limit: number): TakenBroadcasts {
+export function takeBroadcasts(queue: BroadcastQueue, budget: number, overhead: number, limit: number): readonly Message[] {
   const taken: QueuedBroadcast[] = [];
   let left = budget;
   for (const tier of queue.tiers) {
@@ -120,8 +106,8 @@ export function takeBroadcasts(queue: BroadcastQueue, budget: number, overhead: 
   }
   for (const entry of taken) {
     entry.transmits++;
-    if (entry.transmits >= limit) removeEntry(queue, entry);
+    if (entry.transmits >= limit) queue.byName.delete(entry.name);
     else insert(queue, entry);
   }
-  return { messages: taken.map(({ message }) => message), left };
+  return taken.map(({ message }) => message);
 }

@@ -1,16 +1,15 @@
 /**
- * Sends broadcasts: in their own packets, several times a second to a few random members, and piggybacked on probes and
- * acknowledgements. Membership updates have priority over application messages, which the protocol transports unread:
+ * Broadcasts membership updates: in their own packets, several times a second to a few random members, and piggybacked on probes and
+ * acknowledgements. An application message is sent to one member, and the protocol transports it unread:
  *
  *     application message   transport                   delivery
  *     best effort           one datagram                at most once
  *     reliable              its own TCP stream          once, or the transport counts a failure
  *     answer                that of the message         as above; see `answerUser`
- *     broadcast             gossip                      several times; the application removes duplicates
  */
 import { encode, type Message } from '../wire/messages.ts';
 import type { Address } from './address.ts';
-import { type Broadcast, type BroadcastQueue, enqueue, takeBroadcasts } from './broadcast-queue.ts';
+import { enqueue, takeBroadcasts } from './broadcast-queue.ts';
 import { type Input, packetBudget, partBytes, type Sender } from './swim-interface.ts';
 import { emit, isOwnName, type MemberRecord, protocolMax, reject, type SwimState, selectMembers } from './swim-state.ts';
 import { retransmitLimit } from './timing.ts';
@@ -21,26 +20,16 @@ function sizeOf(message: Message): number {
 
 /** Queues a membership update, replacing an older one about the same member. */
 export function queueBroadcast(state: SwimState, name: string, message: Message): void {
-  add(state, state.membership, { name, message, bytes: sizeOf(message) }, state.settings.limits.broadcasts);
+  const broadcast = { name, message, bytes: sizeOf(message) };
+  for (let dropped = enqueue(state.membership, broadcast, state.settings.limits.broadcasts); dropped > 0; dropped--)
+    reject(state, 'queue-full');
 }
 
-/** Queues an application message, replacing an older one with the same key. */
-export function queueUserBroadcast(state: SwimState, bytes: Uint8Array, key: string | undefined): void {
-  const message: Message = { type: 'user', bytes };
-  if (bytes.length > state.settings.limits.userBytes) reject(state, 'message-too-large');
-  else add(state, state.user, { name: key, message, bytes: sizeOf(message) }, state.settings.limits.userBroadcasts);
-}
-
-function add(state: SwimState, queue: BroadcastQueue, broadcast: Broadcast, lengthMax: number): void {
-  for (let dropped = enqueue(queue, broadcast, lengthMax); dropped > 0; dropped--) reject(state, 'queue-full');
-}
-
-/** Broadcasts that fit into `budget` bytes, membership updates first. */
+/** Broadcasts that fit into `budget` bytes. */
 function takePiggyback(state: SwimState, budget: number): readonly Message[] {
-  if (state.membership.length + state.user.length === 0) return [];
+  if (state.membership.byName.size === 0) return [];
   const limit = retransmitLimit(state.settings.timing.retransmitMult, state.list.length);
-  const { messages: updates, left } = takeBroadcasts(state.membership, budget, partBytes, limit);
-  return state.user.length === 0 ? updates : [...updates, ...takeBroadcasts(state.user, left, partBytes, limit).messages];
+  return takeBroadcasts(state.membership, budget, partBytes, limit);
 }
 
 /** Sends one packet, with piggybacked broadcasts in the remaining space. */
@@ -57,7 +46,7 @@ function receivesGossip(state: SwimState, record: MemberRecord, now: number): bo
 
 /** One gossip round: sends pending broadcasts to each selected member, until the queue is empty. */
 export function gossip(state: SwimState, now: number): void {
-  if (state.membership.length + state.user.length === 0) return;
+  if (state.membership.byName.size === 0) return;
   const targets = selectMembers(state, state.settings.timing.gossipNodes, (record) => receivesGossip(state, record, now));
   for (const record of targets) {
     const messages = takePiggyback(state, packetBudget);

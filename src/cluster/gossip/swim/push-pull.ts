@@ -41,8 +41,10 @@ export function answerPushPull(state: SwimState, stream: number, request: PushPu
  *     alive                     apply as an alive message
  *     left                      apply as a dead message from the member itself
  *     suspect or dead           apply as a suspect message from the local member
+ *
+ * Only other programs send application state, which is ignored.
  */
-function mergeState(state: SwimState, { nodes, userState, join }: PushPull, now: number): string | undefined {
+function mergeState(state: SwimState, { nodes }: PushPull, now: number): string | undefined {
   const valid = nodes.filter(({ vsn }) => isValidVsn(vsn));
   for (let invalid = nodes.length - valid.length; invalid > 0; invalid--) reject(state, 'incompatible-version');
   const versions = [...valid, ...state.list].map(({ vsn, state: nodeState }) => ({ vsn, isAlive: nodeState === 'alive' }));
@@ -51,7 +53,6 @@ function mergeState(state: SwimState, { nodes, userState, join }: PushPull, now:
     return 'incompatible protocol versions; run the same version on all members';
   }
   for (const node of valid) mergeRecord(state, node, now);
-  if (userState.length > 0) emit(state, { type: 'userState', bytes: userState, join });
   return undefined;
 }
 

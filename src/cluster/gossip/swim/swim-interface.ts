@@ -52,17 +52,15 @@ export interface SwimSettings {
  *     members                unknown members are ignored: `too-many-members`; authenticated ones replace others
  *     relays                 indirect pings are rejected: `too-many-relays`
  *     broadcasts             the most transmitted broadcast is dropped: `queue-full`
- *     userBroadcasts         the same, for application messages
  *     exchanges              joins wait; a periodic push/pull is skipped
  *     failedMembers          reconnecting to the member that failed first stops
- *     userBytes              an application message over UDP or by broadcast is rejected: `message-too-large`
+ *     userBytes              an application message over UDP is rejected: `message-too-large`
  *     reliableBytes          the same over TCP
  */
 export interface SwimLimits {
   readonly members: number;
   readonly relays: number;
   readonly broadcasts: number;
-  readonly userBroadcasts: number;
   readonly exchanges: number;
   readonly failedMembers: number;
   readonly userBytes: number;
@@ -80,7 +78,6 @@ export const swimLimits: SwimLimits = {
   members: 20_000,
   relays: 1_024,
   broadcasts: 20_000,
-  userBroadcasts: 1_024,
   exchanges: 16,
   failedMembers: 1_024,
   userBytes: packetBudget - partBytes - 1,
@@ -127,8 +124,6 @@ export type Input =
   | { readonly type: 'leave'; readonly timeoutMs: number }
   /** Changes the IP address of the local member. */
   | { readonly type: 'advertise'; readonly address: string }
-  /** Causes one output `metaUpdated`. */
-  | { readonly type: 'updateMeta'; readonly meta: Uint8Array }
   | {
       readonly type: 'sendUser';
       readonly to: string | Address;
@@ -139,9 +134,7 @@ export type Input =
     }
   | { readonly type: 'answerUser'; readonly to: Sender; readonly bytes: Uint8Array }
   /** The application has authenticated the member with this name at this address, which replaces the one in the gossip. */
-  | { readonly type: 'authenticated'; readonly name: string; readonly address: Address }
-  /** Broadcasts arrive several times, so receivers must deduplicate. A newer one with the same key replaces an older one. */
-  | { readonly type: 'broadcastUser'; readonly bytes: Uint8Array; readonly key?: string };
+  | { readonly type: 'authenticated'; readonly name: string; readonly address: Address };
 
 export type MemberChange =
   | 'joined'
@@ -180,11 +173,7 @@ export type Output =
   | { readonly type: 'close'; readonly stream: number }
   | { readonly type: 'member'; readonly change: MemberChange; readonly member: Member }
   | { readonly type: 'user'; readonly bytes: Uint8Array; readonly from: Sender }
-  /** Application state received in a push/pull. */
-  | { readonly type: 'userState'; readonly bytes: Uint8Array; readonly join: boolean }
   | { readonly type: 'joined'; readonly results: readonly JoinResult[] }
-  /** The metadata broadcast is complete, or there are no other members. */
-  | { readonly type: 'metaUpdated' }
   /** `complete`: the leave broadcast is complete, or there are no other members. */
   | { readonly type: 'left'; readonly complete: boolean };
 

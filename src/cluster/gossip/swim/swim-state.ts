@@ -92,7 +92,6 @@ export interface SwimState {
   stream: number;
   awareness: number;
   readonly membership: BroadcastQueue;
-  readonly user: BroadcastQueue;
   readonly suspects: Set<MemberRecord>;
   /** Earliest suspicion deadline. Stored, because a partition causes thousands of suspicions, and every step reads it. */
   suspicionsEndAt: number;
@@ -104,8 +103,6 @@ export interface SwimState {
   readonly failedMembers: Map<string, Address & { readonly since: number }>;
   readonly joinAddresses: Map<string, Address>;
   leaving: { readonly deadline: number; done: boolean } | undefined;
-  /** Whether completion of a metadata update is still to be reported. */
-  metaBroadcastPending: boolean;
   probeAt: number;
   gossipAt: number;
   pushPullAt: number;

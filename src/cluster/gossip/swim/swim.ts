@@ -5,9 +5,8 @@
  */
 import { assertNever } from '../../../base/assert-never.ts';
 import type { Message } from '../wire/messages.ts';
-import { wireLimits } from '../wire/wire-limits.ts';
 import type { Address } from './address.ts';
-import { answerUser, deliverUser, gossip, queueUserBroadcast, sendUser } from './broadcast.ts';
+import { answerUser, deliverUser, gossip, sendUser } from './broadcast.ts';
 import { emptyQueue } from './broadcast-queue.ts';
 import { announceSelf, applyAlive, applyDead, applySuspect, expireSuspicions, extendSuspicion } from './member-status.ts';
 import {
@@ -56,7 +55,7 @@ export function createSwim(settings: SwimSettings, self: SelfDescription, random
     step(input, at) {
       if (state.gossipAt <= at && !hasGossip(state)) state.gossipAt = nextInterval(state.gossipAt, gossipIntervalMs(state), at);
       apply(state, input, at);
-      completeBroadcasts(state);
+      completeLeaveIfSent(state);
       const { outputs } = state;
       state.outputs = [];
       return outputs;
@@ -64,7 +63,7 @@ export function createSwim(settings: SwimSettings, self: SelfDescription, random
     nextDeadline: () => nextDeadline(state),
     members: () => [...state.records.values()].map(memberOf).sort((one, other) => (one.name < other.name ? -1 : 1)),
     awareness: () => state.awareness,
-    queueLength: () => state.membership.length + state.user.length,
+    queueLength: () => state.membership.byName.size,
     counters: () => ({ ...state.counters, rejected: { ...state.counters.rejected } }),
   };
 }
@@ -84,7 +83,6 @@ function initialState(settings: SwimSettings, self: SwimState['self'], random: (
     stream: 0,
     awareness: 0,
     membership: emptyQueue(),
-    user: emptyQueue(),
     suspects: new Set(),
     suspicionsEndAt: Infinity,
     probe: undefined,
@@ -94,7 +92,6 @@ function initialState(settings: SwimSettings, self: SwimState['self'], random: (
     failedMembers: new Map(),
     joinAddresses: new Map(),
     leaving: undefined,
-    metaBroadcastPending: false,
     // Random start times, so that members that start together are not synchronized.
     probeAt: randomStart(settings.timing.probeIntervalMs),
     gossipAt: randomStart(settings.timing.gossipIntervalMs),
@@ -147,16 +144,12 @@ function apply(state: SwimState, input: Input, now: number) {
       return leave(state, input.timeoutMs, now);
     case 'advertise':
       return advertise(state, input.address);
-    case 'updateMeta':
-      return updateMeta(state, input.meta);
     case 'sendUser':
       return sendUser(state, input, now);
     case 'answerUser':
       return answerUser(state, input, now);
     case 'authenticated':
       return authenticateMember(state, input.name, input.address, now);
-    case 'broadcastUser':
-      return queueUserBroadcast(state, input.bytes, input.key);
     default:
       return assertNever(input);
   }
@@ -204,7 +197,7 @@ function receiveRequest(state: SwimState, stream: number, message: Message, from
 const gossipIntervalMs = (state: SwimState) => state.settings.timing.gossipIntervalMs;
 
 /** A member without others keeps its broadcasts until one joins, and needs no timer for them. */
-const hasGossip = (state: SwimState): boolean => state.membership.length + state.user.length > 0 && state.list.length > 1;
+const hasGossip = (state: SwimState): boolean => state.membership.byName.size > 0 && state.list.length > 1;
 
 /** Next time after `now` of a timer with this interval; missed intervals are skipped. */
 function nextInterval(at: number, intervalMs: number, now: number): number {
@@ -272,16 +265,6 @@ function nextDeadline(state: SwimState): number {
   return at;
 }
 
-/** Updates the local metadata with a higher incarnation. Ignored while leaving. */
-function updateMeta(state: SwimState, meta: Uint8Array) {
-  state.metaBroadcastPending = true;
-  if (meta.length > wireLimits.metaBytesMax) return reject(state, 'message-too-large');
-  if (state.leaving !== undefined) return;
-  const self = selfRecord(state);
-  self.meta = meta;
-  announceSelf(state, self.incarnation + 1);
-}
-
 /** Members that have the earlier address keep it until it fails, as after a restart at another address. Ignored while leaving. */
 function advertise(state: SwimState, address: string): void {
   if (state.leaving !== undefined || address === state.self.address) return;
@@ -305,20 +288,12 @@ function completeLeave(state: SwimState, complete: boolean): void {
   emit(state, { type: 'left', complete });
 }
 
-/**
- * Reports a metadata update or leave when its broadcast reached the retransmit limit, or at once if there are no other members.
- * A leave also waits for application messages, which are sent after membership updates.
- */
-function completeBroadcasts(state: SwimState): void {
-  if (state.leaving === undefined && !state.metaBroadcastPending) return;
+/** Reports a leave when its broadcast reached the retransmit limit, or at once if there are no other members. */
+function completeLeaveIfSent(state: SwimState): void {
+  if (state.leaving === undefined) return;
   const isAlone = !state.list.some((record) => !isOwnName(state, record.name) && (record.state === 'alive' || record.state === 'suspect'));
   // The queue holds at most one broadcast about the local member, the newest.
-  const isComplete = isAlone || !state.membership.byName.has(state.self.name);
-  if (isComplete && state.metaBroadcastPending) {
-    state.metaBroadcastPending = false;
-    emit(state, { type: 'metaUpdated' });
-  }
-  if (isAlone || (isComplete && state.user.length === 0)) completeLeave(state, true);
+  if (isAlone || !state.membership.byName.has(state.self.name)) completeLeave(state, true);
 }
 
 function expireLeave(state: SwimState, now: number): void {

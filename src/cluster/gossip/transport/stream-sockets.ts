@@ -35,7 +35,6 @@ export function createStreamSockets(time: Time, settings: FrameSettings): Stream
   function encode(message: Message): Buffer {
     const frame = encodeStream(message, settings.ring(), randomBytes(nonceBytes), { compress });
     counts.streams.sent += 1;
-    counts.streams.sentBytes += frame.length;
     return Buffer.from(frame.buffer, frame.byteOffset, frame.length);
   }
 

@@ -58,7 +58,6 @@ export type DropReason = (typeof dropReasons)[number];
 
 export interface FlowCounts {
   sent: number;
-  sentBytes: number;
   received: number;
   receivedBytes: number;
 }
@@ -78,7 +77,7 @@ export function zeros<Name extends string>(names: readonly Name[]): Record<Name,
 }
 
 export function createTransportCounts(): TransportCounts {
-  const flow = (): FlowCounts => ({ sent: 0, sentBytes: 0, received: 0, receivedBytes: 0 });
+  const flow = (): FlowCounts => ({ sent: 0, received: 0, receivedBytes: 0 });
   return {
     datagrams: flow(),
     streams: flow(),

@@ -166,7 +166,6 @@ function createDatagrams(
       }
       const packet = encodeDatagram(messages, settings.ring(), randomBytes(nonceBytes), { crc, compress: settings.compress });
       counts.datagrams.sent += 1;
-      counts.datagrams.sentBytes += packet.length;
       socket.send(packet, to.port, socketAddress(to.address, family), (error) => {
         if (error === null || isClosed) return;
         counts.dropped['send-failed'] += 1;

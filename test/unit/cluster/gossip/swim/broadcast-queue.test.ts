@@ -7,12 +7,12 @@ import { text } from './swim-member.ts';
 
 const many = 1_000;
 /** Adds a broadcast with a given length and a label as its content. */
-function add(queue: BroadcastQueue, label: string, bytes: number, name?: string, lengthMax = many): number {
+function add(queue: BroadcastQueue, label: string, bytes: number, name = label, lengthMax = many): number {
   return enqueue(queue, { name, message: { type: 'user', bytes: text(label) }, bytes }, lengthMax);
 }
 const labels = (messages: readonly Message[]) =>
   messages.map((message) => (message.type === 'user' ? Buffer.from(message.bytes).toString() : '?'));
-const take = (queue: BroadcastQueue, budget: number, limit = many) => labels(takeBroadcasts(queue, budget, 2, limit).messages);
+const take = (queue: BroadcastQueue, budget: number, limit = many) => labels(takeBroadcasts(queue, budget, 2, limit));
 
 test('orders by fewest transmissions, then longest, then newest', () => {
   const queue = emptyQueue();
@@ -42,7 +42,7 @@ test('removes a broadcast at its retransmit limit', () => {
   add(queue, 'update', 20);
   const rounds = [1, 2, 3, 4].map(() => take(queue, many, 3));
   assert.deepEqual(rounds, [['update'], ['update'], ['update'], []]);
-  assert.equal(queue.length, 0);
+  assert.equal(queue.byName.size, 0);
 });
 
 test('replaces an older broadcast with the same name and resets its transmissions', () => {
@@ -80,16 +80,16 @@ test('keeps packet size, retransmit limit and pending broadcasts correct for any
           pending.set(`${index}`, { bytes: one.add, sent: 0, name: one.name });
           add(queue, `${index}`, one.add, one.name);
         } else {
-          const { messages, left } = takeBroadcasts(queue, one.budget, 2, limit);
+          const messages = takeBroadcasts(queue, one.budget, 2, limit);
           const taken = labels(messages).map((label) => [label, pending.get(label)] as const);
           assert.equal(new Set(labels(messages)).size, taken.length);
-          assert.equal(left, one.budget - taken.reduce((sum, [, entry]) => sum + (entry as { bytes: number }).bytes + 2, 0));
+          const left = one.budget - taken.reduce((sum, [, entry]) => sum + (entry as { bytes: number }).bytes + 2, 0);
           assert.ok(left >= 0);
           for (const [label, entry] of taken) if (++(entry as { sent: number }).sent >= limit) pending.delete(label);
           const rest = [...pending].filter(([label]) => !labels(messages).includes(label));
           for (const [label, { bytes }] of rest) assert.ok(bytes + 2 > left, `${label} also fits`);
         }
-        assert.equal(queue.length, pending.size);
+        assert.equal(queue.byName.size, pending.size);
       }
     }),
   );

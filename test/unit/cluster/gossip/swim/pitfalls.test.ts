@@ -75,7 +75,7 @@ test('15: wraps sequence numbers and compares incarnations as unsigned integers'
   a.receive(suspect('b', 2 ** 31 - 1, 'c'));
   assert.deepEqual([a.member('b')?.incarnation, a.stateOf('b')], [2 ** 31, 'alive']);
   a.receive(suspect('a', wordMax, 'c'));
-  a.step({ type: 'updateMeta', meta: Uint8Array.of(1) });
+  a.step({ type: 'advertise', address: '10.0.1.1' });
   assert.equal(a.member('a')?.incarnation, wordMax, 'the largest incarnation cannot be exceeded');
 });
 

@@ -101,12 +101,10 @@ test('accepts versions that all alive members support', () => {
   }
 });
 
-test('passes on application state unless it is empty', () => {
-  const a = memberA();
-  const states = [text('state'), text('')].map((bytes) =>
-    only(a.step({ type: 'request', stream: 1, message: pushPull([], true, bytes), from: addressOf('b') }), 'userState'),
-  );
-  assert.deepEqual(states, [[{ type: 'userState', bytes: text('state'), join: true }], []]);
+test('ignores the application state of other programs', () => {
+  const outputsFor = (state: string) =>
+    memberA().step({ type: 'request', stream: 1, message: pushPull([], true, text(state)), from: addressOf('b') });
+  assert.deepEqual(outputsFor('state'), outputsFor(''));
 });
 
 test('joins each address and reports one result for each', () => {

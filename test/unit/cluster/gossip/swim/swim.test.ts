@@ -84,10 +84,10 @@ test('sends broadcasts to alive, suspect and recently dead members, not to membe
   assert.deepEqual(receiversWithin(10_000), addressesOf('b', 'e', 'f', 'g'));
 });
 
-test('fills packets up to the limit, membership updates before application messages', () => {
+test('fills packets up to the limit', () => {
   const a = memberA({ peers: ['b', 'c'] });
   a.receive(...letters.map((name) => alive(name, 5, { meta: new Uint8Array(400) })));
-  for (let count = 0; count < 10; count++) a.step({ type: 'broadcastUser', bytes: new Uint8Array(60) });
+  a.receive(...letters.map((name) => suspect(name, 5, 'b')).slice(-10));
   const outputs = [...a.receive({ type: 'ping', seqNo: 1, node: 'a' }), ...a.moveTo(a.now() + 30_000, acknowledged)];
   const packets = only(outputs, 'send').map(({ messages }) => messages);
   assert.ok(packets.length > 20);
@@ -96,10 +96,6 @@ test('fills packets up to the limit, membership updates before application messa
     packets.some((messages) => bytesOf(messages) > packetBudget - 100),
     'some packets are nearly full',
   );
-  const kinds = packets.map((messages) => messages.map(({ type }) => type));
-  for (const types of kinds.filter((all) => all.includes('user')))
-    assert.ok(types.lastIndexOf('alive') < types.indexOf('user'), `${types}`);
-  assert.deepEqual(kinds[0]?.slice(0, 4), ['ack', 'alive', 'alive', 'user']);
 });
 
 test('sends and receives application messages', () => {
@@ -136,29 +132,13 @@ test('rejects application messages above the limit of their transport', () => {
   const ways = [
     [swimLimits.userBytes, (bytes: Uint8Array) => a.step({ type: 'sendUser', to: 'b', bytes, reliable: false }).length],
     [5_000, (bytes: Uint8Array) => a.step({ type: 'sendUser', to: 'b', bytes, reliable: true }).length],
-    [
-      swimLimits.userBytes,
-      (bytes: Uint8Array) => {
-        a.step({ type: 'broadcastUser', bytes });
-        return sentOf(a.moveTo(a.now() + 200, acknowledged), 'user').length;
-      },
-    ],
   ] as const;
   for (const [most, send] of ways) {
     assert.ok(send(new Uint8Array(most)) > 0);
     a.moveTo(a.now() + 3_000, acknowledged);
     assert.equal(send(new Uint8Array(most + 1)), 0);
   }
-  assert.equal(a.rejected()['message-too-large'], 3);
-});
-
-test('sends an application broadcast up to the retransmit limit, and replaces it by key', () => {
-  const a = memberA({ peers: ['b', 'c', 'd'] });
-  a.step({ type: 'broadcastUser', bytes: text('old'), key: 'weights' });
-  a.step({ type: 'broadcastUser', bytes: text('new'), key: 'weights' });
-  a.step({ type: 'broadcastUser', bytes: text('other') });
-  const messages = sentOf(a.moveTo(a.now() + 5_000, acknowledged), 'user').map(({ bytes }) => Buffer.from(bytes).toString());
-  assert.deepEqual(messages.sort(), [...new Array(4).fill('new'), ...new Array(4).fill('other')]);
+  assert.equal(a.rejected()['message-too-large'], 2);
 });
 
 test('counts messages that are not allowed in a datagram or as a request', () => {
@@ -170,42 +150,22 @@ test('counts messages that are not allowed in a datagram or as a request', () =>
   assert.equal(a.rejected()['misplaced-message'], 3);
 });
 
-test('broadcasts new metadata with a higher incarnation and reports completion', () => {
+test('broadcasts only the latest of two new addresses, with a higher incarnation', () => {
   const a = memberA({ peers: ['b', 'c'] });
-  assert.deepEqual(a.step({ type: 'updateMeta', meta: text('eu') }), []);
-  const outputs = a.moveTo(a.now() + 3_000, acknowledged);
-  const messages = sentOf(outputs, 'alive');
-  assert.deepEqual([messages[0]?.incarnation, messages[0]?.meta, messages.length], [2, text('eu'), 4]);
-  assert.equal(only(outputs, 'metaUpdated').length, 1);
-});
-
-test('broadcasts only the latest of two metadata updates', () => {
-  const a = memberA({ peers: ['b', 'c'] });
-  assert.deepEqual([...a.step({ type: 'updateMeta', meta: text('eu') }), ...a.step({ type: 'updateMeta', meta: text('us') })], []);
-  const outputs = a.moveTo(a.now() + 3_000, acknowledged);
-  const order = outputs.flatMap((output) => (output.type === 'send' ? output.messages.map(({ type }) => type) : [output.type]));
+  for (const address of ['10.0.1.1', '10.0.1.2']) assert.deepEqual(a.step({ type: 'advertise', address }), []);
+  const messages = sentOf(a.moveTo(a.now() + 3_000, acknowledged), 'alive');
   assert.deepEqual(
-    order.filter((type) => type === 'alive' || type === 'metaUpdated'),
-    [...new Array(4).fill('alive'), 'metaUpdated'],
+    messages.map(({ incarnation, addr }) => `${incarnation} ${addr.join('.')}`),
+    new Array(4).fill('3 10.0.1.2'),
   );
-  assert.ok(sentOf(outputs, 'alive').every(({ meta }) => Buffer.from(meta).toString() === 'us'));
 });
 
-test('ignores a metadata update while leaving', () => {
+test('ignores a new address while leaving', () => {
   const a = memberA({ peers: ['b', 'c'] });
   a.step({ type: 'leave', timeoutMs: 5_000 });
-  a.step({ type: 'updateMeta', meta: text('eu') });
+  a.step({ type: 'advertise', address: '10.0.1.1' });
   const outputs = a.moveTo(a.now() + 5_000, acknowledged);
   assert.deepEqual([sentOf(outputs, 'alive'), sentOf(outputs, 'dead').length], [[], 4]);
-  assert.equal(only(outputs, 'metaUpdated').length, 1);
-});
-
-test('completes a metadata update at once without peers, and rejects metadata above the limit', () => {
-  const a = memberA();
-  assert.deepEqual(a.step({ type: 'updateMeta', meta: new Uint8Array(512) }), [{ type: 'metaUpdated' }]);
-  assert.deepEqual(a.step({ type: 'updateMeta', meta: new Uint8Array(513) }), [{ type: 'metaUpdated' }]);
-  assert.equal(a.rejected()['message-too-large'], 1);
-  assert.equal(a.member('a')?.meta.length, 512);
 });
 
 test('broadcasts its leave up to the retransmit limit and does not refute', () => {
@@ -221,16 +181,6 @@ test('broadcasts its leave up to the retransmit limit and does not refute', () =
   assert.deepEqual(only(outputs, 'left'), [{ type: 'left', complete: true }]);
   assert.equal(a.stateOf('a'), 'left');
   assert.ok(sentOf(outputs, 'alive').every(({ node }) => node === 'x'));
-});
-
-test('completes a leave after pending application broadcasts', () => {
-  const a = memberA({ peers: ['b', 'c'] });
-  a.step({ type: 'broadcastUser', bytes: new Uint8Array(swimLimits.userBytes) });
-  a.step({ type: 'leave', timeoutMs: 5_000 });
-  const outputs = a.moveTo(a.now() + 5_000, acknowledged);
-  const order = outputs.flatMap((output) => (output.type === 'send' ? output.messages.map(({ type }) => type) : [output.type]));
-  assert.ok(order.indexOf('left') > order.lastIndexOf('user'));
-  assert.equal(order.filter((type) => type === 'user').length, 4);
 });
 
 test('waits for the leave broadcast only if another member is alive or suspect', () => {
@@ -273,11 +223,10 @@ test('rejects a join while leaving', () => {
 });
 
 test('counts broadcasts dropped from a full queue', () => {
-  const a = memberA({ limits: { ...swimLimits, broadcasts: 5, userBroadcasts: 2 } });
+  const a = memberA({ limits: { ...swimLimits, broadcasts: 5 } });
   a.receive(...letters.slice(0, 8).map((name) => alive(name)));
-  for (let count = 0; count < 3; count++) a.step({ type: 'broadcastUser', bytes: text('update') });
-  assert.equal(a.swim.queueLength(), 7);
-  assert.equal(a.rejected()['queue-full'], 9 - 5 + 1);
+  assert.equal(a.swim.queueLength(), 5);
+  assert.equal(a.rejected()['queue-full'], 9 - 5);
 });
 
 test('lists members by name with all fields', () => {
@@ -301,7 +250,7 @@ test('lists members by name with all fields', () => {
 
 test('sets no timer for gossip while it is alone, and sends its broadcasts to the first other member', () => {
   const a = memberA();
-  a.swim.step({ type: 'updateMeta', meta: text('new') }, a.now());
+  a.swim.step({ type: 'advertise', address: '10.0.1.1' }, a.now());
   a.moveTo(5_000);
   a.moveTo(a.swim.nextDeadline());
   assert(a.swim.nextDeadline() - a.now() > 200);

@@ -32,16 +32,11 @@ test('executes all commands between two members, and counts messages', async (t)
   }
   assert.deepEqual(b.texts(), words);
 
-  for (const meta of ['eu', 'us']) {
-    await Promise.all([b.gossip.updateMeta(text('between')), b.gossip.updateMeta(text(meta))]);
-    await until(`b has metadata ${meta}`, () => Buffer.from(a.view('b')?.meta ?? '').toString() === meta, gossipWaiting);
-  }
-
-  await until('they probed each other', async () => (await a.gossip.counters()).roundTrips.count >= 2, gossipWaiting);
+  await until('they probed each other', async () => (await a.gossip.counters()).received.ack >= 2, gossipWaiting);
   const [ofA, ofB] = [await a.gossip.counters(), await b.gossip.counters()];
   assert.deepEqual([ofA.sent.user, ofB.received.user, ofB.sent.pushPull, ofA.received.pushPull], [4, 4, 1, 1]);
   assert.deepEqual([ofB.received.pushPull, ofA.members.alive + ofA.members.suspect, ofA.members.dead], [1, 2, 0]);
-  assert.ok(ofA.sent.ping >= 2 && ofA.received.ack >= 2 && ofB.datagrams.received >= 2);
+  assert.ok(ofA.sent.ping >= 2 && ofB.received.ping >= 2);
 
   await a.gossip.keys.install(makeKey());
   assert.equal((await a.gossip.keys.list()).length, 2);
