@@ -312,10 +312,12 @@ function notANode(endpoint: string, what: string): NodeError {
 }
 
 /** Options of a command. */
-export interface CommandOptions {
-  readonly key: string;
+export interface ChangeOptions {
   readonly force?: boolean;
+  readonly reason?: string | undefined;
 }
+
+export const changeQuery = ({ force, reason }: ChangeOptions) => ({ reason, force: yes(force) });
 
 /** A flag of a query. It is sent only if it is set, because an earlier release may not know it. */
 export const yes = (wanted: boolean | undefined): true | undefined => (wanted ? true : undefined);

@@ -15,8 +15,8 @@ import {
   updateDomain,
   updateRegion,
 } from '../../api/operations/configuration/domains-and-regions.ts';
-import { type Answer, type CommandOptions, type NodeClient, yes } from './client.ts';
-import type { DryRun } from './node-api.ts';
+import { type Answer, type ChangeOptions, changeQuery, type NodeClient, yes } from './client.ts';
+import { type NodeCommand, nodeCommand } from './node-command.ts';
 import { isUnknownParameter, NodeError } from './node-error.ts';
 
 export type Subject = 'domain' | 'region';
@@ -25,10 +25,6 @@ export interface ItemChange {
   readonly action: 'add' | 'set' | 'remove' | 'reset';
   readonly name: string;
   readonly settings: Readonly<Record<string, unknown>>;
-}
-
-interface Options extends Partial<CommandOptions> {
-  readonly reason?: string;
 }
 
 export type ShownItem = Answer<typeof getRegion>['region'];
@@ -52,31 +48,16 @@ const operations = {
   region: { add: addRegion, set: updateRegion, remove: removeRegion, reset: resetRegion },
 };
 
-/** Undefined: it does not exist any more. */
-export function changeItem(
-  client: NodeClient,
+export function itemCommand(
   subject: Subject,
   { action, name, settings }: ItemChange,
-  { key, force, reason }: Options & CommandOptions,
-): Promise<Answer<typeof addDomain | typeof addRegion>> {
-  const request = { params: { name }, query: { reason, force: yes(force) }, key };
-  if (action === 'add') return client.call(operations[subject].add, { ...request, body: { name, ...settings } });
+  options: ChangeOptions,
+): NodeCommand<(typeof operations)[Subject][ItemChange['action']]> {
+  const request = { params: { name }, query: changeQuery(options) };
+  if (action === 'add') return nodeCommand(operations[subject].add, { ...request, body: { name, ...settings } });
   return action === 'set'
-    ? client.call(operations[subject].set, { ...request, body: settings })
-    : client.call(operations[subject][action], request);
-}
-
-export function tryChangeItem(
-  client: NodeClient,
-  subject: Subject,
-  { action, name, settings }: ItemChange,
-  { force, reason }: Options,
-): Promise<DryRun> {
-  const request = { params: { name }, query: { reason, force: yes(force) } };
-  if (action === 'add') return client.preview(operations[subject].add, { ...request, body: { name, ...settings } });
-  return action === 'set'
-    ? client.preview(operations[subject].set, { ...request, body: settings })
-    : client.preview(operations[subject][action], request);
+    ? nodeCommand(operations[subject].set, { ...request, body: settings })
+    : nodeCommand(operations[subject][action], request);
 }
 
 /** `at`: a moment; undefined: now. */

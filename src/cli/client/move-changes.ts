@@ -3,10 +3,11 @@
 import type { RequestOf } from '../../api/operations/operation.ts';
 import { drainRegion, endShift, getDrainProgress, startShift, undrainRegion } from '../../api/operations/traffic-move-changes.ts';
 import { type Answer, type NodeClient, yes } from './client.ts';
-import type { DryRun } from './node-api.ts';
+import { type NodeCommand, nodeCommand } from './node-command.ts';
 import type { Received } from './read-response.ts';
 
 export type DrainProgress = Answer<typeof getDrainProgress>;
+export type MovedRegion = Answer<typeof drainRegion>;
 export type DrainPreview = Received<typeof drainRegion.preview>;
 export type DrainEffect = Pick<DrainProgress, keyof DrainProgress & keyof DrainPreview>;
 
@@ -45,33 +46,15 @@ export interface NameMove {
   readonly start: Omit<RequestOf<typeof startShift>['body'], 'reason'> | undefined;
 }
 
-function drainRequest({ region, services, over, reason, expiresIn, force }: RegionMove): RequestOf<typeof drainRegion> {
+export function regionCommand({ action, region, services, over, reason, expiresIn, force }: RegionMove): NodeCommand<typeof drainRegion> {
+  const [params, query] = [{ name: region }, { force: yes(force) }];
+  if (action === 'undrain') return nodeCommand(undrainRegion, { params, query: { ...query, services: services?.join(), over, reason } });
   const body = { services: services && [...services], over, reason: reason as string, expires_in: expiresIn };
-  return { params: { name: region }, query: { force: yes(force) }, body };
+  return nodeCommand(drainRegion, { params, query, body });
 }
 
-function undrainRequest({ region, services, over, reason, force }: RegionMove): RequestOf<typeof undrainRegion> {
-  return { params: { name: region }, query: { force: yes(force), services: services?.join(), over, reason } };
-}
-
-export function moveRegion(client: NodeClient, move: RegionMove, key: string): Promise<Answer<typeof drainRegion>> {
-  return move.action === 'drain'
-    ? client.call(drainRegion, { ...drainRequest(move), key })
-    : client.call(undrainRegion, { ...undrainRequest(move), key });
-}
-
-export function tryMoveRegion(client: NodeClient, move: RegionMove): Promise<DrainPreview> {
-  return move.action === 'drain' ? client.preview(drainRegion, drainRequest(move)) : client.preview(undrainRegion, undrainRequest(move));
-}
-
-export function moveName(client: NodeClient, { service, reason, force, start }: NameMove, key: string): Promise<Answer<typeof startShift>> {
+export function nameCommand({ service, reason, force, start }: NameMove): NodeCommand<typeof startShift> {
   const [params, query] = [{ name: service }, { force: yes(force) }];
-  if (start === undefined) return client.call(endShift, { params, query: { ...query, reason }, key });
-  return client.call(startShift, { params, query, body: { ...start, reason: reason as string }, key });
-}
-
-export function tryMoveName(client: NodeClient, { service, reason, force, start }: NameMove): Promise<DryRun> {
-  const [params, query] = [{ name: service }, { force: yes(force) }];
-  if (start === undefined) return client.preview(endShift, { params, query: { ...query, reason } });
-  return client.preview(startShift, { params, query, body: { ...start, reason: reason as string } });
+  if (start === undefined) return nodeCommand(endShift, { params, query: { ...query, reason } });
+  return nodeCommand(startShift, { params, query, body: { ...start, reason: reason as string } });
 }

@@ -10,8 +10,9 @@ import {
   updateNamedServer,
   updateServer,
 } from '../../api/operations/servers.ts';
-import { type Answer, type CommandOptions, type NodeClient, unlessUnknown, yes } from './client.ts';
-import { type DryRun, fetchServices, type OverrideTarget } from './node-api.ts';
+import { type Answer, type ChangeOptions, changeQuery, type NodeClient, unlessUnknown } from './client.ts';
+import { fetchServices, type OverrideTarget } from './node-api.ts';
+import { type NodeCommand, nodeCommand } from './node-command.ts';
 
 export type ShownServer = Answer<typeof listServers>['servers'][number];
 
@@ -44,35 +45,17 @@ export type ServerChange =
   | { readonly kind: 'set'; readonly target: OverrideTarget; readonly body: ServerAttributes }
   | { readonly kind: 'remove'; readonly target: OverrideTarget };
 
-export interface ServerCommandOptions extends CommandOptions {
-  readonly reason?: string;
-}
-
-/** Undefined: the server was removed. */
-export function changeServer(
-  client: NodeClient,
+/** The response to a removal has no body. */
+export function serverCommand(
   change: ServerChange,
-  { key, force, reason }: ServerCommandOptions,
-): Promise<Answer<typeof updateServer> | undefined> {
-  const request = { query: { reason, force: yes(force) }, key };
-  if (change.kind === 'add') return client.call(addServer, { ...request, params: { service: change.service }, body: change.body });
+  options: ChangeOptions,
+): NodeCommand<typeof updateServer, Answer<typeof updateServer> | undefined> {
+  const query = changeQuery(options);
+  if (change.kind === 'add') return nodeCommand(addServer, { query, params: { service: change.service }, body: change.body });
   const params = paramsOf(change.target);
   return change.kind === 'set'
-    ? client.call(updateServer, { ...request, params, body: change.body })
-    : client.call(removeServer, { ...request, params });
-}
-
-export function tryChangeServer(
-  client: NodeClient,
-  change: ServerChange,
-  { force, reason }: Omit<ServerCommandOptions, 'key'>,
-): Promise<DryRun> {
-  const query = { reason, force: yes(force) };
-  if (change.kind === 'add') return client.preview(addServer, { query, params: { service: change.service }, body: change.body });
-  const params = paramsOf(change.target);
-  return change.kind === 'set'
-    ? client.preview(updateServer, { query, params, body: change.body })
-    : client.preview(removeServer, { query, params });
+    ? nodeCommand(updateServer, { query, params, body: change.body })
+    : nodeCommand(removeServer, { query, params });
 }
 
 /** The same for a server with a DNS name. `target`: NAME:PORT. */
@@ -81,26 +64,10 @@ export interface NamedServerChange extends OverrideTarget {
   readonly body: ServerAttributes;
 }
 
-export function changeNamedServer(
-  client: NodeClient,
-  change: NamedServerChange,
-  { key, force, reason }: ServerCommandOptions,
-): Promise<Answer<typeof addNamedServer>> {
-  const request = { params: paramsOf(change), query: { reason, force: yes(force) }, key };
-  if (change.kind === 'remove') return client.call(removeNamedServer, request);
-  const withBody = { ...request, body: change.body };
-  return change.kind === 'add' ? client.call(addNamedServer, withBody) : client.call(updateNamedServer, withBody);
-}
-
-export function tryChangeNamedServer(
-  client: NodeClient,
-  change: NamedServerChange,
-  { force, reason }: Omit<ServerCommandOptions, 'key'>,
-): Promise<DryRun> {
-  const request = { params: paramsOf(change), query: { reason, force: yes(force) } };
-  if (change.kind === 'remove') return client.preview(removeNamedServer, request);
-  const withBody = { ...request, body: change.body };
-  return change.kind === 'add' ? client.preview(addNamedServer, withBody) : client.preview(updateNamedServer, withBody);
+export function namedServerCommand(change: NamedServerChange, options: ChangeOptions): NodeCommand<typeof addNamedServer> {
+  const request = { params: paramsOf(change), query: changeQuery(options) };
+  if (change.kind === 'remove') return nodeCommand(removeNamedServer, request);
+  return nodeCommand(change.kind === 'add' ? addNamedServer : updateNamedServer, { ...request, body: change.body });
 }
 
 const paramsOf = ({ service, target }: OverrideTarget): Record<'service' | 'server', string> => ({ service, server: target });

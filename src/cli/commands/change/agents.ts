@@ -14,9 +14,9 @@ import {
   type ShownInvitation,
   type ShownRejectedAgent,
 } from '../../client/agents.ts';
-import { type CommandOptions, type NodeClient, yes } from '../../client/client.ts';
+import { type NodeClient, yes } from '../../client/client.ts';
 import { requestEach } from '../../client/many-nodes.ts';
-import type { DryRun } from '../../client/node-api.ts';
+import { nodeCommand } from '../../client/node-command.ts';
 import { withPeers } from '../../client/peers.ts';
 import type { Io } from '../../io.ts';
 import {
@@ -39,19 +39,7 @@ import { serviceName } from '../../terminal/setting-arguments.ts';
 import { ago, columns, momentOf, plain, seconds, styledStatus } from '../../terminal/table.ts';
 import { rekeyCommand } from './agents-rekey.ts';
 
-interface AgentChange {
-  readonly verb: 'revoke' | 'forget' | 'cordon' | 'uncordon';
-  readonly agent: string;
-  readonly reason: string;
-}
-
 const operations = { revoke: revokeAgent, forget: forgetAgent, cordon: cordonAgent, uncordon: uncordonAgent };
-
-const changeAgent = (client: NodeClient, { verb, agent, reason }: AgentChange, { key, force }: CommandOptions): Promise<unknown> =>
-  client.call(operations[verb], { params: { id: agent }, query: { force: yes(force) }, body: { reason }, key });
-
-const tryChangeAgent = (client: NodeClient, { verb, agent, reason }: AgentChange, force: boolean): Promise<DryRun> =>
-  client.preview(operations[verb], { params: { id: agent }, query: { force: yes(force) }, body: { reason } });
 
 interface AgentChangeFlags extends ChangeFlags {
   readonly reason: string;
@@ -250,13 +238,13 @@ function rejectionLines(backends: readonly Backend[]): readonly string[] {
   return [...remedies].map(([reason, remedy]) => `\n${style.bad(`rejected: ${plain(reason)}`)}\n  ${plain(remedy)}`);
 }
 
-function changeCommand(io: Io, verb: AgentChange['verb'], done: string, description: string, example: string): Command {
+function changeCommand(io: Io, verb: keyof typeof operations, done: string, description: string, example: string): Command {
   return withChangeFlags(commandWith(verb, description, example))
     .argument('<agent>', 'agent name')
     .requiredOption('--reason <text>', 'reason, stored in the log')
     .action(async (agent: string, flags: AgentChangeFlags) => {
       const { reason, force = false } = flags;
-      const change = { verb, agent, reason };
+      const { send, preview } = nodeCommand(operations[verb], { params: { id: agent }, query: { force: yes(force) }, body: { reason } });
       const drain = async (overwatches: readonly NodeClient[]) => {
         await requireCordoned(io, overwatches, agent, { isComplete: true });
         return drainOf({ agent }, shellCommand`opengslb agents uncordon ${agent} --reason TEXT`, { toleratesRecords: true });
@@ -264,11 +252,8 @@ function changeCommand(io: Io, verb: AgentChange['verb'], done: string, descript
       const clients = await nodesOf(io, flags);
       await applyToNodes(io, flags, {
         clients,
-        apply: async (client, key) => {
-          await changeAgent(client, change, { key, force });
-          return done;
-        },
-        preview: (client) => tryChangeAgent(client, change, force),
+        apply: (client, key) => send(client, key).then(() => done),
+        preview,
         ...(verb === 'cordon' && { follow: drain }),
         ...(verb === 'uncordon' && followedReturn(async () => returnOf({ agent }))),
       });

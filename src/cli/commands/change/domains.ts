@@ -8,7 +8,7 @@ import { shellCommand } from '../../../base/shell-command.ts';
 import { domainSettings, regionSettings } from '../../../events/configuration/runtime-changes.ts';
 import { settingType, typedArgument } from '../../../events/settings/setting-type.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { changeItem, fetchItem, fetchItems, type ItemChange, type ShownItem, type Subject, tryChangeItem } from '../../client/domains.ts';
+import { fetchItem, fetchItems, type ItemChange, itemCommand, type ShownItem, type Subject } from '../../client/domains.ts';
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { fetchDrains, type ShownDrain } from '../../client/moves.ts';
 import type { Io } from '../../io.ts';
@@ -141,16 +141,15 @@ function changeCommand(
   const apply = (wanted: string, settings: ItemChange['settings'], flags: ItemFlags) => {
     const { force = false, reason } = flags;
     requireReason(force, reason);
-    const options = { force, ...(reason !== undefined && { reason }) };
-    const change = { action, name: wanted, settings };
+    const { send, preview } = itemCommand(subject, { action, name: wanted, settings }, flags);
     const warnings = new Set<string>();
     return applyToNodes(io, flags, {
       apply: async (client, key) => {
-        const changed = await changeItem(client, subject, change, { ...options, key });
+        const changed = await send(client, key);
         for (const warning of changed?.warnings ?? []) warnings.add(plain(warning));
         return changed?.repeated ? `already ${done[action]}` : done[action];
       },
-      preview: (client) => tryChangeItem(client, subject, change, options),
+      preview,
       notes: async () => [...warnings],
     });
   };

@@ -8,7 +8,7 @@ import { changeGossipKeys, listGossipKeys } from '../../../api/operations/agents
 import { shellCommand } from '../../../base/shell-command.ts';
 import { generateGossipKey } from '../../../cluster/gossip/host/gossip-keys.ts';
 import { keyErrorOf } from '../../../cluster/gossip/wire/key-ring.ts';
-import { type Answer, type CommandOptions, type NodeClient, yes } from '../../client/client.ts';
+import { type Answer, type NodeClient, yes } from '../../client/client.ts';
 import type { Io } from '../../io.ts';
 import { type AgentFlags, keysFromAgent } from '../../terminal/agent-socket.ts';
 import { applyToNodes, type ChangeFlags } from '../../terminal/change.ts';
@@ -24,7 +24,7 @@ const changeGossipKey = (
   client: NodeClient,
   action: 'install' | 'use' | 'remove',
   gossipKey: string,
-  { key, force }: CommandOptions,
+  { key, force }: { readonly key: string; readonly force: boolean },
 ): Promise<Answer<typeof changeGossipKeys>> =>
   client.call(changeGossipKeys, { body: { action, key: gossipKey }, key, query: { force: yes(force) } });
 

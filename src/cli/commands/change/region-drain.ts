@@ -6,7 +6,7 @@ import { counted } from '../../../projections/problems/words.ts';
 import { namesText } from '../../../projections/waits/drain-status.ts';
 import { answerLine } from '../../client/answer-text.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { type DrainEffect, type DrainPreview, moveRegion, type RegionMove, tryMoveRegion } from '../../client/move-changes.ts';
+import { type DrainEffect, type DrainPreview, type MovedRegion, type RegionMove, regionCommand } from '../../client/move-changes.ts';
 import { NodeError } from '../../client/node-error.ts';
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
@@ -77,17 +77,19 @@ export async function moveRegionOnNodes(
   await applyToNodes(io, flags, {
     ...(given && { clients: given.clients }),
     apply: async (client, key) => {
-      const moved = await moveRegion(client, move, key);
+      const moved = await regionCommand(move).send(client, key);
       effect ??= moved;
       return resultText(move, moved);
     },
     // A guard must not hide the names that it protects.
     preview: (client) =>
-      tryMoveRegion(client, move).catch(async (error: unknown) => {
-        if (!flags.dryRun || !(error instanceof NodeError) || error.reason !== 'would-empty-service') throw error;
-        rejection ??= error;
-        return { ...(await tryMoveRegion(client, { ...move, force: true })), rejected: error.message };
-      }),
+      regionCommand(move)
+        .preview(client)
+        .catch(async (error: unknown) => {
+          if (!flags.dryRun || !(error instanceof NodeError) || error.reason !== 'would-empty-service') throw error;
+          rejection ??= error;
+          return { ...(await regionCommand({ ...move, force: true }).preview(client)), rejected: error.message };
+        }),
     previewText: (preview) => previewText(move, preview),
     notes: async () => (effect === undefined ? [] : obstacleTexts(move, effect)),
     failedText: move.action === 'drain' ? notSafe : notComplete,
@@ -96,7 +98,7 @@ export async function moveRegionOnNodes(
   if (rejection !== undefined) throw rejection;
 }
 
-export function resultText({ action, region }: RegionMove, moved: Awaited<ReturnType<typeof moveRegion>>): string {
+export function resultText({ action, region }: RegionMove, moved: MovedRegion): string {
   const { repeated, services, was_drained: drained = services, completes_in_seconds: seconds } = moved;
   if (action === 'undrain' && drained === 0 && !repeated)
     return `nothing was drained in ${region} for ${counted(services, 'name')}: no change`;

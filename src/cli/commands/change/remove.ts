@@ -6,7 +6,7 @@ import { parseNamedEndpoint, parseServer, parseTarget } from '../../../api/opera
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { fetchExplanation } from '../../client/answers.ts';
 import { type NodeClient, yes } from '../../client/client.ts';
-import { changeItem, tryChangeItem } from '../../client/domains.ts';
+import { itemCommand } from '../../client/domains.ts';
 import { fetchHosts } from '../../client/hosts.ts';
 import { fetchServers } from '../../client/servers.ts';
 import { fetchHostOf } from '../../hosts/named-hosts.ts';
@@ -63,12 +63,8 @@ function removeFromName(
 function removeName(io: Io, name: string, flags: RemoveFlags): Promise<void> {
   const { force = false, reason } = flags;
   requireReason(force, reason);
-  const options = { force, ...(reason !== undefined && { reason }) };
-  const change = { action: 'remove', name, settings: {} } as const;
-  return applyToNodes(io, flags, {
-    apply: (client, key) => changeItem(client, 'domain', change, { ...options, key }).then(() => 'removed'),
-    preview: (client) => tryChangeItem(client, 'domain', change, options),
-  });
+  const { send, preview } = itemCommand('domain', { action: 'remove', name, settings: {} }, flags);
+  return applyToNodes(io, flags, { apply: (client, key) => send(client, key).then(() => 'removed'), preview });
 }
 
 async function withPort(io: Io, name: string, text: string, flags: RemoveFlags): Promise<string> {

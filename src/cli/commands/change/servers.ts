@@ -10,15 +10,13 @@ import { verdictTexts } from '../../../projections/problems/words.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
 import {
-  changeNamedServer,
-  changeServer,
   fetchAllServers,
   fetchServers,
+  namedServerCommand,
   type ServerAttributes,
   type ServerChange,
   type ShownServer,
-  tryChangeNamedServer,
-  tryChangeServer,
+  serverCommand,
 } from '../../client/servers.ts';
 import { fetchHostOf } from '../../hosts/named-hosts.ts';
 import type { Io } from '../../io.ts';
@@ -158,19 +156,13 @@ export function applyServerChange(
 ): Promise<void> {
   const { force = false, reason } = flags;
   requireReason(force, reason);
-  const options = { force, ...(reason !== undefined && { reason }) };
   const { address, port, isNamed } = server;
   const [target, body] = [{ service, target: endpointText(address, port) }, changedFields(flags)];
-  const named = { kind, ...target, body };
   const change: ServerChange = kind === 'add' ? { kind, service, body: { address, port, ...body } } : { kind, target, body };
+  const { send, preview } = isNamed ? namedServerCommand({ kind, ...target, body }, flags) : serverCommand(change, flags);
   return applyToNodes(io, flags, {
-    apply: async (client, key) => {
-      const result = await (isNamed
-        ? changeNamedServer(client, named, { ...options, key })
-        : changeServer(client, change, { ...options, key }));
-      return result?.repeated ? `already ${done[kind]}` : done[kind];
-    },
-    preview: (client) => (isNamed ? tryChangeNamedServer(client, named, options) : tryChangeServer(client, change, options)),
+    apply: async (client, key) => ((await send(client, key))?.repeated ? `already ${done[kind]}` : done[kind]),
+    preview,
     ...output,
   });
 }

@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { shiftTargetText } from '../../../projections/explain/traffic-moves.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { moveName, type NameMove, tryMoveName } from '../../client/move-changes.ts';
+import { type NameMove, nameCommand } from '../../client/move-changes.ts';
 import { fetchShifts, type ShownShift } from '../../client/moves.ts';
 import type { Io } from '../../io.ts';
 import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
@@ -91,7 +91,7 @@ function run(io: Io, move: NameMove, flags: ShiftFlags): Promise<void> {
   const accepted: Accepted[] = [];
   return applyToNodes(io, flags, {
     apply: async (client, key) => {
-      const result = await moveName(client, move, key);
+      const result = await nameCommand(move).send(client, key);
       accepted.push(result);
       const { shift, repeated } = result;
       if (shift === null) return 'no shift any more';
@@ -99,7 +99,7 @@ function run(io: Io, move: NameMove, flags: ShiftFlags): Promise<void> {
       const then = later.length === 0 || shift.aborted ? '' : `, then ${later.join(', ')} %`;
       return `${repeated ? 'already ' : ''}${shift.state}: ${shift.percent} % to ${shiftTargetText(shift.to)}${actualText(shift)}${then}`;
     },
-    preview: (client) => tryMoveName(client, move),
+    preview: nameCommand(move).preview,
     failedText: notComplete,
     follow: async () => followed(io, move.service, accepted),
   });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { createClient } from '../../../../../../src/cli/client/client.ts';
-import { type RegionMove, tryMoveRegion } from '../../../../../../src/cli/client/move-changes.ts';
+import { type RegionMove, regionCommand } from '../../../../../../src/cli/client/move-changes.ts';
 import { previewText, resultText } from '../../../../../../src/cli/commands/change/region-drain.ts';
 import { drainReports } from '../../../../../../src/cli/drains/drain-reports.ts';
 import { machineIo } from '../../../../../../src/cli/machine-io.ts';
@@ -19,7 +19,7 @@ async function running(context: TestContext, configuration: Configuration) {
   const client = createClient(machineIo, { endpoint: `http://127.0.0.1:${port}`, timeoutMs: 60_000 });
   const move = async (action: RegionMove['action']) => {
     const wanted = { action, region: 'eu', reason: 'power work' } as RegionMove;
-    const preview = previewText(wanted, await tryMoveRegion(client, wanted));
+    const preview = previewText(wanted, await regionCommand(wanted).preview(client));
     await (action === 'drain' ? ask('POST', '/regions/eu/drain', { body: { reason: 'power work' } }) : ask('DELETE', '/regions/eu/drain'));
     const wait = { direction: action === 'drain' ? 'drain' : 'return', scope: { region: 'eu' } } as const;
     const result = waitResultOf(wait, (await drainReports(machine.time, [client], wait)).reports, 0);
@@ -66,7 +66,7 @@ test('the preview of a drain says where measured clients go', async (context) =>
   const { client } = await running(context, threeRegions({ ...unchecked, domains }));
   const lineOf = async (words: Partial<RegionMove>) => {
     const wanted = { action: 'drain', region: 'eu', reason: 'power work', ...words } as RegionMove;
-    return /.*learned_latency.*/.exec(previewText(wanted, await tryMoveRegion(client, wanted)))?.[0];
+    return /.*learned_latency.*/.exec(previewText(wanted, await regionCommand(wanted).preview(client)))?.[0];
   };
   const start = 'for 1 name with learned_latency, measured clients get their next measured region';
   assert.equal(await lineOf({}), `${start} instead of the answer for eu`);
