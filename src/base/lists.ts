@@ -1,4 +1,4 @@
-/** Compares versions of a long list whose unchanged items are the same objects. */
+/** These functions compare, split and search lists. The comparisons are for versions of a list whose unchanged items are the same objects. */
 
 /** The items of `one` that `other` lacks, in their order. The common beginning and end cost one comparison for each item. */
 export function itemsOnlyIn<T extends object>(one: readonly T[], other: readonly T[]): readonly T[] {
@@ -20,4 +20,20 @@ export function removedAndAppended<T>(before: readonly T[], after: readonly T[])
     else removed.push(item);
   }
   return { removed, appended: after.slice(kept) };
+}
+
+/** Splits into lists of at most `size`. */
+export function chunksOf<T>(all: readonly T[], size: number): T[][] {
+  return Array.from({ length: Math.ceil(all.length / size) }, (_, index) => all.slice(index * size, (index + 1) * size));
+}
+
+/** Returns the first index for which `isBefore` is false, or `length`, by binary search. It must be false for all later indexes too. */
+export function partitionPoint(length: number, isBefore: (index: number) => boolean): number {
+  let [low, high] = [0, length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

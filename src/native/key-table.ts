@@ -3,6 +3,7 @@
  * has an entry number, by which callers store their data in columns. A hash table with chains: without objects, it does not slow
  * down garbage collection, and it uses memory only for the entries that were in use.
  */
+import { mixBits } from '../base/mix-bits.ts';
 
 export interface KeyTable {
   readonly capacity: number;
@@ -32,7 +33,7 @@ export function createKeyTable(capacity: number, seed: number): KeyTable {
   let free = 0;
   let size = 0;
 
-  const chainOf = (high: number, low: number): number => mix(mix(seed ^ high) ^ low) & (chains.length - 1);
+  const chainOf = (high: number, low: number): number => mixBits(mixBits(seed ^ high) ^ low) & (chains.length - 1);
 
   return {
     capacity,
@@ -77,11 +78,4 @@ export function createKeyTable(capacity: number, seed: number): KeyTable {
     highOf: (entry) => highs[entry]!,
     lowOf: (entry) => lows[entry]!,
   };
-}
-
-/** The finalizer of MurmurHash3: every bit of the input affects every bit of the result. */
-export function mix(word: number): number {
-  let mixed = Math.imul(word ^ (word >>> 16), 0x85eb_ca6b);
-  mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2_ae35);
-  return mixed ^ (mixed >>> 16);
 }

@@ -1,4 +1,5 @@
 /** Two clocks: the system clock, and a manual one for tests and simulations. Neither ever goes back. */
+import { partitionPoint } from '../base/lists.ts';
 import type { Time } from './host/time.ts';
 
 export interface Clock {
@@ -156,7 +157,7 @@ export function clockOffsetSeconds(clock: Pick<Clock, 'now' | 'systemNow'>): num
 }
 
 /** Repeats the work until the returned function is called. */
-export function every(clock: Clock, everyMs: number, work: () => void): () => void {
+export function every(clock: Pick<Clock, 'now' | 'schedule'>, everyMs: number, work: () => void): () => void {
   let cancel = () => {};
   const scheduleNext = () => {
     cancel = clock.schedule(clock.now() + everyMs, () => {
@@ -223,7 +224,8 @@ export function virtualClock(start: number): VirtualClock {
     systemNow: () => current,
     schedule(at, callback) {
       const entry = { at, callback };
-      waiting.splice(firstUpTo(waiting, at), 0, entry);
+      const place = partitionPoint(waiting.length, (index) => waiting[index]!.at > at);
+      waiting.splice(place, 0, entry);
       return () => {
         const index = waiting.indexOf(entry);
         if (index !== -1) waiting.splice(index, 1);
@@ -233,17 +235,6 @@ export function virtualClock(start: number): VirtualClock {
       while (fireNext(to)) await new Promise((resolve) => setImmediate(resolve));
     },
   };
-}
-
-/** The index of the first entry that is not later than `at`, in a list from the last to the first. Binary search. */
-function firstUpTo(entries: readonly { readonly at: number }[], at: number): number {
-  let [low, high] = [0, entries.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((entries[middle] as { readonly at: number }).at > at) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /** Whether the work has ended in time, also with an error. The caller handles that error. */

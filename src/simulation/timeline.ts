@@ -1,14 +1,7 @@
-/** The timeline of a simulation for people: the same change on several overwatches is one entry. */
-import type { ShownAnswer } from '../projections/explain/timeline.ts';
 import type { AnswerChange } from './followed-answers.ts';
 import type { StepEntry } from './simulation.ts';
 
-export interface MergedChange {
-  readonly at: number;
-  readonly service: string;
-  readonly from: ShownAnswer | null;
-  readonly to: ShownAnswer | null;
-  readonly cause: string;
+export interface MergedChange extends Omit<AnswerChange, 'overwatch' | 'isRestart'> {
   /** In chronological order, with the time after the first one. */
   readonly overwatches: readonly { readonly name: string; readonly afterMs: number }[];
 }

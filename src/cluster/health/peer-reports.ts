@@ -4,24 +4,17 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
-import type { Engine, Listener } from '../../engine/engine.ts';
+import type { Listener } from '../../engine/engine.ts';
 import type { DataOf } from '../../events/event.ts';
-import type { Clock } from '../../platform/clock.ts';
 import { returnsLastHealthy } from '../../projections/answers/fallback.ts';
 import { provenAddresses } from '../../projections/decision/paths.ts';
 import { hasPeerReports, unseenAddresses } from '../../projections/health/reports.ts';
 import type { State } from '../../projections/state.ts';
-import type { Exchange } from '../peers/exchange.ts';
 import type { PeerView } from '../peers/peer-links.ts';
 import { type ResultsByService, requestCheckResults } from './check-results.ts';
+import type { PollParts } from './peer-polls.ts';
 
 const limits = { askEveryMs: 1_000, requestMsMax: 2_000, servicesInRequest: 200 } as const;
-
-export interface ReportParts {
-  readonly engine: Pick<Engine, 'state' | 'observe'>;
-  readonly clock: Clock;
-  readonly exchange: Pick<Exchange, 'views'>;
-}
 
 export interface PeerReports {
   readonly listener: Listener;
@@ -34,7 +27,7 @@ interface Response {
   readonly results: ResultsByService;
 }
 
-export function createPeerReports({ engine, clock, exchange }: ReportParts): PeerReports {
+export function createPeerReports({ engine, clock, exchange }: PollParts): PeerReports {
   const { state } = engine;
   /** The services that have changed since the last round, and those that were unseen in it. */
   const due = new Set<string>();

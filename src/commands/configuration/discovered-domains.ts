@@ -22,6 +22,7 @@
  * same applies to the domains of clusters, with the rules of `derived-domains.ts`. They do not count towards the limits.
  */
 
+import { chunksOf } from '../../base/lists.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import type { Mutable } from '../../base/mutable.ts';
 import { durationMs } from '../../base/values/duration.ts';
@@ -140,14 +141,9 @@ export function removeUnusedDomains(state: State): Decision {
 }
 
 export function domainsRemoved(services: readonly string[]): readonly NewEventOf<'domain.removed'>[] {
-  return inPortions(services).map((portion) => ({ type: 'domain.removed', data: { services: portion } }));
+  return chunksOf(services, discoveredDomainsMax).map((portion) => ({ type: 'domain.removed', data: { services: portion } }));
 }
 
 export function domainsDerived(wildcard: string, services: readonly string[]): readonly NewEventOf<'domain.derived'>[] {
-  return inPortions(services).map((portion) => ({ type: 'domain.derived', data: { wildcard, services: portion } }));
-}
-
-function inPortions(services: readonly string[]): readonly string[][] {
-  const size = discoveredDomainsMax;
-  return Array.from({ length: Math.ceil(services.length / size) }, (_, index) => services.slice(index * size, (index + 1) * size));
+  return chunksOf(services, discoveredDomainsMax).map((portion) => ({ type: 'domain.derived', data: { wildcard, services: portion } }));
 }

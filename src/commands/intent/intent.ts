@@ -10,7 +10,7 @@ import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { IdempotencyKey, NewEvent } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import { type ActiveConfiguration, namesOf } from '../../projections/configuration/configuration.ts';
-import { ownerOfSet } from '../../projections/configuration/record-sets.ts';
+import { closestZoneName, ownerOfSet } from '../../projections/configuration/record-sets.ts';
 import { hasAppliedForm, isRestored, markedOrigin } from '../../projections/intent/change-kinds.ts';
 import { timeOfChange } from '../../projections/intent/change-time.ts';
 import {
@@ -129,8 +129,7 @@ const ofNoZone: ReadonlySet<string> = new Set([
 ]);
 
 function zoneOf(name: string, zones: ActiveConfiguration['zones']): string {
-  if (zones.has(name)) return name;
-  return name.includes('.') ? zoneOf(name.slice(name.indexOf('.') + 1), zones) : allZones;
+  return closestZoneName(zones, name) ?? allZones;
 }
 
 function zonesChangedBy(subject: Subject, { domains, zones }: ActiveConfiguration): readonly string[] {

@@ -9,25 +9,18 @@
  *
  * The last two also need some successful requests in a row for each service.
  */
-import type { Clock } from '../../platform/clock.ts';
+
 import { createDemoClient } from '../client.ts';
 import { createClientLog, isRequest } from '../client-log.ts';
 import { throwIfInterrupted } from '../demo-error.ts';
-import { type Constellation, startConstellation } from './environment.ts';
-import { type HostName, type Site, services } from './hosts.ts';
+import { type Constellation, type ConstellationOptions, startConstellation } from './environment.ts';
+import { type HostName, services } from './hosts.ts';
 import type { ConstellationEvent, ConstellationSummary, RequestCounts } from './messages.ts';
 import { readSituation, type Situation } from './situation.ts';
 import { summarizeFailover, type TimedSituation } from './summary.ts';
 
-export interface ScenarioOptions {
-  /** The absolute path of the `opengslb` program. */
-  readonly program: string;
-  /** An empty folder for all files. */
-  readonly folder: string;
-  readonly site: Site;
+export interface ScenarioOptions extends ConstellationOptions {
   readonly hasNetworks: boolean;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
   readonly report: (event: ConstellationEvent) => void;
 }
 

@@ -6,10 +6,10 @@
 import { randomInt } from 'node:crypto';
 import { spanOf, wordsOfNumber } from '../../base/client-networks.ts';
 import { createMemo } from '../../base/memoize.ts';
+import { mixBits } from '../../base/mix-bits.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
 import type { NetworkLatency } from '../../projections/clients/latencies.ts';
 import type { LatencyGroups } from '../../projections/clients/latency-groups.ts';
-import { mixBits } from '../../projections/routing/mix-bits.ts';
 import { type GroupRanges, groupRangesOf } from '../geography/group-ranges.ts';
 import type { BlockBuilder } from './block-buffer.ts';
 import { blockOfWords, clientsBlockWords } from './block-builder.ts';

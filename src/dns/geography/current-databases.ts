@@ -8,9 +8,11 @@
  *     is not      no              is valid                  the copy
  *     is not      no              is not                    none: see `isUndetermined`
  */
+
 import { join } from 'node:path';
 import type { Engine } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
+import { every } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { clientRegionsOf, type DatabaseSetting, databaseSettings } from '../../projections/clients/geo-mappings.ts';
@@ -60,7 +62,6 @@ export function watchCountryDatabase(
   /** Identifies the file that was last tried, and says why it is not in use. */
   const tried = new Map<DatabaseSetting, { readonly file: string; readonly failure?: string }>();
   let working = Promise.resolve();
-  let cancel = () => {};
   const stopping = new AbortController();
   let databases: Databases = {};
   geography.databases = databases;
@@ -158,12 +159,6 @@ export function watchCountryDatabase(
       await working;
     },
   };
-  const schedule = () => {
-    cancel = clock.schedule(clock.now() + checkEveryMs, () => {
-      void watcher.update();
-      schedule();
-    });
-  };
-  schedule();
+  const cancel = every(clock, checkEveryMs, () => void watcher.update());
   return watcher;
 }

@@ -12,6 +12,7 @@
 import type { Steps } from '../../base/steps.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
+import { every } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Time } from '../../platform/host/time.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -134,13 +135,6 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
     while (!isStopped && steps.next().done !== true) yield;
   }
 
-  function scheduleRenewal(): void {
-    cancel = clock.schedule(clock.now() + signatureTimes.refreshMs, () => {
-      requestWork('renewals');
-      scheduleRenewal();
-    });
-  }
-
   return {
     keys,
     signed: { signingOf, signatures: store, waitsForKey },
@@ -171,7 +165,7 @@ export async function openSigning(host: Host, { engine, clock, random, secrets, 
       startedAt = clock.now();
       firstAnsweredFrom(startedAt);
       keys.start();
-      scheduleRenewal();
+      cancel = every(clock, signatureTimes.refreshMs, () => requestWork('renewals'));
       continueWork();
     },
     async stop() {

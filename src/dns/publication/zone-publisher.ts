@@ -1,11 +1,13 @@
 /** Publishes the zones together with the records of ACME challenges. While a large difference is built, the previous zones are served. */
+
 import type { Steps } from '../../base/steps.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { Challenge } from '../../projections/intent/challenges.ts';
 import type { State } from '../../projections/state.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
 import type { BuildResult } from '../compiled/zone-builds.ts';
-import { type ChallengedZones, withChallenges } from '../zones/challenge-records.ts';
+import { withChallenges } from '../zones/challenge-records.ts';
+import type { ZonesWithCopies } from '../zones/host-records.ts';
 import type { ZoneSet } from '../zones/zone.ts';
 
 export interface ZonePublisher {
@@ -31,7 +33,7 @@ export function createZonePublisher(state: Pick<State, 'at' | 'position'>): Zone
   let baseZones: ZoneSet | undefined;
   let challenges: readonly Challenge[] = [];
   let challengesChanged = false;
-  let copies: ChallengedZones['copies'] = new Map();
+  let copies: ZonesWithCopies['copies'] = new Map();
   let runningBuilds = 0;
   let lastBuild: Promise<BuildResult> = Promise.resolve('answered');
   /** Called when the next build starts. */
@@ -87,7 +89,7 @@ export function createZonePublisher(state: Pick<State, 'at' | 'position'>): Zone
   };
 }
 
-export function* withCopiedAnswers(answers: Iterable<ServiceAnswer>, copies: ChallengedZones['copies']): Generator<ServiceAnswer> {
+export function* withCopiedAnswers(answers: Iterable<ServiceAnswer>, copies: ZonesWithCopies['copies']): Generator<ServiceAnswer> {
   for (const answer of answers) {
     yield answer;
     for (const service of copies.get(answer.service) ?? []) yield { ...answer, service };

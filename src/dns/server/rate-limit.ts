@@ -15,7 +15,7 @@
  * Where nothing is limited, one response of `reportSample` is counted, for all of them: counting costs a fifth of an answer.
  */
 import ipaddr from 'ipaddr.js';
-import { mixBits } from '../../projections/routing/mix-bits.ts';
+import { mixBits } from '../../base/mix-bits.ts';
 import { rateLimitModes, rateLimitWords } from '../compiled/control.ts';
 import type { TableReader } from '../compiled/table-reader.ts';
 import { rcodes } from '../protocol/codes.ts';

@@ -5,6 +5,7 @@
 
 import { getOrCreate } from '../../base/maps.ts';
 import type { Clock } from '../../platform/clock.ts';
+import { every } from '../../platform/clock.ts';
 import type { AnsweredQueries, QueryMix } from '../../projections/clients/query-mix.ts';
 import type { Decision, DecisionTally } from '../protocol/reply.ts';
 import type { DnsStatistics } from '../protocol/statistics.ts';
@@ -99,15 +100,7 @@ export function createRecentQueries(clock: Pick<Clock, 'now' | 'schedule'>): Rec
       tally = dns.openTally(slices);
       startedAt = clock.now();
       slice = 0;
-      let cancel: () => void;
-      const schedule = () => {
-        cancel = clock.schedule(clock.now() + sliceMs, () => {
-          collectNow();
-          schedule();
-        });
-      };
-      schedule();
-      return () => cancel();
+      return every(clock, sliceMs, collectNow);
     },
   };
 }

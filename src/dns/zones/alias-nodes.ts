@@ -6,13 +6,13 @@
  *     a service as target    a copy of the answer of that service
  *     no address             the service without an answer: SERVFAIL, and an NSEC record that denies neither family
  */
+
 import { getOrCreate } from '../../base/maps.ts';
-import { patched } from '../../base/patched-map.ts';
 import type { AliasRecord } from '../../projections/configuration/alias-records.ts';
 import { type AliasTargets, aliasAddressesOf } from '../../projections/configuration/alias-targets.ts';
 import { types } from '../protocol/codes.ts';
 import { type Name, nameOf, suffixesOf } from '../protocol/names.ts';
-import { addressRRsets, type ZonesWithCopies } from './host-records.ts';
+import { addressRRsets, withChangedNodes, type ZonesWithCopies } from './host-records.ts';
 import { unresolved } from './unreported-names.ts';
 import { closestZone, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
 
@@ -36,10 +36,7 @@ export function withAliases(base: ZoneSet, aliases: Iterable<AliasRecord>, targe
     nodes.set(owner, aliasNode(node, owner, alias, targets));
     if (alias.source.kind === 'service') getOrCreate(copies, alias.source.service, () => []).push(alias.owner);
   }
-  if (changed.size === 0) return { zones: base, copies };
-  const zones = new Map(base.zones);
-  for (const [zone, nodes] of changed) zones.set(zone.apex, { ...zone, nodes: patched(zone.nodes, nodes) });
-  return { zones: { ...base, zones }, copies };
+  return { zones: withChangedNodes(base, changed), copies };
 }
 
 /** Implements the table above. */

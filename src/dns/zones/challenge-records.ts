@@ -5,23 +5,18 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
-import { patched } from '../../base/patched-map.ts';
 import type { Challenge } from '../../projections/intent/challenges.ts';
 import { types } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { type Name, nameOf, suffixesOf, textOf, wildcardBelow } from '../protocol/names.ts';
+import type { ZonesWithCopies } from './host-records.ts';
+import { withChangedNodes } from './host-records.ts';
 import { challengeTtlSeconds, closestEncloser, closestZone, cutAbove, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
-
-export interface ChallengedZones {
-  readonly zones: ZoneSet;
-  /** By the service of a wildcard, the further services that need its answer. */
-  readonly copies: ReadonlyMap<string, readonly string[]>;
-}
 
 const empty: ZoneNode = { rrsets: new Map(), service: undefined };
 
 /** Leaves out challenges that DNS could not answer with: outside the zones, below a delegation, or beside a CNAME. */
-export function withChallenges(base: ZoneSet, challenges: readonly Pick<Challenge, 'name' | 'value'>[]): ChallengedZones {
+export function withChallenges(base: ZoneSet, challenges: readonly Pick<Challenge, 'name' | 'value'>[]): ZonesWithCopies {
   const changed = new Map<Zone, Map<Name, ZoneNode>>();
   const copies = new Map<string, string[]>();
   for (const { name, value } of challenges) {
@@ -42,10 +37,7 @@ export function withChallenges(base: ZoneSet, challenges: readonly Pick<Challeng
     }
     nodes.set(owner, withText(nodes.get(owner) ?? zone.nodes.get(owner) ?? empty, owner, value));
   }
-  if (changed.size === 0) return { zones: base, copies };
-  const zones = new Map(base.zones);
-  for (const [zone, nodes] of changed) zones.set(zone.apex, { ...zone, nodes: patched(zone.nodes, nodes) });
-  return { zones: { ...base, zones }, copies };
+  return { zones: withChangedNodes(base, changed), copies };
 }
 
 /** Static TXT records of the name stay. */

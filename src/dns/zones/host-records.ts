@@ -19,6 +19,13 @@ export interface ZonesWithCopies {
   readonly copies: ReadonlyMap<string, readonly string[]>;
 }
 
+export function withChangedNodes(base: ZoneSet, changed: ReadonlyMap<Zone, Map<Name, ZoneNode>>): ZoneSet {
+  if (changed.size === 0) return base;
+  const zones = new Map(base.zones);
+  for (const [zone, nodes] of changed) zones.set(zone.apex, { ...zone, nodes: patched(zone.nodes, nodes) });
+  return { ...base, zones };
+}
+
 /** A name that the zone has, or delegates, stays as it is. */
 export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithCopies {
   const changed = new Map<Zone, Map<Name, ZoneNode>>();
@@ -38,10 +45,7 @@ export function withHosts(base: ZoneSet, hosts: readonly HostName[]): ZonesWithC
       if (wildcard?.service !== undefined) getOrCreate(copies, wildcard.service, () => []).push(textOf(name));
     }
   }
-  if (changed.size === 0) return { zones: base, copies };
-  const zones = new Map(base.zones);
-  for (const [zone, nodes] of changed) zones.set(zone.apex, { ...zone, nodes: patched(zone.nodes, nodes) });
-  return { zones: { ...base, zones }, copies };
+  return { zones: withChangedNodes(base, changed), copies };
 }
 
 export function addressRRsets(

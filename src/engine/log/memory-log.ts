@@ -1,5 +1,6 @@
 /** A log in memory, for tests and the demo. Uses the same bytes, codec and hash chain as the log on disk. */
 
+import { partitionPoint } from '../../base/lists.ts';
 import { type Codec, codec as ownCodec } from './batch-codec.ts';
 import type { BatchStore } from './batch-store.ts';
 import { openChainedLog } from './chained/chained-log.ts';
@@ -65,14 +66,7 @@ function memoryStore(failure: () => LogError | undefined): BatchStore {
   };
 }
 
-/** The index of the last record that begins at or before `position`. Binary search. */
+/** The index of the last record that begins at or before `position`. */
 function indexContaining(records: readonly StoredRecord[], position: number): number {
-  let low = 0;
-  let high = records.length - 1;
-  while (low < high) {
-    const middle = Math.ceil((low + high) / 2);
-    if ((records[middle] as StoredRecord).first <= position) low = middle;
-    else high = middle - 1;
-  }
-  return low;
+  return Math.max(0, partitionPoint(records.length, (index) => (records[index] as StoredRecord).first <= position) - 1);
 }

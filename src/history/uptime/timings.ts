@@ -2,6 +2,7 @@
  * Response times of successful checks, in a form that can be merged: a histogram with logarithmic bins, and sums for the means of the
  * phases. A percentile is within 2% of the exact one (Masson et al., "DDSketch", VLDB 2019).
  */
+import { partitionPoint } from '../../base/lists.ts';
 import type { MonitorResult } from '../../projections/monitors/monitors.ts';
 
 export interface Timings {
@@ -17,14 +18,9 @@ const phaseFields = ['dnsUs', 'connectUs', 'tlsUs', 'firstByteUs', 'transferUs']
 export const noTimings = (): Timings => ({ bins: [], phases: new Array<number>(2 * phaseFields.length).fill(0) });
 
 function addToBin(bins: number[], bin: number, count: number): void {
-  let [low, high] = [0, bins.length / 2];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (bins[2 * middle]! < bin) low = middle + 1;
-    else high = middle;
-  }
-  if (bins[2 * low] === bin) bins[2 * low + 1]! += count;
-  else bins.splice(2 * low, 0, bin, count);
+  const at = 2 * partitionPoint(bins.length / 2, (index) => bins[2 * index]! < bin);
+  if (bins[at] === bin) bins[at + 1]! += count;
+  else bins.splice(at, 0, bin, count);
 }
 
 export function addResultTimings({ bins, phases }: Timings, result: MonitorResult): void {

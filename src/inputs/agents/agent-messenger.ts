@@ -40,7 +40,6 @@ export interface AgentMessenger {
   isConnected(agent: string, address: string): boolean;
   /** Of the member with its name. Not authenticated. */
   versionOf(agent: string): string | undefined;
-  membersAt(address: string): readonly Member[];
   membersChanged(updates: readonly MemberUpdate[]): void;
   /** Clears all members after a failure of the gossip, until it reports them again. */
   clear(): void;
@@ -145,7 +144,6 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
       if (member !== undefined && (!isReachable(address) || isAt(member, address))) return true;
       return membersAt(address).some(isAlive);
     },
-    membersAt,
     clear() {
       byName.clear();
       namesAt.clear();

@@ -48,17 +48,15 @@ import { type Command, isRejection, type Rejection } from '../../commands/comman
 import type { RejectionReason } from '../../commands/rejection-reasons.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import { backoffMs } from '../../platform/backoff.ts';
-import { type Clock, likelyNow } from '../../platform/clock.ts';
+import { likelyNow } from '../../platform/clock.ts';
 import { isReachable } from '../../projections/agents/agent-terms.ts';
 import { isClusterAgent, sharedInvitationTimeOf } from '../../projections/kubernetes/cluster-terms.ts';
 import type { State } from '../../projections/state.ts';
-import { type AgentMessenger, type Sender, sourceText } from './agent-messenger.ts';
-import type { CommandQueue } from './command-queue.ts';
-import type { HeartbeatBatcher } from './heartbeats.ts';
-import { agentLimits, createTokenBucket, type LogBudget } from './limits.ts';
+import { type Sender, sourceText } from './agent-messenger.ts';
+import type { HeartbeatBatcher, HeartbeatOptions } from './heartbeats.ts';
+import { agentLimits, createTokenBucket } from './limits.ts';
 import type { AgentCertificate } from './peer-enrollments.ts';
-import type { RejectionLog } from './rejection-log.ts';
-import { recordEnrollment, type Session, type Sessions } from './sessions.ts';
+import { recordEnrollment, type Session } from './sessions.ts';
 
 export interface EnrollmentHandler {
   receiveHello(message: MessageOf<'hello'>, from: Sender): void;
@@ -75,9 +73,9 @@ export interface EnrollmentCounts {
   readonly rejected: Map<AgentRejectionReason, number>;
 }
 
-export interface EnrollmentOptions {
+export interface EnrollmentOptions
+  extends Pick<HeartbeatOptions, 'clock' | 'sessions' | 'commands' | 'budget' | 'rejections' | 'messenger'> {
   readonly state: Pick<State, 'configuration' | 'intent'>;
-  readonly clock: Clock;
   /** Identity with the current tokens, and with the replaced ones of the services `proven`. */
   readonly self: (proven?: readonly string[]) => OverwatchIdentity;
   /** The services that an agent has proven to the peers. Omitted: there are no peers. */
@@ -85,12 +83,7 @@ export interface EnrollmentOptions {
   /** The UID of the cluster that rightfully holds an identity which `uid` claims; null: none is heard. Omitted: there are no peers. */
   readonly holderAmongPeers?: ((agent: string, uid: string) => Promise<string | null>) | undefined;
   readonly hasReplacedToken?: (service: string) => boolean;
-  readonly sessions: Sessions;
-  readonly commands: CommandQueue;
-  readonly budget: LogBudget;
   readonly batcher: Pick<HeartbeatBatcher, 'discard'>;
-  readonly rejections: RejectionLog;
-  readonly messenger: AgentMessenger;
 }
 
 /** What the peers have responded. A field is undefined until they were asked. */

@@ -19,16 +19,14 @@ import { type Command, isRejection } from '../../commands/command.ts';
 import type { Outcome } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import type { AgentClaims, Heartbeat } from '../../events/agents/heartbeats.ts';
-import type { Clock } from '../../platform/clock.ts';
 import { missedThresholdDefault, staleSinceOf } from '../../projections/agents/agent-status.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { type Pin, trusted } from '../../projections/agents/trust.ts';
 import type { State } from '../../projections/state.ts';
-import { type AgentMessenger, addressText, type Sender } from './agent-messenger.ts';
-import type { CommandQueue } from './command-queue.ts';
+import { addressText, type Sender } from './agent-messenger.ts';
 import { rejectionOf } from './enrollment.ts';
-import type { HeartbeatBatcher } from './heartbeats.ts';
-import { type RejectionLog, unknownAgent } from './rejection-log.ts';
+import type { HeartbeatOptions } from './heartbeats.ts';
+import { unknownAgent } from './rejection-log.ts';
 
 /** Legacy agents send a full report twice a minute, regardless of their configuration. */
 const legacyIntervalMs = 30_000;
@@ -41,14 +39,9 @@ export interface LegacyAgents {
   readonly counts: ReadonlyMap<string, number>;
 }
 
-export interface LegacyAgentsOptions {
-  readonly state: State;
-  readonly clock: Clock;
+export interface LegacyAgentsOptions
+  extends Pick<HeartbeatOptions, 'state' | 'clock' | 'commands' | 'batcher' | 'rejections' | 'messenger'> {
   readonly accepts: () => boolean;
-  readonly commands: CommandQueue;
-  readonly batcher: HeartbeatBatcher;
-  readonly rejections: RejectionLog;
-  readonly messenger: AgentMessenger;
 }
 
 export function createLegacyAgents({ state, clock, accepts, commands, batcher, rejections }: LegacyAgentsOptions): LegacyAgents {

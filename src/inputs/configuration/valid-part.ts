@@ -3,7 +3,9 @@
  * values are removed until the rest is valid: a setting falls back to its default; an element without a required value
  * is removed as a whole.
  */
+
 import type { z } from 'zod';
+import { valueAt } from './migration/edit.ts';
 import type { Path } from './problem.ts';
 import { type Issue, issuesOf } from './schema-problems.ts';
 
@@ -50,10 +52,6 @@ function remove(root: object, path: Path, indexes: Map<object, number[]>): boole
     return true;
   }
   return false;
-}
-
-function valueAt(root: object, path: Path): unknown {
-  return path.reduce<unknown>((value, step) => (typeof value === 'object' && value !== null ? Reflect.get(value, step) : undefined), root);
 }
 
 function originalPath(root: object, path: Path, indexes: ReadonlyMap<object, readonly number[]>): Path {

@@ -2,8 +2,8 @@
  * Sums the sent and retransmitted segments of a sample of client networks: those with the lowest hashes. All agents use the same hash, so
  * they select the same networks, and an overwatch can compare regions. The traffic of a network does not affect its selection.
  */
+import { mixBits } from '../../base/mix-bits.ts';
 import { lossNetworksMax } from '../../cluster/identity/agent-messages.ts';
-import { mix } from '../../native/key-table.ts';
 import type { TcpSamples } from '../../native/tcp-info.ts';
 import type { Segments } from '../../projections/clients/packet-loss.ts';
 import { isLocal, type NetworkKeys } from './client-network.ts';
@@ -52,7 +52,7 @@ export function countSegments(counts: SegmentCounts, samples: TcpSamples, keys: 
   for (let sample = 0; sample < samples.count; sample++) {
     const at = 4 * sample;
     if (sentSegments[sample] === 0 || isLocal(remoteAddress, at)) continue;
-    const hash = mix(mix(keys.highOf(remoteAddress, at)) ^ keys.lowOf(remoteAddress, at)) >>> 0;
+    const hash = mixBits(mixBits(keys.highOf(remoteAddress, at)) ^ keys.lowOf(remoteAddress, at)) >>> 0;
     counts.add(hash, sentSegments[sample]!, retransmittedSegments[sample]!);
   }
 }

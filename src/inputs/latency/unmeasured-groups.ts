@@ -2,7 +2,9 @@
  * Finds the recorded groups that have lost their measurements, such as after the revocation of an agent. Each group lists its networks,
  * so this needs no location database.
  */
+
 import { numberOfNetwork } from '../../base/client-networks.ts';
+import { partitionPoint } from '../../base/lists.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { networkBits } from '../../base/network-bits.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -49,11 +51,5 @@ function containsAny(bounds: Float64Array, sorted: Float64Array): boolean {
 }
 
 function countBelow(sorted: Float64Array, limit: number): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (sorted[middle]! < limit) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(sorted.length, (index) => sorted[index]! < limit);
 }

@@ -9,7 +9,9 @@
  *
  * Clients in none of these networks are assigned by their place in a database (client-places.ts), or else to the default region.
  */
+
 import { createHash } from 'node:crypto';
+import { partitionPoint } from '../../base/lists.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { addressBits, isWithin, networkBits } from '../../base/network-bits.ts';
 import { canonicalNetwork } from '../../base/values/addresses.ts';
@@ -95,13 +97,7 @@ export function mappingOf(mappings: GeoMappings, cidr: string): SetMapping | und
 
 /** Where the network is, or belongs. */
 function indexFor(mappings: GeoMappings, cidr: string): number {
-  let [low, high] = [0, mappings.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((mappings[middle] as SetMapping).cidr < cidr) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(mappings.length, (index) => (mappings[index] as SetMapping).cidr < cidr);
 }
 
 const byRegion: ReadonlySet<RoutingAlgorithm> = new Set(['geolocation', 'learned_latency']);

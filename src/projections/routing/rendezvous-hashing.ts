@@ -9,8 +9,8 @@
  */
 
 import { groupBy } from '../../base/maps.ts';
+import { mixBits } from '../../base/mix-bits.ts';
 import { type AnswerSet, type AnswerVariant, rotatedAddresses, selectable, type WeightedAddress } from './answer-variants.ts';
-import { mixBits } from './mix-bits.ts';
 
 /** Further places of an answer go to addresses of the same weight, so that shares hold behind resolvers that shuffle. */
 export function stickyAnswerSet(candidates: readonly WeightedAddress[], size: number): AnswerSet {

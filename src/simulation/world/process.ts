@@ -44,7 +44,6 @@ export interface SimulatedProcess {
   /** The last megabyte of each. */
   readonly stdout: string;
   readonly stderr: string;
-  readonly stdoutBytes: Buffer;
   /** Calls the listener with each further line of both outputs. Returns a function that removes it. */
   onLine(listener: (line: string) => void): () => void;
   /** Calls the listener with each message that the process sends to `NOTIFY_SOCKET`. */
@@ -135,9 +134,6 @@ export function startProcess(parts: ProcessParts, main: (io: Io) => Promise<unkn
     },
     get stderr() {
       return stderr.bytes().toString();
-    },
-    get stdoutBytes() {
-      return stdout.bytes();
     },
     onLine(listener) {
       const removals = [stdout.onLine(listener), stderr.onLine(listener)];

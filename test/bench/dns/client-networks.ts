@@ -3,10 +3,10 @@
  * them. There are as many as an overwatch keeps.
  */
 
+import { mixBits } from '../../../src/base/mix-bits.ts';
 import { reportedNetworksMax } from '../../../src/events/clients/latency.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { latencyLimits } from '../../../src/projections/clients/latencies.ts';
-import { mixBits } from '../../../src/projections/routing/mix-bits.ts';
 import { pinned } from '../../support/given.ts';
 
 /** Regions of the benchmarks: the continents of a country database. */

@@ -7,6 +7,7 @@
  *     tiers[1]  [130 bytes]                          sent once
  *     ...
  */
+import { partitionPoint } from '../../../base/lists.ts';
 import type { Message } from '../wire/messages.ts';
 
 export interface Broadcast {
@@ -41,13 +42,7 @@ function indexIn(tier: readonly QueuedBroadcast[], bytes: number, order: number)
   const [first, last] = [tier[0], tier[tier.length - 1]];
   if (first === undefined || !isBefore(first, bytes, order)) return 0;
   if (last === undefined || isBefore(last, bytes, order)) return tier.length;
-  let [low, high] = [1, tier.length - 1];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(tier[middle] as QueuedBroadcast, bytes, order)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(tier.length, (index) => isBefore(tier[index] as QueuedBroadcast, bytes, order));
 }
 
 function tierOf(queue: BroadcastQueue, transmits: number): QueuedBroadcast[] {

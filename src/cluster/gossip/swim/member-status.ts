@@ -3,7 +3,8 @@
  * increases its incarnation, so all members reach the same state in any message order. A member that is reported suspect or
  * dead refutes with a higher incarnation. These are the rules of SWIM with the suspicion of Lifeguard.
  */
-import type { Message } from '../wire/messages.ts';
+
+import type { MemberDescription, Message } from '../wire/messages.ts';
 import { type Address, addressBytes, addressOfBytes } from './address.ts';
 import { queueBroadcast } from './broadcast.ts';
 import {
@@ -23,15 +24,6 @@ import { type SuspicionLimits, suspicionLimits, suspicionMs } from './timing.ts'
 
 /** Protocol and application versions: `[min, max, current, min, max, current]`. */
 type Vsn = Uint8Array;
-
-/** Fields that alive messages and push/pull records have in common. */
-interface AliveUpdate {
-  readonly addr: Uint8Array;
-  readonly port: number;
-  readonly meta: Uint8Array;
-  readonly vsn: Vsn;
-  readonly incarnation: number;
-}
 
 interface FailureUpdate {
   readonly name: string;
@@ -55,7 +47,7 @@ interface FailureUpdate {
  *
  * Where the application authenticated a member, that address counts, not the one in the message.
  */
-export function applyAlive(state: SwimState, name: string, received: AliveUpdate, now: number) {
+export function applyAlive(state: SwimState, name: string, received: MemberDescription, now: number) {
   const authenticated = state.authenticated.get(name);
   const update =
     authenticated === undefined ? received : { ...received, addr: addressBytes(authenticated.address), port: authenticated.port };
@@ -84,7 +76,7 @@ function rejectConflict(state: SwimState, known: MemberRecord): void {
   emitChange(state, 'conflict', known);
 }
 
-function addMember(state: SwimState, name: string, update: AliveUpdate, address: Address, now: number) {
+function addMember(state: SwimState, name: string, update: MemberDescription, address: Address, now: number) {
   if (!makeRoom(state, name, now)) return reject(state, 'too-many-members');
   const { meta, vsn } = update;
   const record: MemberRecord = { name, ...address, meta, vsn, incarnation: 0, state: 'dead', since: now, suspicion: undefined };
@@ -118,7 +110,7 @@ function makeRoom(state: SwimState, name: string, now: number): boolean {
   return removed.size > 0;
 }
 
-function setAlive(state: SwimState, record: MemberRecord, update: AliveUpdate, address: Address, now: number) {
+function setAlive(state: SwimState, record: MemberRecord, update: MemberDescription, address: Address, now: number) {
   const before = record.state;
   const metaChanged = !sameBytes(record.meta, update.meta);
   clearSuspicion(state, record);

@@ -15,7 +15,7 @@ import { type Address, normalizeMemberAddress, socketAddress } from '../swim/add
 import { type KeyRing, nonceBytes } from '../wire/key-ring.ts';
 import type { Message } from '../wire/messages.ts';
 import { decodeDatagram, encodeDatagram } from '../wire/wire.ts';
-import { createStreams, type OpenStream, type StreamEvents, type Streams } from './streams.ts';
+import { createStreams, type StreamEvents, type Streams } from './streams.ts';
 import { createTransportCounts, type TransportCounts, type TransportLimits } from './transport-limits.ts';
 
 export interface TransportSettings {
@@ -36,14 +36,10 @@ export interface TransportEvents extends StreamEvents {
   broken(error: Error): void;
 }
 
-export interface Transport {
+export interface Transport extends Omit<Streams, 'server'> {
   readonly port: number;
   readonly counts: TransportCounts;
   send(messages: readonly Message[], to: Address, crc: boolean): void;
-  open(opening: OpenStream): void;
-  reply(stream: number, message: Message): void;
-  drop(stream: number): void;
-  close(): Promise<void>;
 }
 
 /** Attempts to find a port that is free for UDP and TCP, if port 0 is configured. */

@@ -54,7 +54,7 @@ export interface Dead {
   readonly from: string;
 }
 /** Fields that alive messages and push/pull records have in common. */
-interface MemberDescription {
+export interface MemberDescription {
   readonly incarnation: number;
   /** 4 bytes for IPv4, 16 for IPv6; never IPv4-mapped IPv6. */
   readonly addr: Uint8Array;

@@ -9,11 +9,11 @@
  *
  * A key is new for a day, so that a peer that is down does not hide the DS of an established zone.
  */
+import { chunksOf } from '../../../base/lists.ts';
 import { type Peer, PeerError } from '../../../cluster/peers/operation.ts';
 import { isSigned, keysOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import type { State } from '../../../projections/state.ts';
 import { createKeySyncClient } from './client.ts';
-import { chunksOf } from './import-keys.ts';
 import { keySyncLimits, type ListedZone } from './protocol.ts';
 
 const newKeyMs = 86_400_000;

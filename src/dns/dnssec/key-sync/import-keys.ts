@@ -6,6 +6,7 @@
 
 import { createPrivateKey, createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { assertNever } from '../../../base/assert-never.ts';
+import { chunksOf } from '../../../base/lists.ts';
 import { NotStoredError, PeerError } from '../../../cluster/peers/operation.ts';
 import { isRejection, type Rejection } from '../../../commands/command.ts';
 import type { ImportKey } from '../../../commands/keys/key-commands.ts';
@@ -141,11 +142,6 @@ async function followPeer({ engine, from }: ImportOptions, { zone, keys }: Liste
     default:
       assertNever(stage);
   }
-}
-
-/** Splits into lists of at most `size`. */
-export function* chunksOf<T>(all: readonly T[], size: number): Generator<readonly T[]> {
-  for (let from = 0; from < all.length; from += size) yield all.slice(from, from + size);
 }
 
 /*

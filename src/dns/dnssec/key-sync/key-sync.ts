@@ -4,6 +4,7 @@
  * cannot be signed.
  */
 
+import { chunksOf } from '../../../base/lists.ts';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import { type Peer, PeerError } from '../../../cluster/peers/operation.ts';
@@ -20,7 +21,7 @@ import type { Keys } from '../keys/keys.ts';
 import { disagreements } from './agreement.ts';
 import { createAnnouncements } from './announcements.ts';
 import { createKeySyncClient } from './client.ts';
-import { chunksOf, type ImportOptions, importKeys, replaceKeys } from './import-keys.ts';
+import { type ImportOptions, importKeys, replaceKeys } from './import-keys.ts';
 import { listingOf, privateKeysOf } from './listing.ts';
 import { createPeerState, endOfWaits, type PeerState, rotationBlockedBy } from './peers.ts';
 import { announceKeys, fetchPrivateKeys, keySyncLimits, type ListedZone, listKeys } from './protocol.ts';

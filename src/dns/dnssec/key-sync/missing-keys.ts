@@ -2,6 +2,7 @@
  * While a zone cannot be signed, asks all peers for its keys every second: for those of a new zone, and for private keys whose files were
  * lost. If no peer has one, one member creates it (`key-creation.ts`).
  */
+import { chunksOf } from '../../../base/lists.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import { type Peer, PeerError } from '../../../cluster/peers/operation.ts';
 import type { Engine, Listener } from '../../../engine/engine.ts';
@@ -11,7 +12,7 @@ import { SecretsError } from '../../../platform/secrets-folder.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import type { Keys } from '../keys/keys.ts';
 import { createKeySyncClient } from './client.ts';
-import { chunksOf, importKeys, restoreKeyFiles } from './import-keys.ts';
+import { importKeys, restoreKeyFiles } from './import-keys.ts';
 import { createsKey, type PeerKeys } from './key-creation.ts';
 import { keySyncLimits, type ListedZone } from './protocol.ts';
 

@@ -1,5 +1,7 @@
 /** Reads and validates the configuration of a reload, and serializes it, so that it can leave its thread in pieces. */
+
 import { serialize } from 'node:v8';
+import { chunksOf } from '../../../base/lists.ts';
 import { zoneSet } from '../../../dns/zones/zones.ts';
 import { encodeValue, TooLargeError } from '../../../events/encoded-value.ts';
 import { type Configuration, configuration as configurationSchema } from '../../../events/settings/configuration.ts';
@@ -77,8 +79,8 @@ function prepare(host: Host, { path, redactionKey, started }: PreparationRequest
   const { bytes, value } = encodeValue(configurationSchema, redacted.configuration);
   const { domains, regions } = value;
   const pieces: ConfigurationPiece[] = [
-    ...parts(domains).map((part) => ({ domains: part })),
-    ...regions.flatMap(({ servers }, region) => parts(servers).map((part) => ({ region, servers: part }))),
+    ...chunksOf(domains, pieceLength).map((part) => ({ domains: part })),
+    ...regions.flatMap(({ servers }, region) => chunksOf(servers, pieceLength).map((part) => ({ region, servers: part }))),
   ];
   return {
     settings: { ...value, domains: [], regions: regions.map((region) => ({ ...region, servers: [] })) },
@@ -100,10 +102,4 @@ function readOrProblem(host: Host, path: string, mode: Configuration['mode']): R
       return { error: error.message, remedy: isPipe(host.files, path) ? 'restart the node' : 'correct the file and reload again' };
     throw error;
   }
-}
-
-function parts<T>(all: readonly T[]): T[][] {
-  return Array.from({ length: Math.ceil(all.length / pieceLength) }, (_, index) =>
-    all.slice(index * pieceLength, (index + 1) * pieceLength),
-  );
 }

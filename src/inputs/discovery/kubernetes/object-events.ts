@@ -7,9 +7,11 @@
  *     changes its text                 Warning, at most one in a minute
  *     ends after its event             Normal, unless the object is deleted or no longer labelled
  */
+
 import { z } from 'zod';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
+import { every } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { KubernetesClient } from './api-client.ts';
 import type { KubernetesError } from './kubernetes-error.ts';
@@ -87,7 +89,7 @@ export function startObjectEvents(options: ObjectEventsOptions): ObjectEvents {
   let isBusy = false;
   let isStopped = false;
   let cancelSend = () => {};
-  let cancelSweep = clock.schedule(clock.now() + sweepIntervalMs, sweep);
+  const cancelSweep = every(clock, sweepIntervalMs, sweep);
 
   function enqueue(entry: Entry): void {
     if (queue.size < queuedMax && !queue.has(entry)) queue.set(entry, clock.now() + settleMs);
@@ -105,7 +107,6 @@ export function startObjectEvents(options: ObjectEventsOptions): ObjectEvents {
         if (entry.sent?.text !== entry.warning.text || clock.now() - entry.sent.at >= repeatMs) enqueue(entry);
       }
     }
-    cancelSweep = clock.schedule(clock.now() + sweepIntervalMs, sweep);
   }
 
   function setError(next: KubernetesError | null): void {

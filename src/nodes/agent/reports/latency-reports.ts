@@ -1,10 +1,12 @@
 /** Measures the latency and the packet loss of clients. Sends changed latencies, and segment counts, to every overwatch at intervals. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { durationMs } from '../../../base/values/duration.ts';
 import { startLatencyCollector } from '../../../inputs/latency/latency-collector.ts';
 import type { LatencyCounters } from '../../../inputs/latency/subnet-latencies.ts';
 import type { Probes } from '../../../inputs/probes.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
+import { every } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { AgentSettings } from '../agent-settings.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
@@ -41,16 +43,6 @@ export function startLatencyReports({
 }: LatencyReportOptions): LatencyReports {
   let running = start(initial);
 
-  /** Returns a function that ends the repetition. */
-  function repeat(intervalMs: number, report: () => void): () => void {
-    const run = () => {
-      report();
-      cancel = clock.schedule(clock.now() + intervalMs, run);
-    };
-    let cancel = clock.schedule(clock.now() + intervalMs, run);
-    return () => cancel();
-  }
-
   /** The settings of the measurement. */
   function inputsOf({ latency_learning: learning, backends }: AgentSettings) {
     return { learning, ports: [...new Set(backends.map(({ port }) => port))] };
@@ -82,7 +74,7 @@ export function startLatencyReports({
       if (networks.length > 0) links.reportLoss(networks);
     };
     const timers = learning.enabled
-      ? [repeat(durationMs(learning.report_interval), reportLatencies), repeat(lossIntervalMs, reportLoss)]
+      ? [every(clock, durationMs(learning.report_interval), reportLatencies), every(clock, lossIntervalMs, reportLoss)]
       : [];
     return {
       inputs,

@@ -1,9 +1,9 @@
 /** The keys of the zones, and their exchange with peers. `dns/setup.ts` signs its table with the result. */
 
 import { join } from 'node:path';
+import { chunksOf } from '../../../base/lists.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import { needsConfirmation } from '../../../cluster/recovery/data-status.ts';
-import { chunksOf } from '../../../dns/dnssec/key-sync/import-keys.ts';
 import { createKeyConflicts, type KeyConflicts } from '../../../dns/dnssec/key-sync/key-conflicts.ts';
 import { type KeySync, openKeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import { fetchMissingKeys } from '../../../dns/dnssec/key-sync/missing-keys.ts';
