@@ -2,6 +2,7 @@
  * Attacks on the gossip of a real overwatch over its sockets, with and without the gossip key. Each
  * is counted, memory is limited, and an honest agent stays a member and in DNS all the time.
  */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { Socket as UdpSocket } from 'node:dgram';
@@ -11,7 +12,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { swimLimits } from '../../src/cluster/gossip/swim/swim-interface.ts';
 import { transportLimits } from '../../src/cluster/gossip/transport/transport-limits.ts';
 import { encrypt, nonceBytes } from '../../src/cluster/gossip/wire/key-ring.ts';
-import { compress } from '../../src/cluster/gossip/wire/lzw.ts';
 import type { Message, NodeRecord } from '../../src/cluster/gossip/wire/messages.ts';
 import { encodeMap } from '../../src/cluster/gossip/wire/msgpack.ts';
 import { compressType } from '../../src/cluster/gossip/wire/wire.ts';
@@ -19,6 +19,7 @@ import { wireLimits } from '../../src/cluster/gossip/wire/wire-limits.ts';
 import { type AttackedOverwatch, type HonestAgent, startAttackedOverwatch, startHonestAgent } from '../support/attacked-overwatch.ts';
 import { gossipWaiting, makeKey, startTestMember } from '../support/gossip-members.ts';
 import { datagramOf, frameOf, openStranger, ringOf, writeStream } from '../support/hostile-peer.ts';
+import { compress } from '../support/lzw-encoder.ts';
 import { until } from '../support/until.ts';
 
 /** An address without a member. */

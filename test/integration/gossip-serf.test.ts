@@ -27,7 +27,7 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
   before(async () => {
     const serf = { key, applicationVersions: serfVersions, preset: 'local' } as const;
     guest = await startTestMember({ ...serf, name: 'guest', bind: '127.0.0.21:0' });
-    host = await startTestMember({ ...serf, name: 'host', bind: '127.0.0.22:0', compress: true });
+    host = await startTestMember({ ...serf, name: 'host', bind: '127.0.0.22:0' });
     [first, second] = await Promise.all([startSerf('serf-1', '127.0.0.23', key), startSerf('serf-2', '127.0.0.24', key)]);
   });
   after(async () => {
@@ -71,11 +71,11 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
     const time = 100;
     guest.gossip.send('serf-1', serfEvent('by-datagram', 'short', time + 1));
     guest.gossip.send('serf-1', serfEvent('by-tcp', 'y'.repeat(3_000), time + 2), { reliable: true });
-    host.gossip.send('serf-2', serfEvent('by-tcp-compressed', 'z'.repeat(9_000), time + 3), { reliable: true });
+    host.gossip.send('serf-2', serfEvent('by-tcp-from-host', 'z'.repeat(9_000), time + 3), { reliable: true });
     for (const [taker, name] of [
       [first, 'by-datagram'],
       [first, 'by-tcp'],
-      [second, 'by-tcp-compressed'],
+      [second, 'by-tcp-from-host'],
     ] as const)
       await until(`${taker.name} takes ${name}`, () => took(taker, name), { ...gossipWaiting, instead: taker.log });
   });

@@ -29,7 +29,7 @@ async function run(t: TestContext, limits: Partial<TransportLimits>, answers = t
   assert.ok(key);
   const [ring, counts, failures] = [keyRing(key), createTransportCounts(), [] as string[]];
   const [requests, responses]: [Message[], Message[]] = [[], []];
-  const settings = { ring: () => ring, limits: { ...transportLimits, ...limits }, counts, compress: false };
+  const settings = { ring: () => ring, limits: { ...transportLimits, ...limits }, counts };
   const streams = createStreams(
     machine,
     { ...settings, timeoutMs: 10_000, localAddress: undefined },

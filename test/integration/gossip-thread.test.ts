@@ -19,7 +19,6 @@ const settings: MemberSettings = {
   meta: new Uint8Array(),
   vsn: ownVsn,
   timing: timingPresets.local,
-  compress: false,
   limits: transportLimits,
   rejoinIntervalMs: 0,
 };

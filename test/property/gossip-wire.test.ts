@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { compress, decompress } from '../../src/cluster/gossip/wire/lzw.ts';
+import { decompress } from '../../src/cluster/gossip/wire/lzw.ts';
 import { type Carrier, decode, encode, type Message, nodeStates } from '../../src/cluster/gossip/wire/messages.ts';
 import { readMap } from '../../src/cluster/gossip/wire/msgpack.ts';
 import { createStreamReader, decodeDatagram, encodeDatagram, encodeStream, type StreamResult } from '../../src/cluster/gossip/wire/wire.ts';
 import { rejectionMessages } from '../../src/cluster/gossip/wire/wire-limits.ts';
+import { compress } from '../support/lzw-encoder.ts';
 import { tries } from '../support/tries.ts';
 import { compoundOf, compressOf, encrypted, frame, ring } from '../unit/cluster/gossip/wire/packets.ts';
 
@@ -60,7 +61,7 @@ const streamMessage: fc.Arbitrary<Message> = fc.oneof(
   record({ type: fc.constant('err' as const), error: fc.string({ unit: 'grapheme', maxLength: 40 }) }),
 );
 const nonce = fc.uint8Array({ minLength: 12, maxLength: 12 });
-const options = record({ crc: fc.boolean(), compress: fc.boolean() });
+const options = record({ crc: fc.boolean() });
 
 /** Valid bytes with a few of them changed, removed or added. */
 const damaged = (valid: fc.Arbitrary<Uint8Array>) =>
@@ -107,8 +108,8 @@ describe('gossip messages', () => {
 
   it('are restored from streams, in any parts', () => {
     fc.assert(
-      fc.property(streamMessage, nonce, fc.boolean(), fc.array(fc.nat(), { maxLength: 5 }), (message, once, compress, cuts) => {
-        const whole = encodeStream(message, ring, once, { compress });
+      fc.property(streamMessage, nonce, fc.array(fc.nat(), { maxLength: 5 }), (message, once, cuts) => {
+        const whole = encodeStream(message, ring, once);
         const places = [0, ...cuts.map((cut) => cut % whole.length).sort((one, other) => one - other), whole.length];
         const reader = createStreamReader(ring);
         const readings = places.slice(1).map((end, index) => reader.push(whole.subarray(places[index], end)));

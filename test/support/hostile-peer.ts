@@ -47,8 +47,8 @@ export function datagramOf(messages: readonly Message[], key: string): Uint8Arra
 }
 
 /** One sealed frame of a stream. */
-export function frameOf(message: Message, key: string, compress = false): Uint8Array {
-  return encodeStream(message, ringOf(key), randomBytes(nonceBytes), { compress });
+export function frameOf(message: Message, key: string): Uint8Array {
+  return encodeStream(message, ringOf(key), randomBytes(nonceBytes));
 }
 
 /** A UDP socket that is no member, on an address of its own. */

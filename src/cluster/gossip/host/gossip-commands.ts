@@ -22,7 +22,6 @@ export interface MemberSettings {
   readonly meta: Uint8Array;
   readonly vsn: Uint8Array;
   readonly timing: Timing;
-  readonly compress: boolean;
   readonly limits: TransportLimits;
   readonly rejoinIntervalMs: number;
 }

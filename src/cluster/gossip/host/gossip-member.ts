@@ -74,7 +74,6 @@ export async function startMember(
     {
       bind: settings.bind,
       limits: settings.limits,
-      compress: settings.compress,
       streamTimeoutMs: settings.timing.tcpTimeoutMs,
       ring: () => (member ?? parts).ring,
       isMember: (address) => member !== undefined && isMemberAddress(member, address),

@@ -35,8 +35,6 @@ export interface GossipOptions {
   readonly timing?: Partial<Timing>;
   /** Application versions, the same range on all members. Default 0, 0, 0. */
   readonly applicationVersions?: readonly [min: number, max: number, current: number];
-  /** Whether outgoing messages are compressed if they get smaller. Incoming ones are always decompressed. Default: no. */
-  readonly compress?: boolean;
   /** Default: see transport-limits.ts. */
   readonly limits?: Partial<TransportLimits>;
   /** Interval in ms for reconnecting to failed members and `remember` addresses. Default 30,000; 0: never. */

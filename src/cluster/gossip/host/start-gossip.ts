@@ -45,7 +45,6 @@ async function memberSettings(host: Host, options: GossipOptions): Promise<Membe
     meta: new Uint8Array(options.meta ?? []),
     vsn: Uint8Array.from([...ownVsn.subarray(0, 3), ...(options.applicationVersions ?? [0, 0, 0])]),
     timing: { ...timingPresets[options.preset ?? 'lan'], ...options.timing },
-    compress: options.compress ?? false,
     limits: { ...transportLimits, ...options.limits },
     rejoinIntervalMs: options.rejoinIntervalMs ?? 30_000,
   };

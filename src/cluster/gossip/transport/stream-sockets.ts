@@ -13,7 +13,6 @@ export interface FrameSettings {
   readonly ring: () => KeyRing;
   readonly limits: TransportLimits;
   readonly counts: TransportCounts;
-  readonly compress: boolean;
 }
 
 export interface StreamSockets {
@@ -27,13 +26,13 @@ export interface StreamSockets {
 }
 
 export function createStreamSockets(time: Time, settings: FrameSettings): StreamSockets {
-  const { limits, counts, compress } = settings;
+  const { limits, counts } = settings;
   const sockets = new Set<Socket>();
   /** Received bytes of all unfinished streams. */
   let pendingBytes = 0;
 
   function encode(message: Message): Buffer {
-    const frame = encodeStream(message, settings.ring(), randomBytes(nonceBytes), { compress });
+    const frame = encodeStream(message, settings.ring(), randomBytes(nonceBytes));
     counts.streams.sent += 1;
     return Buffer.from(frame.buffer, frame.byteOffset, frame.length);
   }

@@ -21,7 +21,6 @@ import { createTransportCounts, type TransportCounts, type TransportLimits } fro
 export interface TransportSettings {
   readonly bind: ListenAddress;
   readonly limits: TransportLimits;
-  readonly compress: boolean;
   /** Timeout of incoming streams. */
   readonly streamTimeoutMs: number;
   readonly ring: () => KeyRing;
@@ -64,13 +63,13 @@ export async function openTransport(host: Host, settings: TransportSettings, eve
 }
 
 async function openSockets(host: Host, settings: TransportSettings, events: TransportEvents): Promise<Transport> {
-  const { bind, limits, compress, ring } = settings;
+  const { bind, limits, ring } = settings;
   const counts = createTransportCounts();
   const isAny = bind.host === '' || bind.host === '0.0.0.0' || bind.host === '::';
   // An empty host means all IPv4 and IPv6 addresses, or all IPv4 addresses if the machine has no IPv6.
   for (const address of bind.host === '' ? ['::', '0.0.0.0'] : [bind.host]) {
     const localAddress = isAny ? undefined : address;
-    const streams = createStreams(host, { ring, limits, counts, compress, timeoutMs: settings.streamTimeoutMs, localAddress }, events);
+    const streams = createStreams(host, { ring, limits, counts, timeoutMs: settings.streamTimeoutMs, localAddress }, events);
     const datagrams = createDatagrams(host.network, settings, isIP(address) === 6 ? 6 : 4, counts, events);
     const close = async () => void (await Promise.all([streams.close(), datagrams.close()]));
     try {
@@ -160,7 +159,7 @@ function createDatagrams(
         counts.dropped['send-failed'] += 1;
         return;
       }
-      const packet = encodeDatagram(messages, settings.ring(), randomBytes(nonceBytes), { crc, compress: settings.compress });
+      const packet = encodeDatagram(messages, settings.ring(), randomBytes(nonceBytes), { crc });
       counts.datagrams.sent += 1;
       socket.send(packet, to.port, socketAddress(to.address, family), (error) => {
         if (error === null || isClosed) return;

@@ -6,9 +6,9 @@
  */
 import assert from 'node:assert/strict';
 import { decrypt, encrypt, encryptionBytes, type KeyRing } from './key-ring.ts';
-import { compress, decompress } from './lzw.ts';
+import { decompress } from './lzw.ts';
 import { decode, encode, type Message } from './messages.ts';
-import { encodeMap, readMap } from './msgpack.ts';
+import { readMap } from './msgpack.ts';
 import { isRejectedPacket, type Rejection, type RejectionReason, wireLimits } from './wire-limits.ts';
 
 const compoundType = 7;
@@ -90,6 +90,7 @@ function decodeCompound(bytes: Uint8Array, depth: number, context: DecodeContext
   }
 }
 
+/** Only other programs compress their messages. */
 function decodeCompressed(bytes: Uint8Array, depth: number, context: DecodeContext): void {
   const inner = decompressMessage(bytes, context.decompressedBytesLeft);
   if (isRejectedPacket(inner)) return void context.rejected.push(inner.rejected);
@@ -110,24 +111,15 @@ function decompressMessage(bytes: Uint8Array, bytesMax: number): Uint8Array | Re
   return inner;
 }
 
-/** Compresses a message, or returns it unchanged if it would not get smaller. */
-function compressMessage(message: Uint8Array): Uint8Array {
-  const compressed = Buffer.concat([Uint8Array.of(compressType), encodeMap({ Algo: 0, Buf: compress(message) })]);
-  return compressed.length < message.length ? compressed : message;
-}
-
 export interface DatagramOptions {
   /** Whether to add a checksum. Only for receivers that support it. */
   readonly crc: boolean;
-  /** Whether to compress messages that get smaller. All members can decompress. Default: no. */
-  readonly compress?: boolean;
 }
 
 /** Encodes one datagram of 1 to 255 messages. `nonce`: 12 random bytes, never reused. */
 export function encodeDatagram(messages: readonly Message[], ring: KeyRing, nonce: Uint8Array, options: DatagramOptions): Uint8Array {
   const plain = compound(messages.map((message) => encode(message)));
-  const inner = options.compress === true ? compressMessage(plain) : plain;
-  return encrypt(ring, nonce, noBytes, options.crc ? withChecksum(inner) : inner);
+  return encrypt(ring, nonce, noBytes, options.crc ? withChecksum(plain) : plain);
 }
 
 /** A single message has no compound header. */
@@ -230,15 +222,9 @@ function decodeFrame(ring: KeyRing, header: Uint8Array, encrypted: Uint8Array): 
   return isRejectedPacket(message) ? rejected(message.rejected) : { type: 'message', message };
 }
 
-/** Encodes the frame of one message. `nonce`: 12 random bytes, never reused. `compress`: as in `DatagramOptions`. */
-export function encodeStream(
-  message: Message,
-  ring: KeyRing,
-  nonce: Uint8Array,
-  options: Pick<DatagramOptions, 'compress'> = {},
-): Uint8Array {
-  const plain = encode(message, 'stream');
-  const inner = options.compress === true ? compressMessage(plain) : plain;
+/** Encodes the frame of one message. `nonce`: 12 random bytes, never reused.  */
+export function encodeStream(message: Message, ring: KeyRing, nonce: Uint8Array): Uint8Array {
+  const inner = encode(message, 'stream');
   const length = inner.length + encryptionBytes;
   assert(length <= wireLimits.streamBytesMax, `a frame has at most ${wireLimits.streamBytesMax} bytes, not ${length}`);
   const header = Buffer.allocUnsafe(streamHeaderBytes);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compress, decompress } from '../../../../../src/cluster/gossip/wire/lzw.ts';
+import { decompress } from '../../../../../src/cluster/gossip/wire/lzw.ts';
+import { compress } from '../../../../support/lzw-encoder.ts';
 import { ascii, bytes, hex } from './packets.ts';
 
 /** Encodes codes with their widths, least significant bit first. */

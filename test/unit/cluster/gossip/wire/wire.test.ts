@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { keyRing } from '../../../../../src/cluster/gossip/wire/key-ring.ts';
-import { compress } from '../../../../../src/cluster/gossip/wire/lzw.ts';
 import { encode, type Message } from '../../../../../src/cluster/gossip/wire/messages.ts';
 import {
   crc32,
@@ -12,6 +11,7 @@ import {
   type StreamResult,
 } from '../../../../../src/cluster/gossip/wire/wire.ts';
 import { wireLimits } from '../../../../../src/cluster/gossip/wire/wire-limits.ts';
+import { compress } from '../../../../support/lzw-encoder.ts';
 import {
   alive,
   ascii,
@@ -37,7 +37,7 @@ const nack: Message = { type: 'nack', seqNo: 2 };
 const [ackBytes, nackBytes] = [encode(ack), encode(nack)];
 const opened = (plain: Uint8Array) => decodeDatagram(encrypted(plain), ring);
 /** The plaintext of an encoded datagram, as a peer decrypts it. */
-function inside(messages: readonly Message[], options: { crc: boolean; compress?: boolean }): string {
+function inside(messages: readonly Message[], options: { crc: boolean }): string {
   const datagram = encodeDatagram(messages, ring, nonce, options);
   const probe = Array.from({ length: datagram.length - 29 }, () => 0);
   const stream = encrypted(Uint8Array.from(probe)).subarray(13, -16);
@@ -71,16 +71,6 @@ describe('encodeDatagram', () => {
   it('adds the checksum outside all other layers', () => {
     assert.equal(inside([ack], { crc: true }), hex(withChecksum(ackBytes)));
     assert.equal(inside([ack, nack], { crc: true }), hex(withChecksum(compoundOf(ackBytes, nackBytes))));
-  });
-
-  it('compresses only if the result is smaller', () => {
-    const even: Message = { type: 'user', bytes: new Uint8Array(600) };
-    assert(inside([even], { crc: false, compress: true }).startsWith('0982a4416c676f00a3427566'));
-    assert.equal(inside([ack], { crc: false, compress: true }), hex(ackBytes));
-    assert.deepEqual(decodeDatagram(encodeDatagram([even, ack], ring, nonce, { crc: true, compress: true }), ring), {
-      messages: [even, ack],
-      rejected: [],
-    });
   });
 
   it('accepts 1 to 255 messages', () => {
@@ -193,18 +183,11 @@ const read = (stream: Uint8Array): StreamResult => createStreamReader(ring).push
 describe('streams', () => {
   for (const message of streamMessages)
     it(`transport ${message.type}, plain and compressed`, () => {
-      for (const compress of [false, true])
-        assert.deepEqual(read(encodeStream(message, ring, nonce, { compress })), { type: 'message', message });
+      assert.deepEqual(read(encodeStream(message, ring, nonce)), { type: 'message', message });
     });
 
   it('encode frames as memberlist does', () => {
     assert.deepEqual(new Uint8Array(encodeStream(pushPull, ring, nonce)), frame(encode(pushPull, 'stream')));
-  });
-
-  it('are compressed only if the result is smaller', () => {
-    const long: Message = { type: 'user', bytes: new Uint8Array(50_000) };
-    assert(encodeStream(long, ring, nonce, { compress: true }).length < 1000);
-    assert.deepEqual(encodeStream(ack, ring, nonce, { compress: true }), encodeStream(ack, ring, nonce));
   });
 
   it('accept compressed messages that are longer than plain ones', () => {
