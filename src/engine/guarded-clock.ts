@@ -11,8 +11,10 @@
  *
  * Catching up would cut short an override or a traffic move that began meanwhile, so it waits for their end.
  */
+
 import { join } from 'node:path';
 import { formatTime } from '../base/format-time.ts';
+import { dayMs } from '../base/values/duration.ts';
 import { type Clock, type ClockTrust, earliestRightTime, type SystemClockOptions, systemClock } from '../platform/clock.ts';
 import type { Files } from '../platform/host/files.ts';
 import type { Host } from '../platform/host/host.ts';
@@ -23,7 +25,6 @@ import type { State } from '../projections/state.ts';
 import type { Engine } from './engine.ts';
 import { possibleTimes } from './possible-times.ts';
 
-const dayMs = 86_400_000;
 const limits = {
   /** For an overwatch with peers. A clock that shows another year is beyond it. */
   downtimeMsDefault: 180 * dayMs,

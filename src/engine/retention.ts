@@ -7,9 +7,10 @@
  *     deleted by size      if still too large: everything before the oldest checkpoint that leaves an allowed size
  *     always kept          the newest checkpoint and everything after it; and everything while the disk fails
  */
+
 import { AssertionError } from 'node:assert';
 import { bytesOf } from '../base/values/byte-size.ts';
-import { durationMs } from '../base/values/duration.ts';
+import { dayMs, durationMs } from '../base/values/duration.ts';
 import { isRejection } from '../commands/command.ts';
 import type { Event } from '../events/event.ts';
 import type { Clock } from '../platform/clock.ts';
@@ -19,7 +20,6 @@ import type { State } from '../projections/state.ts';
 import type { Engine, Listener } from './engine.ts';
 import type { EventLog, LogStart } from './log/log.ts';
 
-const dayMs = 86_400_000;
 const intervalMsDefault = 60_000;
 /** Some megabytes: the log exceeds its maximum size by no more than this between two runs. */
 const eventsPerRunMax = 10_000;

@@ -3,21 +3,14 @@
  * of its changes, also those that a timeline omits. Its figures are sums, so the groups of consecutive timelines can be joined.
  */
 
+import type { z } from 'zod';
+import type { changeGroup } from './shapes/timeline.ts';
+
 type Check = { ok: boolean; region: string } | undefined;
 type Family = { readonly tier: string | null } | undefined;
 type Answer = { readonly A?: Family; readonly AAAA?: Family } | null;
 
-/** `past-timeline.ts` describes the fields. */
-export interface ChangeGroup {
-  key: string;
-  from: string;
-  to: string;
-  changes: number;
-  outages: number;
-  text: string;
-  mixed: boolean;
-  check?: Check;
-}
+export type ChangeGroup = z.output<typeof changeGroup>;
 
 /** The part of a changed answer that decides its group. */
 interface AnswerEntry {

@@ -2,17 +2,18 @@
  * `npm run bench traffic [names]`: the cost of recording while every name is queried from three regions in every ten seconds, without a
  * network. All names route by location.
  */
+
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { hourMs, minuteMs } from '../../src/base/values/duration.ts';
-import { answersOf } from '../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { setupTraffic } from '../../src/nodes/features/traffic/setup.ts';
 import { machineNodeHost } from '../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';
+import { answersOf } from '../support/answers-of.ts';
 import { at, configurationOf, configured, stateOf } from '../support/given.ts';
 import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';

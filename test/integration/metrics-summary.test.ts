@@ -1,4 +1,5 @@
 /** With `metrics.detail: summary`, a scrape stays small, and Prometheus still fires the alerts and fills the panels about names. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -10,12 +11,13 @@ import { stringify } from 'yaml';
 import { dashboardOf } from '../../scripts/monitoring/dashboard.ts';
 import { readMetricDefinitions } from '../../scripts/monitoring/metric-definitions.ts';
 import { createDnsCounter } from '../../src/dns/protocol/statistics.ts';
-import { answerPublisher, answersOf } from '../../src/dns/publication/published-answers.ts';
+import { answerPublisher } from '../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { createEngine, type Listener } from '../../src/engine/engine.ts';
 import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { machine } from '../../src/platform/host/machine.ts';
+import { answersOf } from '../support/answers-of.ts';
 import { a, applying, b, checked, configurationOf, failing, order, settingOverride, times } from '../support/given.ts';
 import { overwatchMetrics } from '../support/overwatch-metrics.ts';
 import { missing } from '../support/programs.ts';

@@ -1,10 +1,10 @@
 /** A team's token sends every operation of the API. The reference responder then answers all other names as before. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { decode, encode } from 'dns-packet';
 import { tokenActions } from '../../src/base/values/token-rule.ts';
 import { createResponder } from '../../src/dns/authority/responder.ts';
-import { answersOf } from '../../src/dns/publication/published-answers.ts';
 import { machine } from '../../src/platform/host/machine.ts';
 import { proxyDomains } from '../../src/projections/configuration/wildcards.ts';
 import { hostsOf } from '../../src/projections/hosts/hosts.ts';
@@ -12,6 +12,7 @@ import { serversOf } from '../../src/projections/servers/registry.ts';
 import type { State } from '../../src/projections/state.ts';
 import { choicesFrom } from '../../src/simulation/search/choices.ts';
 import { seededRandom } from '../../src/simulation/world/seeded-random.ts';
+import { answersOf } from '../support/answers-of.ts';
 import { configurationOf, unchecked } from '../support/given.ts';
 import { bearer, type RunningApi, runApi } from '../support/running-api.ts';
 import { seed, triesAtLeast } from '../support/tries.ts';

@@ -28,7 +28,6 @@ import { openKeySync } from '../../src/dns/dnssec/key-sync/key-sync.ts';
 import { openKeys } from '../../src/dns/dnssec/keys/zone-keys.ts';
 import type { Databases } from '../../src/dns/geography/databases.ts';
 import { createGeography } from '../../src/dns/geography/geography.ts';
-import { answersOf } from '../../src/dns/publication/published-answers.ts';
 import { createEngine, type Engine, type Listener } from '../../src/engine/engine.ts';
 import type { EventLog } from '../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
@@ -93,6 +92,7 @@ import { causesOf } from '../../src/projections/causes/causes.ts';
 import type { QueryMix } from '../../src/projections/clients/query-mix.ts';
 import { tokenRulesIn } from '../../src/projections/intent/token-rules.ts';
 import { createKeptViews } from '../../src/projections/kept-views.ts';
+import { answersOf } from './answers-of.ts';
 import { applying, order } from './given.ts';
 import { noKeys } from './overwatch-metrics.ts';
 

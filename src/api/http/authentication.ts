@@ -21,6 +21,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
 import type { FastifyRequest } from 'fastify';
 import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { allowList } from '../../base/values/allow-list.ts';
 import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -265,13 +266,7 @@ function identityOfGrant({ name, kind, role, services, actions, rules }: Grant &
 
 function sharedIdentity(currentGrant: () => SharedGrant, address: string): Identity {
   const grant = currentGrant();
-  function hasEnded(): boolean {
-    try {
-      return !isDeepStrictEqual(currentGrant(), grant);
-    } catch {
-      return true;
-    }
-  }
+  const hasEnded = (): boolean => tryOr(() => !isDeepStrictEqual(currentGrant(), grant), true);
   return { ...identityOfGrant(grant, address), hasEnded, maker: grant.maker };
 }
 

@@ -7,6 +7,7 @@
 import { STATUS_CODES } from 'node:http';
 import type { FastifyError, FastifyReply } from 'fastify';
 import { z } from 'zod';
+import { getOrCreate } from '../../base/maps.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { UnconfirmedRequestError } from '../../cluster/leases/value-store.ts';
 import type { Rejection } from '../../commands/command.ts';
@@ -319,9 +320,8 @@ export function createRoutePaths(): RoutePaths {
   const methodsByPattern = new Map<string, Set<string>>();
   return {
     add(pattern, methods) {
-      const known = methodsByPattern.get(pattern) ?? new Set();
+      const known = getOrCreate(methodsByPattern, pattern, () => new Set());
       for (const method of [methods].flat()) known.add(method);
-      methodsByPattern.set(pattern, known);
     },
     methodsOf(url) {
       const path = url.replace(/[?#].*$/s, '').split('/');

@@ -9,8 +9,10 @@
  *
  * The authority is never served alone, because GnuTLS rejects its name by its own constraints.
  */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { describeError } from '../../base/program-error.ts';
+import { dayMs } from '../../base/values/duration.ts';
 import { isOwnAuthority, isServerCertificateOf, issueServerCertificate, noExpiry } from '../../cluster/identity/certificate.ts';
 import { type Clock, earliestRightTime } from '../../platform/clock.ts';
 import type { Files } from '../../platform/host/files.ts';
@@ -18,7 +20,6 @@ import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { replaceSynced } from '../../platform/synced-files.ts';
 
-const dayMs = 86_400_000;
 /** With its last second, which counts, less than 825 days. */
 const lifeMs = 824 * dayMs;
 /** The clock of a client may differ by so much. */

@@ -16,10 +16,10 @@ export interface NodeGuards {
   readonly compatibility?: string | undefined;
 }
 
-interface GuardNote {
+export interface Note {
   readonly subject: string;
   readonly text: string;
-  readonly command: undefined;
+  readonly command: string | undefined;
   readonly nodes: readonly string[];
 }
 
@@ -55,7 +55,7 @@ function settingDifferences(
   return [{ kind: 'configuration', subject, versions, cause: 'file' }];
 }
 
-export function guardNotes(nodes: readonly NodeGuards[]): readonly GuardNote[] {
+export function guardNotes(nodes: readonly NodeGuards[]): readonly Note[] {
   const names = new Set(nodes.flatMap(({ guards = {} }) => Object.keys(guards).filter((name) => name !== ofPeople && guards[name])));
   const text = 'off here and on elsewhere, so this node accepts changes that others reject; set it in the file of each overwatch';
   return [...names]

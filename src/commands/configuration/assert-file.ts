@@ -9,6 +9,7 @@
  *
  * So the intent has one assertion for each node and file, and a pipeline that runs all the time adds one small event an hour.
  */
+import { hourMs } from '../../base/values/duration.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { matchesAny } from '../../projections/configuration/wildcards.ts';
 import {
@@ -24,7 +25,6 @@ import { toJson } from '../../projections/intent/intent-subjects.ts';
 import type { State } from '../../projections/state.ts';
 
 const repetitionsMax = 10;
-const hourMs = 3_600_000;
 
 export interface OwnAssertion {
   readonly node: string;

@@ -1,6 +1,8 @@
 /** Loads the values that a view shows, again and again while the node changes. */
+
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { RequestArgument } from '../../api/operations/operation.ts';
+import { hourMs } from '../../base/values/duration.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { HistorySource, RequestError } from '../sources/history-source.ts';
 import type { RequestTo, ResponseTo, Route } from '../sources/routes.ts';
@@ -70,7 +72,6 @@ export function useHistoryAfter(isShown: boolean): void {
   useEffect(() => (isShown ? live?.allowHistory() : undefined), [live, isShown]);
 }
 
-const hourMs = 3_600_000;
 /** A node reads its log for each part of a timeline, so that this is not repeated with each change. */
 const timelineMs = 1_500;
 /** Of a period that grew, as a multiple of the length that the user chose. */

@@ -63,10 +63,11 @@ export function parseAddress(fragment: string, now: number): PageAddress {
     ...('problem' in time && { problem: time.problem }),
   };
   const [first = '', name = ''] = path.split('/');
-  if (first === 'services' && name !== '') return { page: 'service', service: decoded(name), ...shared };
-  if (first === 'clients' && name !== '') return { page: 'clients', service: decoded(name), ...shared };
-  if (first === 'monitors' && name !== '') return { page: 'monitors', monitor: decoded(name), ...shared };
-  if (first === 'regions' && name !== '') return { page: 'regions', ...shared, region: decoded(name) };
+  const decodedName = tryOr(() => decodeURIComponent(name), name);
+  if (first === 'services' && name !== '') return { page: 'service', service: decodedName, ...shared };
+  if (first === 'clients' && name !== '') return { page: 'clients', service: decodedName, ...shared };
+  if (first === 'monitors' && name !== '') return { page: 'monitors', monitor: decodedName, ...shared };
+  if (first === 'regions' && name !== '') return { page: 'regions', ...shared, region: decodedName };
   return { page: pages.find((page) => page === first) ?? 'overview', ...shared };
 }
 
@@ -83,8 +84,4 @@ export function pageAddressText(address: PageAddress): string {
   const subject = page in subjects ? subjects[page] : monitor;
   const query = parameters.toString().replaceAll('%3A', ':');
   return `#/${path}${subject === undefined ? '' : `/${encodeURIComponent(subject)}`}${query === '' ? '' : `?${query}`}`;
-}
-
-function decoded(text: string): string {
-  return tryOr(() => decodeURIComponent(text), text);
 }

@@ -1,8 +1,5 @@
 /** Times and durations as the dashboard shows them: in the zone of the browser, or in UTC if the user chooses it. */
-
-const minuteMs = 60_000;
-const hourMs = 60 * minuteMs;
-const dayMs = 24 * hourMs;
+import { dayMs, hourMs, minuteMs } from '../../base/values/duration.ts';
 
 let isUtc = false;
 

@@ -1,7 +1,9 @@
 /**
  * The time of the whole page: a slider over the recorded period with its outages and changes, and playback. At its end the page is live.
  */
+
 import { useContext, useEffect, useMemo, useState } from 'preact/hooks';
+import { minuteMs } from '../../base/values/duration.ts';
 import type { Outage } from '../../history/availability/availability-shapes.ts';
 import type { Entry } from '../parts/causes.ts';
 import { barBeginning, useDashboard } from '../parts/dashboard-context.ts';
@@ -9,7 +11,6 @@ import { useLoaded } from '../parts/loaded.ts';
 import { SituationContext } from '../parts/situation.ts';
 import { clockText, countText, dayText, fullTimeText, momentText, roundedDurationText, zoneText } from '../parts/time-text.ts';
 
-const minuteMs = 60_000;
 /** Lengths of the period that the slider covers. */
 const lengths = [
   ['15 min', 15 * minuteMs],

@@ -1,6 +1,7 @@
 /** Everything that happened until the moment of the page, with a filter. */
 
 import { useContext, useState } from 'preact/hooks';
+import { dayMs } from '../../base/values/duration.ts';
 import { HostsContext } from '../hosts/loaded-hosts.tsx';
 import { type Cause, hasText, markOfCause, timelineCausesOf, withListedChanges } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
@@ -14,8 +15,6 @@ import type { Story } from '../sources/history-source.ts';
 import { withOutages } from '../timeline/outages.ts';
 import { ChangeList } from './change-list.tsx';
 import { changeTones, useChanges } from './changes.tsx';
-
-const dayMs = 86_400_000;
 
 const kinds = [
   ['all', 'Everything', () => true],

@@ -8,7 +8,6 @@ import type { IncompleteServices } from '../../cluster/joining/joining.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
 import type { Host } from '../../platform/host/host.ts';
-import type { Network } from '../../platform/host/network.ts';
 import type { Time } from '../../platform/host/time.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
@@ -32,18 +31,6 @@ import { createZonePublisher, withCopiedAnswers } from './zone-publisher.ts';
 
 type Withheld = ZoneSet['withheld'];
 
-/** Builds an answer table from the state alone. */
-export function answersOf(
-  network: Network,
-  state: State,
-  signed: ZoneSigningSource,
-  geography = createGeography(state),
-  withheld?: Withheld,
-  incomplete?: IncompleteServices,
-): AnswerTable {
-  return tableOf(state, createAnsweredNames(network, state, incomplete), { signed, geography, withheld });
-}
-
 interface TableSources {
   readonly signed: ZoneSigningSource;
   readonly geography: Geography;
@@ -51,7 +38,7 @@ interface TableSources {
   readonly challenges?: readonly Challenge[];
 }
 
-function tableOf(state: State, names: AnsweredNames, { signed, geography, withheld, challenges = [] }: TableSources): AnswerTable {
+export function tableOf(state: State, names: AnsweredNames, { signed, geography, withheld, challenges = [] }: TableSources): AnswerTable {
   const { zones, copies } = withChallenges({ ...names.buildZones(), withheld }, challenges);
   const table = createAnswerTable(zones, signed, (zone) => serialOf(state.intent, zone.name));
   table.setClients(geography.clients());

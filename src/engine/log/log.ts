@@ -269,3 +269,11 @@ export interface AppendOptions {
   /** Runs the steps that validate and encode a large batch. By default, the batch is encoded at once. */
   readonly inSlices?: (<T>(steps: Steps<T>) => Promise<T>) | undefined;
 }
+
+/** Whether the log contains the event with this position and time, or contained it before it was deleted. */
+export async function isOfLog({ position, at }: LogStart, log: Pick<EventLog, 'oldest' | 'synced' | 'read'>): Promise<boolean> {
+  if (position > log.synced.position) return false;
+  if (position < log.oldest.position) return at <= log.oldest.at;
+  for await (const batch of log.read({ from: position })) return batch.at === at;
+  return false;
+}

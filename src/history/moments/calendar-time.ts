@@ -2,16 +2,14 @@
  * Reads a date, a time of day or both, as logs, `date` and people write them. Without a zone they are in UTC, on every machine. A text
  * with two readings is rejected with the spelling of each. `Date.parse` is not used: it guesses, and differs between browsers.
  */
+
 import { formatTime } from '../../base/format-time.ts';
+import { dayMs, hourMs, minuteMs } from '../../base/values/duration.ts';
 
 /** Why a text is no moment, and what to write instead. */
 export interface MomentProblem {
   readonly problem: string;
 }
-
-const minuteMs = 60_000;
-const hourMs = 3_600_000;
-const dayMs = 86_400_000;
 
 const months = 'January February March April May June July August September October November December'.split(' ');
 const weekdays = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ');

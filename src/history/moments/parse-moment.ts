@@ -8,8 +8,9 @@
  *     now-5m, now-1d/d                         as in Grafana, with the days of UTC
  *     03:12, 2026-12-23T03:12:07.5Z, …         see `calendar-time.ts`
  */
+
 import { formatTime } from '../../base/format-time.ts';
-import { durationText } from '../../base/values/duration.ts';
+import { dayMs, durationText } from '../../base/values/duration.ts';
 import { type MomentProblem, parseCalendarTime } from './calendar-time.ts';
 import type { Moment } from './moment.ts';
 
@@ -62,7 +63,6 @@ export function restorePlus(text: string): string {
 }
 
 const lengthMax = 200;
-const dayMs = 86_400_000;
 const unknownForm = { problem: 'expected a time such as 2026-12-23T03:12Z or 03:12, a duration such as -10m, or a position' };
 
 interface Time {

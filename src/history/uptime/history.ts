@@ -6,6 +6,7 @@
 
 import { dayMs, floorTo, hourMs } from '../../base/values/duration.ts';
 import type { EventLog } from '../../engine/log/log.ts';
+import { isOfLog } from '../../engine/log/log.ts';
 import type { DataOf, Event } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
@@ -60,14 +61,6 @@ export function followUptime(host: Host, { log, folder, clock, warn, holders }: 
   let isStopping = false;
   let failure: string | undefined;
 
-  /** The log may have been repaired or replaced. */
-  async function isOfThisLog({ position, at }: Progress): Promise<boolean> {
-    if (position > log.synced.position) return false;
-    if (position < log.oldest.position) return at <= log.oldest.at;
-    for await (const batch of log.read({ from: position })) return batch.at === at;
-    return false;
-  }
-
   async function store(): Promise<void> {
     await files.writeOpen(open, progress);
     storedPosition = progress.position;
@@ -87,7 +80,8 @@ export function followUptime(host: Host, { log, folder, clock, warn, holders }: 
   }
 
   async function readLog(): Promise<void> {
-    if (!isVerified && !(await isOfThisLog(progress))) [knownUntil, progress, storedPosition] = [progress.at, { position: 0, at: 0 }, 0];
+    // The log may have been repaired or replaced.
+    if (!isVerified && !(await isOfLog(progress, log))) [knownUntil, progress, storedPosition] = [progress.at, { position: 0, at: 0 }, 0];
     isVerified = true;
     if (progress.position >= log.synced.position) return;
     for await (const events of log.readEvents({ from: Math.max(progress.position + 1, log.oldest.position) })) {

@@ -39,8 +39,7 @@ export interface LegacyAgents {
   readonly counts: ReadonlyMap<string, number>;
 }
 
-export interface LegacyAgentsOptions
-  extends Pick<HeartbeatOptions, 'state' | 'clock' | 'commands' | 'batcher' | 'rejections' | 'messenger'> {
+export interface LegacyAgentsOptions extends Pick<HeartbeatOptions, 'state' | 'clock' | 'commands' | 'batcher' | 'rejections'> {
   readonly accepts: () => boolean;
 }
 

@@ -1,36 +1,18 @@
 /** Common types and limits of all health checks. A check never throws: every failure is a result. */
 
-import type { CheckType } from '../../base/values/check-types.ts';
 import type { DataOf } from '../../events/event.ts';
-import type { Conditions, ConnectionSettings, Parts } from '../../projections/health/check-settings.ts';
+import type { Parts, RequestSettings } from '../../projections/health/check-settings.ts';
 
 /** All settings of one check, with defaults applied. `monitorTarget` builds those of a monitor. */
-export interface CheckTarget extends ConnectionSettings, Conditions {
-  readonly type: CheckType;
+export interface CheckTarget extends Omit<RequestSettings, 'parts' | 'warpContainer' | 'traceUrl'> {
   /** IP address, IPv4 or IPv6 without brackets. For a monitor also a name. */
   readonly address: string;
   /** Whether `address` may be a name. Default: for a monitor. */
   readonly resolvesName?: boolean;
   /** 0 for icmp. */
   readonly port: number;
-  readonly timeoutMs: number;
-  /** The settings below apply to http and https. */
-  readonly path: string;
-  /** Host header and TLS server name; undefined: the address (with the port, if it is not the default of the scheme). */
-  readonly host?: string;
-  /** Whether the Host header adds that port to `host` too. */
-  readonly hostWithPort?: true;
-  readonly method: string;
-  readonly headers: Readonly<Record<string, string>>;
-  /** Inclusive ranges of HTTP statuses that count as success. */
-  readonly expectedStatus: readonly (readonly [from: number, to: number])[];
-  readonly verifyTls: boolean;
   /** Present for several checks only, which run instead of this one: `combined-check.ts`. */
   readonly parts?: Parts<CheckTarget>;
-  /** Of a part, in errors. */
-  readonly name?: string;
-  /** For type `command` only: the program and its arguments. */
-  readonly command?: readonly string[];
   /** For type `tcp` only: the server must keep the connection open for this time, or send a byte. */
   readonly holdMs?: number;
   /** With TLS: so many checks in a row may resume a session (`tls-resumption.ts`). */

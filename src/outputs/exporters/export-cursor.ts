@@ -1,6 +1,7 @@
 /** The position of an export in the log. Deliveries advance it, also past an event that the target rejects for its content. */
 
 import type { EventLog } from '../../engine/log/log.ts';
+import { isOfLog } from '../../engine/log/log.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Checkpoint, Delivery, ExportTarget, Gap } from './export-target.ts';
 
@@ -109,12 +110,4 @@ export function createExportCursor({ log, target, logger, onAdvanced, onGap }: E
     gapBefore,
     deliver,
   };
-}
-
-/** Whether the log contains the event of the checkpoint, or contained it before it was deleted. */
-async function isOfLog({ position, at }: Checkpoint, log: EventLog): Promise<boolean> {
-  if (position > log.synced.position) return false;
-  if (position < log.oldest.position) return at <= log.oldest.at;
-  for await (const batch of log.read({ from: position })) return batch.at === at;
-  return false;
 }

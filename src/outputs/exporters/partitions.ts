@@ -11,10 +11,10 @@
  * Only marked partitions are deleted after the retention. The clock of the database decides, so that a wrong clock of one node deletes
  * nothing.
  */
+import { dayMs } from '../../base/values/duration.ts';
 import { alreadyCreated, type Postgres, type Query } from '../../platform/postgres/postgres.ts';
 import type { PostgresError } from '../../platform/postgres/postgres-error.ts';
 
-const dayMs = 86_400_000;
 const daysAhead = 2;
 const maintenanceMs = 3_600_000;
 const mark = 'daily partition, created and deleted by opengslb';

@@ -2,8 +2,10 @@
  * The public status page as HTML without scripts, and its badges as SVG. A `PublicMonitor` is all that they know of a monitor, so no URL,
  * address or error can reach them.
  */
+
 import { createHash } from 'node:crypto';
 import { formatTime } from '../../base/format-time.ts';
+import { dayMs } from '../../base/values/duration.ts';
 import { lengthText } from '../../history/availability/price-text.ts';
 import { stripHeight, stripRuns, uptimeText } from '../../history/uptime/uptime-strip.ts';
 
@@ -68,8 +70,6 @@ ${Object.entries(statuses)
 
 /** Allows the style above and nothing else. */
 export const contentSecurityPolicy = `default-src 'none'; style-src 'sha256-${createHash('sha256').update(style).digest('base64')}'; img-src data:; base-uri 'none'; form-action 'none'`;
-
-const dayMs = 86_400_000;
 
 /** For the content of HTML and XML elements and quoted attributes. XML allows no control characters. */
 function escaped(text: string): string {

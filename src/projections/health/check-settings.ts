@@ -71,20 +71,22 @@ export interface RequestSettings extends ConnectionSettings, Conditions {
   /** Of a part: its name in errors, and its port, if that is not the server's. */
   readonly name?: string;
   readonly port?: number;
-  /** Only on agents. */
+  /** Only on agents. `command` is the program and its arguments. */
   readonly command?: readonly string[];
   readonly warpContainer?: string;
   readonly traceUrl?: string;
   /** Address that is checked; left out: that of the server. */
   readonly address?: string;
   readonly timeoutMs: number;
+  /** The settings below apply to http and https. */
   readonly path: string;
+  /** Host header and TLS server name; undefined: the address (with the port, if it is not the default of the scheme). */
   readonly host?: string;
   /** Whether the Host header adds the checked port to `host`. */
   readonly hostWithPort?: true;
   readonly method: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** Inclusive ranges. */
+  /** Inclusive ranges of HTTP statuses that count as success. */
   readonly expectedStatus: readonly (readonly [from: number, to: number])[];
   readonly verifyTls: boolean;
 }

@@ -7,15 +7,16 @@
  *     more than a quarter       up to two weeks      notice: it was made for so short a time
  *     any other                 any other            warning
  */
+
 import { formatTime } from '../../base/format-time.ts';
 import { groupBy } from '../../base/maps.ts';
+import { dayMs } from '../../base/values/duration.ts';
 import { sharedTokensIn } from '../intent/api-tokens.ts';
 import { endpointText } from '../servers/endpoint.ts';
 import type { ServerCertificate } from './facts.ts';
 import type { Description, Evidence, Occurrence, Rule } from './rule.ts';
 import { firstOf } from './words.ts';
 
-const dayMs = 86_400_000;
 const expiryNoticeMs = 14 * dayMs;
 
 export const expiryRules = {

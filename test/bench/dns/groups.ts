@@ -5,6 +5,7 @@
  *     npm install --prefix /tmp/asn @ip-location-db/asn
  *     npm run bench -- dns groups /tmp/asn/node_modules/@ip-location-db/asn
  */
+
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +26,6 @@ import { createTableWriter } from '../../../src/dns/compiled/table-writer.ts';
 import { readCountryDatabase } from '../../../src/dns/geography/country-database.ts';
 import { createGeography } from '../../../src/dns/geography/geography.ts';
 import { databaseFile } from '../../../src/dns/geography/load-database.ts';
-import { answersOf } from '../../../src/dns/publication/published-answers.ts';
 import { openLevelLog } from '../../../src/engine/log/level-log.ts';
 import { replay } from '../../../src/engine/replay.ts';
 import { reportedNetworksMax } from '../../../src/events/clients/latency.ts';
@@ -35,6 +35,7 @@ import { machine } from '../../../src/platform/host/machine.ts';
 import { releaseUnusedMemory } from '../../../src/platform/host/release-memory.ts';
 import { latencyLimits } from '../../../src/projections/clients/latencies.ts';
 import { initialState } from '../../../src/projections/state.ts';
+import { answersOf } from '../../support/answers-of.ts';
 import { signedZones } from '../../support/dnssec-keys.ts';
 import { app, checked, configurationOf, pinned } from '../../support/given.ts';
 import { query, subnetOption } from '../../unit/dns/authority/demo.ts';

@@ -15,7 +15,7 @@ import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, probl
 import { aliasDifferences } from '../../comparison/alias-differences.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
-import { guardDifferences, guardNotes, modeDifferences } from '../../comparison/guard-differences.ts';
+import { guardDifferences, guardNotes, modeDifferences, type Note } from '../../comparison/guard-differences.ts';
 import { selectedAdvice } from '../../contexts/selected-advice.ts';
 import type { Io } from '../../io.ts';
 import { style } from '../../terminal/colours.ts';
@@ -222,13 +222,6 @@ function differenceRows(differences: readonly Difference[]): string {
 }
 
 const moreLine = (count: number, what: string) => (count > 0 ? [`${counted(count, what)}: opengslb status --all --json`] : []);
-
-interface Note {
-  readonly subject: string;
-  readonly text: string;
-  readonly command: string | undefined;
-  readonly nodes: readonly string[];
-}
 
 /** Findings that are no difference by themselves. */
 function notesOf(nodes: readonly ReadNode[]): readonly Note[] {

@@ -1,4 +1,5 @@
 /** One monitor: its status, its uptime and response times in a period, and its incidents. */
+import { dayMs } from '../../../base/values/duration.ts';
 import { uptimeText } from '../../../history/uptime/uptime-strip.ts';
 import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../../parts/elements.tsx';
@@ -28,7 +29,6 @@ type Uptime = ResponseTo<'GET /monitors/:id/uptime'>;
 type IncidentList = Pick<ResponseTo<'GET /monitors/:id/incidents'>, 'incidents' | 'total'>;
 
 const incidentsMax = 50;
-const dayMs = 86_400_000;
 
 export function MonitorPage({ id, node }: { readonly id: string; readonly node: LiveNode }) {
   const { revision, address } = useDashboard();

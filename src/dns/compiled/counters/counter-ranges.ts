@@ -1,4 +1,5 @@
 /** Allocates ranges of consecutive counter numbers to owners, which are numbers too. A free range is reused for one of the same size. */
+import { getOrCreate } from '../../../base/maps.ts';
 
 export const noNumber = -1;
 /** Marks a number without an owner. */
@@ -59,9 +60,7 @@ export function createCounterRanges(
       sizes[owner] = size;
     },
     free(first, size) {
-      const ofSize = free.get(size) ?? [];
-      ofSize.push(first);
-      free.set(size, ofSize);
+      getOrCreate(free, size, () => []).push(first);
     },
   };
 }

@@ -9,7 +9,6 @@ import { tryOr } from '../../../base/try-or.ts';
 import type { Claims, Signals as SignalsMessage } from '../../../cluster/identity/agent-messages.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { groupFolders, type ReadText } from '../../../platform/control-groups.ts';
-import type { Files } from '../../../platform/host/files.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { type CpuFolders, type CpuReading, cpuPercent, memoryPercent, readCpu } from './machine-load.ts';
 
@@ -34,7 +33,9 @@ export type ReadLoad = () => Omit<Signals, 'errorRate'>;
 
 export function loadReader(host: Host, options: LoadReaderOptions = {}): ReadLoad {
   const { root = '/', monotonic = host.time.monotonic } = options;
-  const read: ReadText = process.platform === 'linux' ? (path) => textOrNone(host.files, join(root, path)) : systemText;
+  // A missing file is normal, because the kernel or the group does not provide it.
+  const fileText: ReadText = (path) => tryOr(() => host.files.readFileSync(join(root, path), 'utf8'), undefined);
+  const read = process.platform === 'linux' ? fileText : systemText;
   let before: CpuReading | undefined;
   return () => {
     // Read each time: a process can be moved to another group.
@@ -46,11 +47,6 @@ export function loadReader(host: Host, options: LoadReaderOptions = {}): ReadLoa
     const memory = memoryPercent(read, groupFolders('memory', groups, mounts));
     return { ...(cpu !== undefined && { cpu }), ...(memory !== undefined && { memory }) };
   };
-}
-
-/** A missing file is normal, because the kernel or the group does not provide it. */
-function textOrNone(files: Files, path: string): string | undefined {
-  return tryOr(() => files.readFileSync(path, 'utf8'), undefined);
 }
 
 /** The counters of the machine in the format of Linux, for systems without such files. */

@@ -2,6 +2,7 @@
  * Health by server and by region, with the field names of the original OpenGSLB. Both use the effective status that
  * DNS uses.
  */
+
 import type { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import {
@@ -15,6 +16,7 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { collectServerRows, serverRows } from '../../../api/server-rows.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { getOrCreate } from '../../../base/maps.ts';
 import { encodeStatus } from '../../../history/encode-answers.ts';
 import type { VantagePoints } from '../../../inputs/health/servers/vantage-points.ts';
 import { type BackendHealth, healthOf } from '../../../projections/health/health.ts';
@@ -97,9 +99,7 @@ function encodeRegions(
   const statuses = new Map<string, EffectiveStatus['status'][]>();
   for (const name of state.configuration?.regions.keys() ?? []) statuses.set(name, []);
   for (const [region, status] of servers) {
-    const ofRegion = statuses.get(region) ?? [];
-    ofRegion.push(status);
-    statuses.set(region, ofRegion);
+    getOrCreate(statuses, region, () => []).push(status);
   }
   return [...statuses].map(([name, ofRegion]) => {
     const inTotal = (wanted: string) => ofRegion.filter((status) => compatStatuses[status] === wanted).length;

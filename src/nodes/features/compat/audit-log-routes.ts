@@ -2,6 +2,7 @@
  * The audit log of the original, read from the event log: events that a person or a tool caused. They are listed in pages, counted, or
  * exported.
  */
+
 import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
@@ -18,7 +19,7 @@ import {
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { durationMs } from '../../../base/values/duration.ts';
+import { dayMs, durationMs } from '../../../base/values/duration.ts';
 import type { Event } from '../../../events/event.ts';
 import { firstPositionAt, lastPositionAt } from '../../../history/moments/find-position.ts';
 import type { Moment } from '../../../history/moments/moment.ts';
@@ -27,8 +28,6 @@ import { describeEvent } from '../../../projections/explain/events.ts';
 const actorTypes = { human: 'user', tool: 'api', agent: 'system', system: 'system' } as const;
 type Entry = z.output<typeof entrySchema>;
 type Selection = Omit<z.output<typeof exportQuery>, 'format'>;
-
-const dayMs = 86_400_000;
 
 export function auditLogRoutes(api: Api, context: RouteContext): void {
   const { engine, log, scans, clock, generatedAt } = context;

@@ -1,4 +1,5 @@
 /** Figures of this node, now and at earlier moments, in the format of the original. */
+
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { readPeriod } from '../../../api/moment-parameter.ts';
@@ -6,12 +7,11 @@ import { getMetricsHistory, getMetricsOverview } from '../../../api/operations/c
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { collectServerRows } from '../../../api/server-rows.ts';
+import { hourMs } from '../../../base/values/duration.ts';
 import { figuresOf } from '../../../history/counts-over-time.ts';
 import { timeOf } from '../../../history/moments/find-position.ts';
 import { effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
 import { nodeFigures } from './node-routes.ts';
-
-const hourMs = 3_600_000;
 
 export function nodeMetricsRoutes(api: Api, context: OverwatchContext): void {
   const { engine, history, log, generatedAt } = context;

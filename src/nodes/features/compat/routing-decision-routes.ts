@@ -1,4 +1,5 @@
 /** Changed answers as routing decisions, in the format of the original. */
+
 import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -6,9 +7,8 @@ import { readPeriod } from '../../../api/moment-parameter.ts';
 import { type decisionSchema, listRoutingDecisions } from '../../../api/operations/compat/routing-decisions.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
+import { hourMs } from '../../../base/values/duration.ts';
 import type { PastTimeline } from '../../../history/past-timeline.ts';
-
-const hourMs = 3_600_000;
 
 export function routingDecisionRoutes(api: Api, context: OverwatchContext): void {
   const { history, generatedAt } = context;

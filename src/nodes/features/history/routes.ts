@@ -12,6 +12,7 @@ import { getStory } from '../../../api/operations/history/story.ts';
 import { compareWhatIf } from '../../../api/operations/history/what-if.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
+import { hourMs } from '../../../base/values/duration.ts';
 import { readMetadata } from '../../../cluster/identity/member-metadata.ts';
 import { withServedAnswers } from '../../../history/encode-served.ts';
 import { lazyOverviewOf } from '../../../history/overview.ts';
@@ -24,7 +25,6 @@ import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { rankingOf } from '../../../projections/problems/rankings.ts';
 import { listedChanges } from '../peers/change-routes.ts';
 
-const hourMs = 3_600_000;
 /** The next timeline of a client begins after the last millisecond of this one, so that millisecond must have ended. */
 const closingMs = 2;
 

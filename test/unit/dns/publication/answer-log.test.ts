@@ -1,15 +1,16 @@
 /** The log entry for a changed answer: one for changes that are published together, and none without a visible difference. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { shownAnswerText } from '../../../../src/cli/terminal/answer-text.ts';
 import { isRejection } from '../../../../src/commands/command.ts';
 import { answerLog } from '../../../../src/dns/publication/answer-log.ts';
-import { answersOf } from '../../../../src/dns/publication/published-answers.ts';
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
 import type { ShownAnswer } from '../../../../src/projections/explain/timeline.ts';
+import { answersOf } from '../../../support/answers-of.ts';
 import { a, a6, app, applying, b, c, configurationOf, oneDomain, order, unchecked } from '../../../support/given.ts';
 
 interface Line {

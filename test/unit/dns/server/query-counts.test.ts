@@ -1,13 +1,14 @@
 /** Queries by the region of servers and of clients, counted by the real answer table. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
-import { answersOf } from '../../../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../../../src/dns/server/table-readers.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
+import { answersOf } from '../../../support/answers-of.ts';
 import { shop, withClusters } from '../../../support/clusters.ts';
 import { a, a6, app, at, b, c, configurationOf, configured, overridden, stateOf, unchecked } from '../../../support/given.ts';
 import { query } from '../authority/demo.ts';

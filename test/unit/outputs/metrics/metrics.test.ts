@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { createDnsCounter } from '../../../../src/dns/protocol/statistics.ts';
-import { answerPublisher, answersOf } from '../../../../src/dns/publication/published-answers.ts';
+import { answerPublisher } from '../../../../src/dns/publication/published-answers.ts';
 import { createTableReaders } from '../../../../src/dns/server/table-readers.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { machine } from '../../../../src/platform/host/machine.ts';
+import { answersOf } from '../../../support/answers-of.ts';
 import {
   a,
   app,

@@ -5,13 +5,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { answersOf } from '../../../../../src/dns/publication/published-answers.ts';
 import { createRecentQueries } from '../../../../../src/dns/server/recent-queries.ts';
 import { createTableReaders } from '../../../../../src/dns/server/table-readers.ts';
 import { setupTraffic } from '../../../../../src/nodes/features/traffic/setup.ts';
 import { machineNodeHost } from '../../../../../src/nodes/machine-node-host.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
 import { machine } from '../../../../../src/platform/host/machine.ts';
+import { answersOf } from '../../../../support/answers-of.ts';
 import { a, app, at, configured, oneDomain, stateOf, unchecked } from '../../../../support/given.ts';
 import { query } from '../../../dns/authority/demo.ts';
 
