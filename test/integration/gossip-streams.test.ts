@@ -61,7 +61,7 @@ describe('streams', { timeout: 30_000 }, () => {
     );
     t.after(() => clients.forEach((client) => void client.destroy()));
     clients[0]?.write(beginning);
-    await until('the first is held', () => counts.streams.receivedBytes === beginning.length, gossipWaiting);
+    await until('the first is held', () => counts.receivedStreamBytes === beginning.length, gossipWaiting);
     clients[1]?.write(beginning);
     await until('the second is closed', () => ended.length > 0, gossipWaiting);
     assert.deepEqual([ended, counts.dropped['stream-bytes']], [[1], 1]);
@@ -70,7 +70,7 @@ describe('streams', { timeout: 30_000 }, () => {
     // The buffers of both are released.
     const third = connect(port, '127.0.0.1').on('error', () => {});
     third.write(beginning);
-    await until('a third is held', () => counts.streams.receivedBytes >= 3 * 60_000, gossipWaiting);
+    await until('a third is held', () => counts.receivedStreamBytes >= 3 * 60_000, gossipWaiting);
     assert.equal(counts.dropped['stream-bytes'], 1);
     third.destroy();
   });
@@ -102,11 +102,11 @@ describe('streams', { timeout: 30_000 }, () => {
   });
 
   it('without a reply complete after the frame was received, at any size', async (t) => {
-    const { streams, port, requests, counts, failures } = await run(t, {}, false);
+    const { streams, port, requests, failures } = await run(t, {}, false);
     const message: Message = { type: 'user', bytes: new Uint8Array(3_000_000).fill(7) };
     streams.open({ stream: 1, to: { address: '127.0.0.1', port }, message, timeoutMs: 10_000, expectsReply: false });
     await until('it is heard', () => requests.length === 1, gossipWaiting);
     assert.deepEqual(requests, [message]);
-    assert.deepEqual([counts.streams.sent, counts.streams.received, failures], [1, 1, []]);
+    assert.deepEqual(failures, []);
   });
 });

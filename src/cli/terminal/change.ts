@@ -40,6 +40,7 @@ import { columns, plain, plainLines } from './table.ts';
 export interface ChangeFlags extends NodeFlags, IdleFlags {
   readonly key?: string;
   readonly force?: true;
+  readonly reason?: string;
   readonly dryRun?: true;
   readonly wait?: true;
   readonly onlyThisNode?: true;
@@ -382,7 +383,7 @@ function failIfAny(
   );
 }
 
-export function requireReason(force: boolean, reason: string | undefined): void {
+export function requireReason(force: boolean | undefined, reason: string | undefined): void {
   if (force && reason === undefined) throw new CommandFailure('--force requires a reason', exitCodes.usage, 'add --reason "..."');
 }
 

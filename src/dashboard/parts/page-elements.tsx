@@ -168,6 +168,12 @@ export function Pager({ of, offset, count, onOffset }: PagerProps) {
   );
 }
 
+export const columnTitle = (title: string) => (
+  <th key={title} scope="col">
+    {title}
+  </th>
+);
+
 interface TableProps {
   /** Without the last column, which has the buttons. */
   readonly titles: readonly string[];
@@ -182,11 +188,7 @@ export function Table({ titles, empty, children }: TableProps) {
     <table class="editable">
       <thead>
         <tr>
-          {titles.map((title) => (
-            <th key={title} scope="col">
-              {title}
-            </th>
-          ))}
+          {titles.map(columnTitle)}
           <td />
         </tr>
       </thead>

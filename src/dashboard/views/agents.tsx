@@ -8,7 +8,7 @@ import { type AgentRow, agentTones, loadAgents, pastAgents, sumConnections } fro
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, LinkedText, Name, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
-import { amountText, Filters, Headline, matches, Pending, Pill, useRows } from '../parts/page-elements.tsx';
+import { amountText, columnTitle, Filters, Headline, matches, Pending, Pill, useRows } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
 import { countText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
@@ -65,11 +65,7 @@ export function AgentsPage() {
           <table class="agents">
             <thead>
               <tr>
-                {['Agent', 'Status', 'Region', 'Last heartbeat', ...(live ? ['Backends', 'Version', 'Connections'] : [])].map((title) => (
-                  <th key={title} scope="col">
-                    {title}
-                  </th>
-                ))}
+                {['Agent', 'Status', 'Region', 'Last heartbeat', ...(live ? ['Backends', 'Version', 'Connections'] : [])].map(columnTitle)}
                 {operator !== undefined && <td />}
               </tr>
             </thead>

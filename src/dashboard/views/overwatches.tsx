@@ -1,4 +1,5 @@
 /** This overwatch and the others: which are reachable, which disagree about what and since when, and the remedy. */
+
 import { type Difference, excerptsOf, unlistedSubject } from '../../history/node-differences.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, LinkedText, Name, ServiceLink } from '../parts/elements.tsx';
@@ -13,7 +14,7 @@ import {
   type Peer,
   peersOf,
 } from '../parts/overwatch-comparison.ts';
-import { Headline, OnlyNow, Pending, Pill, type Tone } from '../parts/page-elements.tsx';
+import { columnTitle, Headline, OnlyNow, Pending, Pill, type Tone } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
 import { countText, fullTimeText, momentText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
@@ -177,11 +178,7 @@ function FindingCard({ finding, nodes }: { readonly finding: Finding; readonly n
         <thead>
           <tr>
             <td />
-            {nodes.map((name) => (
-              <th key={name} scope="col">
-                {name}
-              </th>
-            ))}
+            {nodes.map(columnTitle)}
           </tr>
         </thead>
         <tbody>

@@ -16,7 +16,7 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { useHistoryAfter, useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
-import { Pager, pageRows, useOffset } from '../parts/page-elements.tsx';
+import { columnTitle, Pager, pageRows, useOffset } from '../parts/page-elements.tsx';
 
 type Service = Overview['services'][number];
 type Status = NonNullable<ServiceFilter['status']>;
@@ -96,12 +96,7 @@ export function ServiceTable({ overview }: { readonly overview: Pick<Overview, '
       {services.length > 0 && (
         <table class="services">
           <thead>
-            <tr>
-              <th scope="col">Name</th>
-              <th scope="col">Healthy servers</th>
-              <th scope="col">Clients receive</th>
-              <th scope="col">Visitors served (estimate)</th>
-            </tr>
+            <tr>{['Name', 'Healthy servers', 'Clients receive', 'Visitors served (estimate)'].map(columnTitle)}</tr>
           </thead>
           <tbody>
             {services.map((service) => (

@@ -2,6 +2,7 @@
  * Keeps the addresses of DNS names current. Each name is looked up again after the TTL of its addresses, within limits, and once for all
  * servers that have it. Lookups are spread over time, and only a few run at once, so thousands of names do not flood the resolver.
  */
+import { withResolver } from '../../base/with-resolver.ts';
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { AddressLookup, FamilyLookup } from './address-lookup.ts';
@@ -195,13 +196,4 @@ function currentLookup(own: Entry['own'], now: number): AddressLookup | undefine
   const ttlSeconds = Math.max(0, Math.ceil((own.nextAt - now) / 1_000));
   const remaining = (lookup: FamilyLookup): FamilyLookup => ('failure' in lookup ? lookup : { ...lookup, ttlSeconds });
   return { A: remaining(own.lookup.A), AAAA: remaining(own.lookup.AAAA) };
-}
-
-/** `Promise.withResolvers`, which Node 20 lacks. */
-function withResolver(): { readonly promise: Promise<void>; readonly resolve: () => void } {
-  let resolve = () => {};
-  const promise = new Promise<void>((settle) => {
-    resolve = settle;
-  });
-  return { promise, resolve };
 }

@@ -2,8 +2,8 @@
  * Reads events from the lines of an NDJSON export or a bundle, and validates each line. An invalid line stops reading with an error that
  * names its location; with `skipBad` it is skipped and counted. Needs no file system, so a browser reads bundles with it too.
  */
-import { isUtf8 } from 'node:buffer';
 import { ProgramError } from '../../base/program-error.ts';
+import { succeeds } from '../../base/try-or.ts';
 import type { BundleEnd, BundleHeader } from '../../events/bundle.ts';
 import type { Event } from '../../events/event.ts';
 import { lineCharactersMax, readLine } from '../../events/ndjson.ts';
@@ -168,6 +168,10 @@ function linesOf(bytes: Uint8Array): (string | undefined)[] {
     end = bytes.indexOf(lineEnd, start);
     return !text.includes('\uFFFD') || isUtf8(bytes.subarray(start, end)) ? text : undefined;
   });
+}
+
+function isUtf8(bytes: Uint8Array): boolean {
+  return succeeds(() => new TextDecoder('utf-8', { fatal: true }).decode(bytes));
 }
 
 /**

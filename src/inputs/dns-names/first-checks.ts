@@ -8,6 +8,7 @@
  *     has one, and they do not       are recorded without a result after `attemptsMax` failures or `waitMsMax`, and checked as any new server
  */
 
+import { withResolver } from '../../base/with-resolver.ts';
 import { isPublicName, sharedAddressProblem } from '../../commands/servers/public-names.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
@@ -53,10 +54,7 @@ export async function runFirstChecks(
   const open = new Map(
     targets.map((target) => [backendKey(target), { target: { ...target, intervalMs: limits.retryMs, retries: undefined }, failures: 0 }]),
   );
-  let finish = () => {};
-  const finished = new Promise<void>((resolve) => {
-    finish = resolve;
-  });
+  const { promise: finished, resolve: finish } = withResolver();
   const checkOpen = () => (open.size === 0 ? finish() : checker.setChecks(Array.from(open.values(), ({ target }) => target)));
   const checker = createHealthChecker({
     clock,

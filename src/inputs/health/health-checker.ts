@@ -13,6 +13,7 @@
 
 import assert from 'node:assert/strict';
 import type { Clock } from '../../platform/clock.ts';
+import { backendKey } from '../../projections/agents/claims.ts';
 import { type CheckResult, type CheckTarget, type Measured, resultOf } from './check.ts';
 import { createCheckQueue } from './check-queue.ts';
 import { createCheckRequests } from './check-requests.ts';
@@ -24,14 +25,7 @@ import type { DiscardCause } from './scheduling/discarded-results.ts';
 import { createLateness, type Delay, lateMsMin } from './scheduling/lateness.ts';
 import type { CheckHistory } from './scheduling/retries-and-rechecks.ts';
 import { createRunningChecks } from './scheduling/running-checks.ts';
-import {
-  type Backend,
-  backendKeyOf,
-  createSharedChecks,
-  type ScheduledCheck,
-  type ServerCheckResult,
-  type SharedCheck,
-} from './shared-checks.ts';
+import { type Backend, createSharedChecks, type ScheduledCheck, type ServerCheckResult, type SharedCheck } from './shared-checks.ts';
 
 export interface HealthCheckerOptions {
   readonly clock: Clock;
@@ -185,7 +179,7 @@ export function createHealthChecker(options: HealthCheckerOptions): HealthChecke
       queue.dispatch();
       return (await Promise.all(answers)).filter((validation) => validation !== undefined);
     },
-    checkOf: (backend) => shared.backends.get(backendKeyOf(backend))?.check,
+    checkOf: (backend) => shared.backends.get(backendKey(backend))?.check,
     backends: () => shared.backends.values(),
     delays: lateness.delays,
     stop() {

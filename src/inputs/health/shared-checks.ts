@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../platform/clock.ts';
+import { backendKey } from '../../projections/agents/claims.ts';
 import type { RetrySettings } from '../../projections/health/check-settings.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { CheckResult, CheckTarget } from './check.ts';
@@ -111,7 +112,7 @@ export function createSharedChecks({ clock, left, removed }: SharedChecksOptions
   /** The keys of the backends that may be gone, and the targets that may be new. All of them, if a backend is or was listed twice. */
   function differenceTo(listed: readonly ScheduledCheck[]): readonly [Iterable<string>, ReadonlyMap<string, ScheduledCheck>] {
     const [before, after] = withoutCommonEnds(lastListed, listed);
-    const [keys, targets] = [new Set(before.map(backendKeyOf)), byBackend(after)];
+    const [keys, targets] = [new Set(before.map(backendKey)), byBackend(after)];
     const isListedTwice = lastListed.length > backends.size || [...targets.keys()].some((key) => backends.has(key) && !keys.has(key));
     return isListedTwice ? [backends.keys(), byBackend(listed)] : [keys, targets];
   }
@@ -149,11 +150,7 @@ function withoutCommonEnds<T>(one: readonly T[], other: readonly T[]): readonly 
 }
 
 function byBackend(targets: readonly ScheduledCheck[]): ReadonlyMap<string, ScheduledCheck> {
-  return new Map(targets.map((target) => [backendKeyOf(target), target]));
-}
-
-export function backendKeyOf({ service, address, port }: Pick<ScheduledCheck, 'service' | 'address' | 'port'>): string {
-  return `${service} ${endpointText(address, port)}`;
+  return new Map(targets.map((target) => [backendKey(target), target]));
 }
 
 function checkKeyOf({ intervalMs, retries, check }: ScheduledCheck): string {

@@ -23,7 +23,6 @@ import { settingsIn } from './domains.ts';
 
 interface AddFlags extends ChangeFlags {
   readonly failover?: true;
-  readonly reason?: string;
 }
 
 const examples = [

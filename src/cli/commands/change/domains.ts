@@ -122,10 +122,6 @@ function textOf(value: unknown): string {
   return typeof value === 'object' ? JSON.stringify(value) : String(value);
 }
 
-interface ItemFlags extends ChangeFlags {
-  readonly reason?: string;
-}
-
 const done: Readonly<Record<ItemChange['action'], string>> = { add: 'added', set: 'changed', remove: 'removed', reset: 'reset' };
 
 function changeCommand(
@@ -138,9 +134,8 @@ function changeCommand(
   const command = withChangeFlags(commandWith(action, description, exampleOf(subject, action, example)))
     .argument('<name>', `the ${nouns[subject]}`, name)
     .option('--reason <text>', 'reason, required with --force');
-  const apply = (wanted: string, settings: ItemChange['settings'], flags: ItemFlags) => {
-    const { force = false, reason } = flags;
-    requireReason(force, reason);
+  const apply = (wanted: string, settings: ItemChange['settings'], flags: ChangeFlags) => {
+    requireReason(flags.force, flags.reason);
     const { send, preview } = itemCommand(subject, { action, name: wanted, settings }, flags);
     const warnings = new Set<string>();
     return applyToNodes(io, flags, {
@@ -153,11 +148,11 @@ function changeCommand(
       notes: async () => [...warnings],
     });
   };
-  if (action === 'remove' || action === 'reset') return command.action((wanted: string, flags: ItemFlags) => apply(wanted, {}, flags));
+  if (action === 'remove' || action === 'reset') return command.action((wanted: string, flags: ChangeFlags) => apply(wanted, {}, flags));
   const ofFlags = settingFlags(command, subject);
   return command
     .argument('[settings...]', 'SETTING=VALUE as in the configuration file, lists with commas; without a value: the default')
-    .action((wanted: string, written: readonly string[], flags: ItemFlags) => {
+    .action((wanted: string, written: readonly string[], flags: ChangeFlags) => {
       const texts = [...written, ...ofFlags];
       const settings = settingsIn(subject, texts);
       if (action === 'add' || texts.length > 0) return apply(wanted, settings, flags);

@@ -21,7 +21,6 @@ import { momentOf } from '../../terminal/table.ts';
 
 interface FailoverFlags extends ChangeFlags {
   readonly to?: string;
-  readonly reason?: string;
   readonly expiresIn?: string;
 }
 

@@ -16,7 +16,6 @@ import { serviceNames } from '../../terminal/setting-arguments.ts';
 interface FreezeFlags extends ChangeFlags {
   readonly service?: string[];
   readonly for?: string;
-  readonly reason?: string;
   readonly end?: true;
 }
 

@@ -23,7 +23,6 @@ import { columns, momentOf, plain } from '../../terminal/table.ts';
 import { geoAdviceCommand } from '../inspect/geo-advice.ts';
 
 interface MappingFlags extends ChangeFlags {
-  readonly reason?: string;
   readonly comment?: string;
 }
 

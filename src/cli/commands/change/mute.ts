@@ -11,7 +11,6 @@ import { columns, plain } from '../../terminal/table.ts';
 
 interface MuteFlags extends ChangeFlags {
   readonly for?: string;
-  readonly reason?: string;
   readonly end?: true;
 }
 

@@ -35,10 +35,6 @@ export interface SetFlags extends ChangeFlags {
   readonly expiresIn?: string;
 }
 
-interface ClearFlags extends ChangeFlags {
-  readonly reason?: string;
-}
-
 const untilApplied = 'wait for all overwatches; with drain, until the server is safe to stop';
 
 export function overridesCommand(io: Io): Command {
@@ -75,7 +71,7 @@ export async function withAddress(
   io: Io,
   { service, target }: OverrideTarget,
   action: OverrideRequest['action'] | 'clear',
-  flags: ClearFlags & Partial<SetFlags>,
+  flags: ChangeFlags & Partial<SetFlags>,
 ): Promise<OverrideTarget> {
   if (!mayBeHost(target)) return { service, target };
   const readUsed = async (client: NodeClient) =>
@@ -126,7 +122,7 @@ function clearCommand(io: Io): Command {
     .argument('<name>', 'DNS name', serviceName)
     .argument('<server>', 'HOST or ADDRESS, including all of its ports, or ADDRESS:PORT', serverTarget)
     .option('--reason <text>', 'reason, required with --force')
-    .action(async (service: string, server: string, flags: ClearFlags) => {
+    .action(async (service: string, server: string, flags: ChangeFlags) => {
       const { reason, force = false } = flags;
       requireReason(force, reason);
       const { target } = await withAddress(io, { service, target: server }, 'clear', flags);

@@ -64,7 +64,6 @@ async function list(io: Io, flags: NodeFlags): Promise<void> {
 }
 
 interface RecordFlags extends ChangeFlags {
-  readonly reason?: string;
   readonly ttl?: number;
 }
 

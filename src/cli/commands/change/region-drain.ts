@@ -21,7 +21,6 @@ import { columns, plain } from '../../terminal/table.ts';
 export interface MoveFlags extends ChangeFlags {
   readonly service?: readonly string[];
   readonly over?: string;
-  readonly reason?: string;
   readonly expiresIn?: string;
 }
 

@@ -20,17 +20,13 @@ import { plain } from '../../terminal/table.ts';
 import { answersReport, settledAnswers } from './add.ts';
 import { applyServerChange, serverEndpoint } from './servers.ts';
 
-interface RemoveFlags extends ChangeFlags {
-  readonly reason?: string;
-}
-
 export function removeCommand(io: Io): Command {
   const examples = ['opengslb remove www.example.com 203.0.113.10', 'opengslb remove www.example.com --force --reason "site closed"'];
   return withChangeFlags(commandWith('remove', 'Remove a server, or a whole name', ...examples))
     .argument('<name>', 'DNS name', serviceName)
     .argument('[server]', 'HOST, or ADDRESS or DNS_NAME with or without :PORT (default: the name with all its servers)')
     .option('--reason <text>', 'reason, required with --force')
-    .action(async (name: string, server: string | undefined, flags: RemoveFlags) => {
+    .action(async (name: string, server: string | undefined, flags: ChangeFlags) => {
       if (server === undefined) return removeName(io, name, flags);
       const report = async (client: NodeClient) =>
         answersReport(name, await settledAnswers(io, client, name), await fetchHostOf(io, flags, client));
@@ -39,7 +35,7 @@ export function removeCommand(io: Io): Command {
     });
 }
 
-async function isHost(io: Io, word: string, flags: RemoveFlags): Promise<boolean> {
+async function isHost(io: Io, word: string, flags: ChangeFlags): Promise<boolean> {
   if (parseTarget(word) !== undefined || /[,:]/.test(word)) return false;
   return (await requestOne(io, flags, fetchHosts)).some(({ name, agents }) => name === word || agents.includes(word));
 }
@@ -47,12 +43,11 @@ async function isHost(io: Io, word: string, flags: RemoveFlags): Promise<boolean
 function removeFromName(
   io: Io,
   params: Record<'service' | 'host', string>,
-  flags: RemoveFlags,
+  flags: ChangeFlags,
   report: NonNullable<Change['report']>,
 ): Promise<void> {
-  const { force = false, reason } = flags;
-  requireReason(force, reason);
-  const request = { params, query: { force: yes(force), reason } };
+  requireReason(flags.force, flags.reason);
+  const request = { params, query: { force: yes(flags.force), reason: flags.reason } };
   return applyToNodes(io, flags, {
     apply: async (client, key) => ((await client.call(removeHost, { ...request, key })).repeated ? 'already removed' : 'removed'),
     preview: (client) => client.preview(removeHost, request),
@@ -60,14 +55,13 @@ function removeFromName(
   });
 }
 
-function removeName(io: Io, name: string, flags: RemoveFlags): Promise<void> {
-  const { force = false, reason } = flags;
-  requireReason(force, reason);
+function removeName(io: Io, name: string, flags: ChangeFlags): Promise<void> {
+  requireReason(flags.force, flags.reason);
   const { send, preview } = itemCommand('domain', { action: 'remove', name, settings: {} }, flags);
   return applyToNodes(io, flags, { apply: (client, key) => send(client, key).then(() => 'removed'), preview });
 }
 
-async function withPort(io: Io, name: string, text: string, flags: RemoveFlags): Promise<string> {
+async function withPort(io: Io, name: string, text: string, flags: ChangeFlags): Promise<string> {
   if (text.includes(',')) throw new CommandFailure(plain(`${text} is a list`), exitCodes.failed, 'remove one address at a time');
   if (parseTarget(text)?.port || parseNamedEndpoint(text)) return text;
   const target = parseServer(text);

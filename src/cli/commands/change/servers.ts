@@ -34,9 +34,7 @@ interface ListFlags extends NodeFlags {
   readonly status?: string;
 }
 
-interface ServerFlags extends ChangeFlags, ServerAttributes {
-  readonly reason?: string;
-}
+type ServerFlags = ChangeFlags & ServerAttributes;
 
 interface Endpoint {
   /** With `isNamed`, a DNS name. */
@@ -154,8 +152,7 @@ export function applyServerChange(
   flags: ServerFlags,
   output: Pick<Change, 'report'> = {},
 ): Promise<void> {
-  const { force = false, reason } = flags;
-  requireReason(force, reason);
+  requireReason(flags.force, flags.reason);
   const { address, port, isNamed } = server;
   const [target, body] = [{ service, target: endpointText(address, port) }, changedFields(flags)];
   const change: ServerChange = kind === 'add' ? { kind, service, body: { address, port, ...body } } : { kind, target, body };

@@ -9,19 +9,15 @@ import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason, warnOfTr
 import { warnOfZones, type ZoneWarnings, zoneWarningsIn } from '../../terminal/effects/zone-warnings.ts';
 import { commandWith, hint, reportIncomplete, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 
-interface ReloadFlags extends ChangeFlags {
-  readonly reason?: string;
-}
-
 export function configReloadCommand(io: Io): Command {
   return withNodeFlags(commandWith('reload', 'Reload the configuration of nodes', 'opengslb config reload'))
     .option('--force', 'bypass of safety checks')
     .option('--reason <text>', 'reason, required with --force')
     .option('--key <key>', 'idempotency key of an earlier request', idempotencyKey)
-    .action((flags: ReloadFlags) => reload(io, flags));
+    .action((flags: ChangeFlags) => reload(io, flags));
 }
 
-async function reload(io: Io, { reason, ...flags }: ReloadFlags): Promise<void> {
+async function reload(io: Io, { reason, ...flags }: ChangeFlags): Promise<void> {
   const { force = false } = flags;
   requireReason(force, reason);
   const variables = new Set<string>();

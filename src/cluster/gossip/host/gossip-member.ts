@@ -95,7 +95,7 @@ function startProtocol(host: Host, parts: MemberParts, transport: Transport): Ru
   const { name, meta, vsn, timing, rejoinIntervalMs, advertise } = settings;
   const self = { name, address: advertise.address, port: advertise.port === 0 ? transport.port : advertise.port, meta, vsn };
   const swim = createSwim({ ...swimSettings(timing), rejoinIntervalMs }, self, host.randomness.number, clock.now());
-  const receivedCount = () => transport.counts.datagrams.received + transport.counts.streams.receivedBytes;
+  const receivedCount = () => transport.counts.receivedDatagrams + transport.counts.receivedStreamBytes;
   const member: RunningMember = {
     ...parts,
     transport,

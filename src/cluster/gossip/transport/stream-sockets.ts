@@ -33,7 +33,6 @@ export function createStreamSockets(time: Time, settings: FrameSettings): Stream
 
   function encode(message: Message): Buffer {
     const frame = encodeStream(message, settings.ring(), randomBytes(nonceBytes));
-    counts.streams.sent += 1;
     return Buffer.from(frame.buffer, frame.byteOffset, frame.length);
   }
 
@@ -69,11 +68,10 @@ export function createStreamSockets(time: Time, settings: FrameSettings): Stream
       });
     const accept = (message: Message) =>
       finish(() => {
-        counts.streams.received += 1;
         onMessage(message);
       });
     socket.on('data', (bytes) => {
-      counts.streams.receivedBytes += bytes.length;
+      counts.receivedStreamBytes += bytes.length;
       if (isDone) return;
       receivedBytes += bytes.length;
       pendingBytes += bytes.length;

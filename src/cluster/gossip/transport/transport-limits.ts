@@ -56,17 +56,10 @@ const dropReasons = [
 ] as const;
 export type DropReason = (typeof dropReasons)[number];
 
-export interface FlowCounts {
-  sent: number;
-  received: number;
-  receivedBytes: number;
-}
-
 /** Shared by all sockets of one transport, which update it in place. */
 export interface TransportCounts {
-  readonly datagrams: FlowCounts;
-  /** `sent` and `received` count frames. */
-  readonly streams: FlowCounts;
+  receivedDatagrams: number;
+  receivedStreamBytes: number;
   readonly rejected: Record<RejectionReason, number>;
   readonly dropped: Record<DropReason, number>;
 }
@@ -77,10 +70,9 @@ export function zeros<Name extends string>(names: readonly Name[]): Record<Name,
 }
 
 export function createTransportCounts(): TransportCounts {
-  const flow = (): FlowCounts => ({ sent: 0, received: 0, receivedBytes: 0 });
   return {
-    datagrams: flow(),
-    streams: flow(),
+    receivedDatagrams: 0,
+    receivedStreamBytes: 0,
     rejected: zeros(Object.keys(rejectionMessages) as RejectionReason[]),
     dropped: zeros(dropReasons),
   };

@@ -129,8 +129,7 @@ function createDatagrams(
   let isClosed = false;
 
   socket.on('message', (bytes: Buffer, remote: RemoteInfo) => {
-    counts.datagrams.received += 1;
-    counts.datagrams.receivedBytes += bytes.length;
+    counts.receivedDatagrams += 1;
     const address = normalizeMemberAddress(remote.address);
     const dropReason = limiter.check(address, settings.now());
     if (dropReason !== undefined) {
@@ -160,7 +159,6 @@ function createDatagrams(
         return;
       }
       const packet = encodeDatagram(messages, settings.ring(), randomBytes(nonceBytes), { crc });
-      counts.datagrams.sent += 1;
       socket.send(packet, to.port, socketAddress(to.address, family), (error) => {
         if (error === null || isClosed) return;
         counts.dropped['send-failed'] += 1;

@@ -7,6 +7,7 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { basename, join } from 'node:path';
 import { tryOr } from '../../../base/try-or.ts';
+import { keyPem } from '../../../cluster/identity/own-certificate.ts';
 import type { GeneratedKey } from '../../../commands/keys/key-commands.ts';
 import type { KeyAlgorithm } from '../../../events/keys/keys.ts';
 import type { Host } from '../../../platform/host/host.ts';
@@ -60,7 +61,7 @@ export function openKeyFiles(host: Host, secrets: string): KeyFiles {
   return {
     create(zones, algorithm) {
       const created = zones.map((zone) => ({ zone, ...generateFor(host.randomness, tags.get(zone), algorithm) }));
-      const contents = created.map(({ zone, key, privateKey }) => [fileName(zone, key.keyTag), pemOf(privateKey)] as const);
+      const contents = created.map(({ zone, key, privateKey }) => [fileName(zone, key.keyTag), keyPem(privateKey)] as const);
       orUnavailable(folder, () => addAllSynced(host.files, folder, new Map(contents), mode));
       for (const { zone, key } of created) {
         tags.set(zone, (tags.get(zone) ?? new Set()).add(key.keyTag));
@@ -76,7 +77,7 @@ export function openKeyFiles(host: Host, secrets: string): KeyFiles {
         if (stored !== undefined && publicPart(stored).publicKey !== publicPart(key).publicKey)
           throw damaged(path, `contains another key than the imported key ${key.keyTag} of ${zone}`);
         if (stored === undefined) keepDamaged(host.files, path);
-        replaceSynced(host.files, path, pemOf(privateKey), mode);
+        replaceSynced(host.files, path, keyPem(privateKey), mode);
       });
       tags.set(zone, (tags.get(zone) ?? new Set()).add(key.keyTag));
       newKeys.set(fileName(zone, key.keyTag), key);
@@ -133,10 +134,6 @@ function generateFor(
     const created = generate(randomness, algorithm);
     if (!usedTags?.has(created.key.keyTag)) return created;
   }
-}
-
-function pemOf(key: KeyObject): string {
-  return key.export({ type: 'pkcs8', format: 'pem' }).toString();
 }
 
 /** The public key follows flags, protocol and algorithm in the DNSKEY. */

@@ -7,6 +7,7 @@
  */
 
 import { z } from 'zod';
+import { withResolver } from '../../../base/with-resolver.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Container } from './container.ts';
@@ -56,10 +57,7 @@ export function watchContainers({ engine, clock, isRelevant, changed }: Containe
   let retries = 0;
   let cancelTimer = () => {};
   let isStopped = false;
-  let becameReady = () => {};
-  const ready = new Promise<void>((resolve) => {
-    becameReady = resolve;
-  });
+  const { promise: ready, resolve: becameReady } = withResolver();
   const cancelReadyTimer = clock.schedule(clock.now() + readyMaxMs, becameReady);
   const inventory = createContainerInventory({
     engine,

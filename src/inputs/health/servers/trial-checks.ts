@@ -4,6 +4,7 @@
  */
 
 import { durationText } from '../../../base/values/duration.ts';
+import { withResolver } from '../../../base/with-resolver.ts';
 import type { TryChecks } from '../../../engine/tried-commands.ts';
 import { noAnswer } from '../../../events/health/health.ts';
 import type { Host } from '../../../platform/host/host.ts';
@@ -61,10 +62,7 @@ export function createTrialChecks(
     const build = targetBuilder(configuration, secrets.current);
     const results = new Map<string, string | null>();
     let open = sample.length;
-    let finish = (): void => {};
-    const finished = new Promise<void>((resolve) => {
-      finish = resolve;
-    });
+    const { promise: finished, resolve: finish } = withResolver();
     const items = sample.map(({ server, request }): TrialCheck => {
       const { check } = build(server);
       async function run(ticket: Ticket<TrialCheck>): Promise<void> {

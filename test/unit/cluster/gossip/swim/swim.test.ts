@@ -86,8 +86,7 @@ test('sends broadcasts to alive, suspect and recently dead members, not to membe
 
 test('fills packets up to the limit', () => {
   const a = memberA({ peers: ['b', 'c'] });
-  a.receive(...letters.map((name) => alive(name, 5, { meta: new Uint8Array(400) })));
-  a.receive(...letters.map((name) => suspect(name, 5, 'b')).slice(-10));
+  a.receive(...letters.map((name, index) => alive(name, 5, { meta: new Uint8Array(index < 15 ? 400 : 0) })));
   const outputs = [...a.receive({ type: 'ping', seqNo: 1, node: 'a' }), ...a.moveTo(a.now() + 30_000, acknowledged)];
   const packets = only(outputs, 'send').map(({ messages }) => messages);
   assert.ok(packets.length > 20);

@@ -4,8 +4,9 @@ import { forAllTypes } from '../../../../../src/inputs/health/checks/check-kinds
 import { createCloserLooks } from '../../../../../src/inputs/health/servers/closer-looks.ts';
 import { validationTargets } from '../../../../../src/inputs/health/servers/scheduled-checks.ts';
 import { createUsualTimes } from '../../../../../src/inputs/health/servers/usual-times.ts';
-import { backendKeyOf, createSharedChecks } from '../../../../../src/inputs/health/shared-checks.ts';
+import { createSharedChecks } from '../../../../../src/inputs/health/shared-checks.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { backendKey } from '../../../../../src/projections/agents/claims.ts';
 import { a, app, b, c, checked, oneDomain, overridden } from '../../../../support/given.ts';
 import { detecting, illInstallation } from '../../../../support/ill-servers.ts';
 
@@ -38,7 +39,7 @@ function looking(servers, respond, { validation = {}, logError = undefined, open
     events.push(...observed.map(({ data }) => data));
     record(...observed);
   };
-  const checkOf = (server) => shared.backends.get(backendKeyOf(server))?.check;
+  const checkOf = (server) => shared.backends.get(backendKey(server))?.check;
   const engine = { state, observe, logError };
   const looks = createCloserLooks({
     engine,
