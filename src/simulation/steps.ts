@@ -8,28 +8,48 @@ import { clientCount } from './clients.ts';
 import type { Installation } from './installation.ts';
 import type { StepPeriod } from './judge/truth.ts';
 import type { Leavers } from './leavers.ts';
+import type { LocationDatabases } from './location-databases.ts';
 import type { Mover } from './moving/mover.ts';
 import type { NodeFaults } from './node-faults.ts';
 import type { End } from './node-process.ts';
+import type { OutsideNames } from './outside-names.ts';
 import type { Parties } from './parties.ts';
 import type { People } from './people.ts';
-import { actionOf, allServers, anyServer, isFault, otherServers, type ServerAction, type Step, type StepLink } from './scenario.ts';
+import {
+  actionOf,
+  allServers,
+  anyServer,
+  isFault,
+  otherServers,
+  type Scenario,
+  type ServerAction,
+  type Step,
+  type StepLink,
+} from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { containersOfStep, serversOfStep } from './scenario-servers.ts';
-import type { Scene } from './scenario-truth.ts';
+import type { Stalls } from './stalls.ts';
 import { describeStep } from './step-text.ts';
+import type { AccessLogs } from './visits/access-logs.ts';
 import type { Path } from './world/network/links.ts';
 import type { Disturbance, ServiceEndpoint } from './world/servers.ts';
 import { createSmallServer, type SmallServer } from './world/small-server.ts';
+import type { World } from './world/world.ts';
 
-export interface StepsOptions extends Omit<Scene, 'arePeers'> {
+export interface StepsOptions extends Installation {
+  readonly world: World;
+  readonly scenario: Scenario;
   readonly parties: Parties;
   readonly endpoints: readonly ServiceEndpoint[];
   readonly faults: NodeFaults;
+  readonly stalls: Stalls;
+  readonly accessLogs: AccessLogs;
   readonly people: People;
   readonly leavers: Leavers;
   /** Undefined: no zone moves. */
   readonly mover: Mover | undefined;
+  readonly outsideNames: OutsideNames;
+  readonly databases: LocationDatabases;
   readonly connect: (step: NonNullable<Step['connections']>) => End;
   readonly random: RandomSource;
 }

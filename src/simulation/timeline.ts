@@ -1,3 +1,4 @@
+/** The timeline of a simulation for people: the same change on several overwatches is one entry. */
 import type { AnswerChange } from './followed-answers.ts';
 import type { StepEntry } from './simulation.ts';
 

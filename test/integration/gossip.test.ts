@@ -94,17 +94,16 @@ for (const thread of [true, false]) {
 
     it('rejoins after a restart with a lower incarnation', async () => {
       const { key, a, b } = await startThree({ thread });
-      const { address } = b.gossip.advertised;
-      // Each change of the address raises the incarnation.
-      for (const each of ['127.0.0.98', '127.0.0.99', address]) b.gossip.advertise(each);
-      await until('a knows a high incarnation', () => (a.view('b')?.incarnation ?? 0) >= 4, gossipWaiting);
-      const place = b.place;
-      await b.gossip.close();
-      const again = await start({ key, name: 'b', bind: place, thread, meta: bytes('restarted') });
-      assert.deepEqual(failuresOf(await again.gossip.join([a.place])), [undefined]);
-      await until('a believes the new one', () => Buffer.from(a.view('b')?.meta ?? []).toString() === 'restarted', gossipWaiting);
-      assert.ok((a.view('b')?.incarnation ?? 0) > 4);
-      assert.ok((await again.gossip.counters()).swim.refutes > 0);
+      let running = b;
+      // Each start has the incarnation 1, and raises it above the one that a knows.
+      for (const meta of ['second', 'third', 'fourth']) {
+        await running.gossip.close();
+        running = await start({ key, name: 'b', bind: b.place, thread, meta: bytes(meta) });
+        assert.deepEqual(failuresOf(await running.gossip.join([a.place])), [undefined]);
+        await until('a believes the new one', () => Buffer.from(a.view('b')?.meta ?? []).toString() === meta, gossipWaiting);
+        assert.ok((await running.gossip.counters()).swim.refutes > 0);
+      }
+      assert.ok((a.view('b')?.incarnation ?? 0) >= 4);
     });
 
     it('detects a killed member', async () => {

@@ -321,3 +321,19 @@ export const changeQuery = ({ force, reason }: ChangeOptions) => ({ reason, forc
 
 /** A flag of a query. It is sent only if it is set, because an earlier release may not know it. */
 export const yes = (wanted: boolean | undefined): true | undefined => (wanted ? true : undefined);
+
+type CommandOperation = Operation & { preview: z.ZodType };
+
+/** A command with its request, so that the dry run tries exactly what would be sent. */
+export interface NodeCommand<O extends CommandOperation, Result = Answer<O>> {
+  /** `key` is the idempotency key. */
+  send(client: NodeClient, key: string): Promise<Result>;
+  preview(client: NodeClient): Promise<Received<O['preview']>>;
+}
+
+export function nodeCommand<O extends CommandOperation>(operation: O, request: RequestOf<O>): NodeCommand<O> {
+  return {
+    send: (client, key) => client.call<O>(operation, ...([{ ...(request as object), key }] as never)),
+    preview: (client) => client.preview(operation, request),
+  };
+}

@@ -15,8 +15,7 @@ import {
   updateDomain,
   updateRegion,
 } from '../../api/operations/configuration/domains-and-regions.ts';
-import { type Answer, type ChangeOptions, changeQuery, type NodeClient, yes } from './client.ts';
-import { type NodeCommand, nodeCommand } from './node-command.ts';
+import { type Answer, type ChangeOptions, changeQuery, type NodeClient, type NodeCommand, nodeCommand, yes } from './client.ts';
 import { isUnknownParameter, NodeError } from './node-error.ts';
 
 export type Subject = 'domain' | 'region';

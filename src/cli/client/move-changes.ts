@@ -2,8 +2,7 @@
 
 import type { RequestOf } from '../../api/operations/operation.ts';
 import { drainRegion, endShift, getDrainProgress, startShift, undrainRegion } from '../../api/operations/traffic-move-changes.ts';
-import { type Answer, type NodeClient, yes } from './client.ts';
-import { type NodeCommand, nodeCommand } from './node-command.ts';
+import { type Answer, type NodeClient, type NodeCommand, nodeCommand, yes } from './client.ts';
 import type { Received } from './read-response.ts';
 
 export type DrainProgress = Answer<typeof getDrainProgress>;

@@ -10,9 +10,8 @@ import {
   updateNamedServer,
   updateServer,
 } from '../../api/operations/servers.ts';
-import { type Answer, type ChangeOptions, changeQuery, type NodeClient, unlessUnknown } from './client.ts';
+import { type Answer, type ChangeOptions, changeQuery, type NodeClient, type NodeCommand, nodeCommand, unlessUnknown } from './client.ts';
 import { fetchServices, type OverrideTarget } from './node-api.ts';
-import { type NodeCommand, nodeCommand } from './node-command.ts';
 
 export type ShownServer = Answer<typeof listServers>['servers'][number];
 

@@ -2,9 +2,10 @@
  * Keeps the addresses of DNS names current. Each name is looked up again after the TTL of its addresses, within limits, and once for all
  * servers that have it. Lookups are spread over time, and only a few run at once, so thousands of names do not flood the resolver.
  */
-import { withResolver } from '../../base/with-resolver.ts';
+
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
+import { withResolver } from '../../platform/with-resolver.ts';
 import type { AddressLookup, FamilyLookup } from './address-lookup.ts';
 import { resolutionLimits } from './limits.ts';
 import { type PeerLookup, resolverFailure, takenLookup } from './taken-lookup.ts';

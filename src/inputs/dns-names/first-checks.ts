@@ -8,9 +8,9 @@
  *     has one, and they do not       are recorded without a result after `attemptsMax` failures or `waitMsMax`, and checked as any new server
  */
 
-import { withResolver } from '../../base/with-resolver.ts';
 import { isPublicName, sharedAddressProblem } from '../../commands/servers/public-names.ts';
 import type { Clock } from '../../platform/clock.ts';
+import { withResolver } from '../../platform/with-resolver.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { healthyServerOfName } from '../../projections/servers/inherited-state.ts';

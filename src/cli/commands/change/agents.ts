@@ -14,9 +14,8 @@ import {
   type ShownInvitation,
   type ShownRejectedAgent,
 } from '../../client/agents.ts';
-import { type NodeClient, yes } from '../../client/client.ts';
+import { type NodeClient, nodeCommand, yes } from '../../client/client.ts';
 import { requestEach } from '../../client/many-nodes.ts';
-import { nodeCommand } from '../../client/node-command.ts';
 import { withPeers } from '../../client/peers.ts';
 import type { Io } from '../../io.ts';
 import {
