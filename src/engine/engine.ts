@@ -25,17 +25,17 @@ import { runInSlices } from '../platform/run-in-slices.ts';
 import { changesNothing } from '../projections/health/repetition.ts';
 import { initialState, type MutableState, type State } from '../projections/state.ts';
 import { type Outcome, stopping, tooMany, unavailableRejection } from './command-outcomes.ts';
-import { type CommandQueue, createCommandQueue, queuedCommandsMax } from './command-queue.ts';
-import { createDiskFailure, type DiskFailure } from './disk-failure.ts';
+import { createCommandQueue, queuedCommandsMax } from './command-queue.ts';
+import { createDiskFailure } from './disk-failure.ts';
 import { type DryRun, dryRunInSteps } from './dry-run.ts';
-import { createGroupCommit, type GroupCommit } from './group-commit.ts';
+import { createGroupCommit } from './group-commit.ts';
 import { isLarge } from './large-commands.ts';
 import type { EventSource, LogError } from './log/log.ts';
-import { createObservationQueue, type ObservationQueue } from './observation-queue.ts';
+import { createObservationQueue } from './observation-queue.ts';
 import { createPublishedFold, type Listener, type PublishedFold } from './published-fold.ts';
 import { createTrials, type Tried, type TryChecks } from './tried-commands.ts';
 import { createTurnLoop, type TurnLoop } from './turn-loop.ts';
-import { createTurns } from './turns.ts';
+import { createTurns, type TurnsOptions } from './turns.ts';
 import type { World } from './world.ts';
 
 export type { Outcome } from './command-outcomes.ts';
@@ -198,11 +198,7 @@ export function createEngine(
   };
 }
 
-interface EngineParts extends Pick<Engine, 'flush'> {
-  readonly observations: ObservationQueue;
-  readonly commands: CommandQueue;
-  readonly commit: GroupCommit;
-  readonly disk: DiskFailure;
+interface EngineParts extends Pick<Engine, 'flush'>, Pick<TurnsOptions, 'observations' | 'commands' | 'commit' | 'disk'> {
   readonly loop: TurnLoop;
 }
 

@@ -1,32 +1,25 @@
 /** Connects the judge to the simulated world: the truth of machines, network and servers, and the receiver of webhooks. */
+
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import type { Installation } from './installation.ts';
 import { cutsReceiver } from './judge/messages/episodes.ts';
 import type { Truth } from './judge/truth.ts';
-import type { LocationDatabases } from './location-databases.ts';
 import { ports } from './node-configurations.ts';
 import type { ScenarioNode } from './node-process.ts';
-import type { OutsideNames } from './outside-names.ts';
 import { clientsParty, type Parties, parentServers, receiverParty } from './parties.ts';
 import { commandResult } from './people.ts';
-import { hostOfNode, type Scenario } from './scenario.ts';
+import { hostOfNode } from './scenario.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
 import { clustersWithAllNames } from './scenario-servers.ts';
-import type { Stalls } from './stalls.ts';
-import type { Steps } from './steps.ts';
-import type { AccessLogs } from './visits/access-logs.ts';
+import type { Steps, StepsOptions } from './steps.ts';
 import type { SimulatedProcess } from './world/process.ts';
 import type { World } from './world/world.ts';
 
-export interface Scene extends Installation {
-  readonly world: World;
-  readonly scenario: Scenario;
-  readonly stalls: Stalls;
-  readonly accessLogs: AccessLogs;
+export interface Scene
+  extends Installation,
+    Pick<StepsOptions, 'world' | 'scenario' | 'stalls' | 'accessLogs' | 'outsideNames' | 'databases'> {
   readonly arePeers: boolean;
-  readonly outsideNames: OutsideNames;
-  readonly databases: LocationDatabases;
 }
 
 export function truthOf(scene: Scene, steps: () => Steps): Truth {

@@ -11,7 +11,6 @@
 
 import { z } from 'zod';
 import { getOrCreate } from '../../base/maps.ts';
-import type { Engine } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { linkedResultOf } from '../../projections/decision/paths.ts';
 import { resultKinds } from '../../projections/health/check-results.ts';
@@ -22,6 +21,7 @@ import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Exchange } from '../peers/exchange.ts';
 import { type Peer, PeerError, type Peers } from '../peers/operation.ts';
 import { requestCheckResults } from './check-results.ts';
+import type { PollParts } from './peer-polls.ts';
 
 const limits = {
   askEveryMs: 1_000,
@@ -43,11 +43,8 @@ const balancerResults = {
   responseBytesMax: 4 * 1024 * 1024,
 };
 
-export interface BalancerParts {
-  readonly engine: Pick<Engine, 'state' | 'observe'>;
-  readonly clock: Clock;
+export interface BalancerParts extends PollParts {
   readonly channel: Pick<Peers, 'serve'>;
-  readonly exchange: Pick<Exchange, 'views'>;
   /** address -> the cluster that has this load balancer and this overwatch. */
   readonly bypassed: () => ReadonlyMap<string, string>;
 }

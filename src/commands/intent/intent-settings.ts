@@ -51,7 +51,9 @@ interface Wanted extends Subject {
 
 export interface SettingsEffects {
   readonly events: readonly NewEvent[];
+  /** By `subjectKey`, why the subject does not apply here. */
   readonly suspended: ReadonlyMap<string, string>;
+  /** The same for what to do about it, where that is known. */
   readonly remedies: ReadonlyMap<string, string>;
   /** With the configuration and the servers after the events. */
   readonly state: Configured;

@@ -2,15 +2,17 @@
  * The nameserver of the demo, to which opengslb publishes the addresses of the hosts: BIND or Knot DNS, if one of them is installed. It has
  * a zone of its own in the demo's folder.
  */
+
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../platform/clock.ts';
 import { DemoError } from '../demo-error.ts';
 import { freePort } from '../ports.ts';
-import { type ProcessGroup, untilReady } from '../processes.ts';
+import { untilReady } from '../processes.ts';
 import { createResolver, type DnsServer } from '../resolver.ts';
 import { zone } from './hosts.ts';
+import type { ServerOptions } from './lease-store.ts';
 import { findProgram, type OtherProgram, startProgram } from './other-program.ts';
 
 const key = { name: 'opengslb', algorithm: 'hmac-sha256' } as const;
@@ -27,13 +29,8 @@ export interface Nameserver extends DnsServer {
   readonly settings: object;
 }
 
-interface NameserverOptions {
-  readonly children: ProcessGroup;
-  readonly folder: string;
-  /** Where it listens. */
-  readonly address: string;
+interface NameserverOptions extends Omit<ServerOptions, 'password'> {
   readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 interface Place {

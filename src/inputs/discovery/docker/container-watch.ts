@@ -9,7 +9,7 @@
 import { z } from 'zod';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock } from '../../../platform/clock.ts';
-import { withResolver } from '../../../platform/with-resolver.ts';
+import { withResolver } from '../../../platform/clock.ts';
 import type { Container } from './container.ts';
 import { createContainerInventory } from './container-inventory.ts';
 import { type EngineClient, engineLimits } from './engine-client.ts';

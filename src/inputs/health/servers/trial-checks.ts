@@ -6,8 +6,8 @@
 import { durationText } from '../../../base/values/duration.ts';
 import type { TryChecks } from '../../../engine/tried-commands.ts';
 import { noAnswer } from '../../../events/health/health.ts';
+import { withResolver } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';
-import { withResolver } from '../../../platform/with-resolver.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { ActiveSecrets } from '../../configuration/reload/reload.ts';
 import { replacePathSecrets } from '../../configuration/secrets.ts';
