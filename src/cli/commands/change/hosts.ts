@@ -16,10 +16,6 @@ import { requestOne } from '../../terminal/node-selection.ts';
 import { filledColumns, plain } from '../../terminal/table.ts';
 import { changedAnswerLines } from './region-drain.ts';
 
-interface HostFlags extends ChangeFlags {
-  readonly reason?: string;
-}
-
 type Result = Answer<typeof setHost>;
 type Renumbering = Pick<Result, 'host' | 'addresses' | 'steps'>;
 
@@ -35,7 +31,7 @@ export function hostsCommand(io: Io): Command {
       withFlags(commandWith('set', 'Change or add an address of a host', ...setExamples))
         .argument('<host>', hostHelp)
         .requiredOption('--address <ip>', 'new IPv4 or IPv6 address (repeatable, or with a comma)', addresses)
-        .action((host: string, flags: HostFlags & { readonly address: string[] }) => {
+        .action((host: string, flags: ChangeFlags & { readonly address: string[] }) => {
           const request = { params: { host }, query: queryOf(flags), body: { addresses: flags.address } };
           return renumber(io, flags, {
             apply: (client, key) => client.call(setHost, { ...request, key }),
@@ -47,7 +43,7 @@ export function hostsCommand(io: Io): Command {
       withFlags(commandWith('replace', 'Put a new machine in place of a host', ...replaceExamples))
         .argument('<host>', hostHelp)
         .argument('<new...>', 'name of the new host, or all its addresses')
-        .action((host: string, words: readonly string[], flags: HostFlags) => {
+        .action((host: string, words: readonly string[], flags: ChangeFlags) => {
           const request = { params: { host }, query: queryOf(flags), body: { with: words.flatMap((word) => word.split(',')) } };
           return renumber(io, flags, {
             apply: (client, key) => client.call(replaceHost, { ...request, key }),
@@ -63,7 +59,7 @@ function addresses(text: string, before: readonly string[] = []): string[] {
   throw new InvalidArgumentError('Expected an IP address such as 192.0.2.77, or one of each family with a comma between them.');
 }
 
-function queryOf({ force, reason }: HostFlags) {
+function queryOf({ force, reason }: ChangeFlags) {
   requireReason(force === true, reason);
   return { force: yes(force), reason };
 }
@@ -100,7 +96,7 @@ interface Requests {
   readonly preview: (client: NodeClient) => Promise<DryRun & Renumbering>;
 }
 
-function renumber(io: Io, flags: HostFlags, { apply, preview }: Requests): Promise<void> {
+function renumber(io: Io, flags: ChangeFlags, { apply, preview }: Requests): Promise<void> {
   let told: Renumbering | undefined;
   return applyToNodes(io, flags, {
     apply: async (client, key) => {
