@@ -36,6 +36,8 @@ export interface Cause {
   readonly change?: Change;
   /** Set if one server has failed or recovered. */
   readonly server?: Extract<StoryEntry, { readonly kind: 'server' }>;
+  /** Set for a start of the overwatch: when it had stopped. */
+  readonly downSince?: number;
   /** Set for an outage: the rows that it stands for. */
   readonly parts?: readonly Cause[];
   /** Set if it stands for many changes, of which `effects` may lack some. */
@@ -88,6 +90,7 @@ export function timelineCausesOf(entries: readonly StoryEntry[], groups: readonl
 
 function rowOf(entry: StoryEntry): Partial<Cause> {
   if (entry.kind === 'latency') return { mark: ['notice', 'clients moved'] };
+  if (entry.kind === 'restart') return { downSince: Date.parse(entry.not_running_since) };
   if (entry.kind === 'server') {
     const { text, names, failed } = entry;
     const mark = failed ? (['warning', 'server failed'] as const) : (['fine', 'server recovered'] as const);

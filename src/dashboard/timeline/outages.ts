@@ -1,8 +1,7 @@
 /**
  * Folds the rows of a timeline that belong to one outage of a host: its failures, the moves of its visitors, the messages about it, and
- * its recovery. Requests of people, groups of many changes and messages that failed keep their rows.
+ * its recovery. Requests of people, groups of changes of several hosts and messages that failed keep their rows.
  */
-import { getOrCreate } from '../../base/maps.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
 import type { ServedName } from '../../history/availability/availability-shapes.ts';
 import { priceText } from '../../history/availability/price-text.ts';
@@ -11,55 +10,103 @@ import { differenceOf } from '../parts/answer-shares.ts';
 import { type Cause, markOfCause } from '../parts/causes.ts';
 import { countText, roundedDurationText } from '../parts/time-text.ts';
 
-type Incident = ServedName['incidents'][number];
-/** The newest row comes first. */
-type Outage = [Cause, ...Cause[]];
+/** `node` is the overwatch that has recorded the rows until `now`. */
+type Context = { readonly served: readonly ServedName[]; readonly hostOf: HostOf; readonly node: string; readonly now: number };
+/** `to` is its newest failure or recovery. `failing` has each server and name that has not recovered. */
+type Outage = { host: string; from: number; to: number; rows: Cause[]; names: Set<string>; failing: Set<string> };
 
-/** A failback, a message or a further failure within this time still belongs to the outage. */
+/** A failback or a message within this time still belongs to the outage. */
 const followMs = 6 * 60_000;
-/** The errors of a short failure may end before the row that reports it. */
-const detectionMs = 60_000;
-
-const namesOf = ({ names = [], effects }: Cause): readonly string[] => [...names, ...effects.map(({ service }) => service)];
-const secondsOf = (all: readonly Incident[]): number => all.reduce((sum, each) => sum + each.error_seconds + each.uncertain_seconds, 0);
+/** A failure after a longer pause is another outage. The errors of a short failure may end this long before the row that reports it. */
+const pauseMs = 60_000;
+/** Hosts that fail within this time both get the whole price. */
+const togetherMs = 10_000;
 
 /** Only the sentence distinguishes the ejection of an outlier from the return of another one. */
 const addressOf = ({ server, text }: Cause): string | undefined =>
   server === undefined ? /(?:^|; )(\S+) is an outlier:/.exec(text)?.[1] : splitHostPort(server.server).host;
 
-const isFailure = (cause: Cause): boolean => cause.server?.failed ?? addressOf(cause) !== undefined;
-
-/** The result and `causes` have the newest first. An outage has the price of its worst name. */
-export function withOutages(causes: readonly Cause[], served: readonly ServedName[], hostOf: HostOf): readonly Cause[] {
-  const byHost = new Map<string, Outage[]>();
-  for (const cause of causes.toReversed()) {
-    const { at, server, isMessage, details = [], effects } = cause;
-    if ((cause.by ?? cause.change ?? cause.group) !== undefined || (isMessage && markOfCause(cause)[0] !== 'notice')) continue;
-    const words = details.flatMap((line) => line.match(/[\w:.-]*\w/g) ?? []);
-    const moved = effects.map(({ before, after }) => differenceOf(before, after)).flatMap(({ added, removed }) => [...added, ...removed]);
-    const hosts = [addressOf(cause) ?? [...words, ...moved]].flat().map((word) => hostOf(word) ?? word);
-    const known = hosts.map((host) => byHost.get(host)?.at(-1));
-    const outage = known.find((rows) => rows !== undefined && (server?.failed === false || at - rows[0].at <= followMs));
-    if (outage !== undefined) outage.unshift(cause);
-    else if (isFailure(cause)) getOrCreate(byHost, hosts[0] as string, () => []).push([cause]);
-  }
-  const all = [...byHost.values()].flat().map((parts) => rowOf(parts, served));
-  const rows = all.filter(({ parts = [], details = [] }) => parts.length + details.length > 1);
+/** The result and `causes` have the newest first. */
+export function withOutages(causes: readonly Cause[], context: Context): readonly Cause[] {
+  const outages: Outage[] = [];
+  const own = causes.filter(({ by, change, isMessage, mark }) => (by ?? change) === undefined && !(isMessage && mark?.[0] !== 'notice'));
+  // The messages that peers sent while this overwatch did not run follow its stop.
+  const inOrder = own.toReversed().sort((a, b) => (a.downSince ?? a.at) - (b.downSince ?? b.at));
+  for (const cause of inOrder) if (!record(outages, cause, context)) followedBy(outages, cause, context)?.rows.push(cause);
+  const rows = outages.map((outage) => rowOf(outage, outages, context)).filter(({ parts, details }) => parts.length + details.length > 1);
   const folded = new Set(rows.flatMap(({ parts }) => parts));
   return [...causes.filter((cause) => !folded.has(cause)), ...rows].sort((a, b) => b.at - a.at);
 }
 
-function rowOf(parts: Outage, served: readonly ServedName[]): Cause {
-  const [first, failures] = [parts.at(-1) as Cause, parts.filter(isFailure)];
-  const names = new Set(failures.flatMap(namesOf));
-  const count = Math.max(names.size, first.server?.name_count ?? 0);
-  const last = parts.find((part) => addressOf(part) !== undefined) as Cause;
-  const end = isFailure(last) ? '' : `, and recovered after ${roundedDurationText(last.at - first.at)}`;
-  const text = `${addressOf(first)} failed for ${count === 1 ? [...names][0] : countText(count, 'name')}${end}`;
-  const isOwn = ({ from, to }: Incident) =>
-    failures.some(({ at }) => at >= Date.parse(from) && (!to || at <= Date.parse(to) + detectionMs));
-  const ofNames = served.filter(({ service }) => names.has(service)).map(({ incidents }) => incidents.filter(isOwn));
-  const details = ofNames.sort((a, b) => secondsOf(b) - secondsOf(a))[0]?.map(priceText) ?? [];
-  const mark = parts.map(markOfCause).find(([severity]) => severity === 'critical') ?? ['warning', 'outage'];
-  return { key: `outage ${first.key}`, at: first.at, text, by: undefined, effects: [], details, mark, parts };
+/** Records a failure or a recovery, and returns whether an outage has got its row. */
+function record(outages: Outage[], cause: Cause, { served, hostOf, node }: Context): boolean {
+  const { at, server, downSince: from = at, effects } = cause;
+  const keys = server?.names.map((name) => `${server.server} ${name}`) ?? [];
+  if (server?.failed === false) {
+    const ended = outages.filter(({ failing }) => keys.some((key) => failing.has(key)));
+    for (const outage of ended) {
+      // The list of names may be cut.
+      for (const key of server.name_count > keys.length ? outage.failing : keys) outage.failing.delete(key);
+      outage.to = at;
+    }
+    return ended.at(-1)?.rows.push(cause) !== undefined;
+  }
+  // An overwatch has no record of the outage of its own host, but its peers know the errors that began meanwhile.
+  const isMissed = (incident: { from: string }) => Date.parse(incident.from) >= from && Date.parse(incident.from) < at;
+  const missed = from < at ? served.filter(({ incidents }) => incidents.some(isMissed)) : [];
+  const address = addressOf(cause);
+  if (address === undefined && missed.length === 0) return false;
+  const host = address === undefined ? node : (hostOf(address) ?? address);
+  const recent = outages.findLast((each) => each.host === host && from - each.to <= pauseMs);
+  const outage: Outage = recent ?? { host, from, to: at, rows: [], names: new Set(), failing: new Set() };
+  if (recent === undefined) outages.push(outage);
+  for (const key of keys) outage.failing.add(key);
+  for (const name of [...(cause.names ?? []), ...[...effects, ...missed].map(({ service }) => service)]) outage.names.add(name);
+  outage.to = at;
+  outage.rows.push(cause);
+  return true;
+}
+
+/** A message begins with its subject. Changed answers follow the newest change of a host that concerns them all. */
+function followedBy(outages: readonly Outage[], { at, isMessage, details = [], effects }: Cause, { hostOf }: Context): Outage | undefined {
+  const hostsIn = (text: string) => (text.match(/[\w:.-]*\w/g) ?? []).map((word) => hostOf(word) ?? word);
+  const moved = effects.map(({ before, after }) => hostsIn(Object.values(differenceOf(before, after)).join()));
+  const [hosts = [], ...others] = isMessage ? [hostsIn(details.join(' '))] : moved.filter((each) => each.length > 0);
+  const near = outages.filter(({ host, to }) => at - to <= followMs && [hosts, ...others].every((each) => each.includes(host)));
+  return near.sort((a, b) => (isMessage && hosts.indexOf(a.host) - hosts.indexOf(b.host)) || b.to - a.to)[0];
+}
+
+function rowOf(outage: Outage, all: readonly Outage[], { served, now }: Context) {
+  const { host, from: at, to, rows, names, failing } = outage;
+  const [first, length] = [rows[0] as Cause, roundedDurationText(to - at)];
+  const count = Math.max(names.size, ...rows.map(({ server }) => (server?.failed ? server.name_count : 0)));
+  const recovery = failing.size > 0 ? ', and has not recovered' : `, and recovered after ${length}`;
+  const failure = `failed for ${count === 1 ? [...names][0] : countText(count, 'name')}${rows.some(({ server }) => server) ? recovery : ''}`;
+  const address = rows.map(addressOf).find(Boolean);
+  const text = address === undefined ? `the overwatch ${host} did not run for ${length}` : `${address} ${failure}`;
+  const prices = served.filter(({ service }) => names.has(service)).map((name) => priceOf(outage, all, name, now));
+  const [worst] = prices.sort((a, b) => Number(b.lasts) - Number(a.lasts) || b.seconds - a.seconds).filter(({ seconds }) => seconds >= 1);
+  const details = worst === undefined ? [] : [worst.lasts ? `${priceText(worst)}, and still have them` : priceText(worst)];
+  const severe = rows.map(markOfCause).find(([severity]) => severity === 'critical');
+  const mark = severe ?? ([worst?.lasts ? 'critical' : 'warning', 'outage'] as const);
+  return { key: `outage ${first.key}`, at, text, by: undefined, effects: [], details, mark, parts: rows.toReversed() };
+}
+
+/** Outages that follow each other share one incident of a name. Each has the errors from its beginning to that of the next. */
+function priceOf(outage: Outage, all: readonly Outage[], { service, incidents }: ServedName, now: number) {
+  const apart = all.filter((each) => each === outage || (each.names.has(service) && Math.abs(each.from - outage.from) > togetherMs));
+  const price = { error_seconds: 0, uncertain_seconds: 0, seconds: 0, lasts: false };
+  for (const { from, to, error_seconds: certain, uncertain_seconds: uncertain } of incidents) {
+    const [end, total] = [to === null ? now : Date.parse(to), certain + uncertain];
+    const owners = apart.filter((each) => each.to >= Date.parse(from) && each.from <= end + pauseMs);
+    const index = owners.indexOf(outage);
+    if (index < 0) continue;
+    const since = (owner?: Outage) => Math.min(total, Math.max(0, end - (owner?.from ?? end)) / 1_000);
+    const own = (index === 0 ? total : since(outage)) - since(owners[index + 1]);
+    price.seconds += own;
+    price.error_seconds += (own * certain) / total;
+    price.uncertain_seconds += (own * uncertain) / total;
+    price.lasts = to === null && certain > 0 && index === owners.length - 1;
+  }
+  return price;
 }

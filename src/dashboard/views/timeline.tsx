@@ -48,8 +48,9 @@ export function TimelinePage() {
   const loadIncidents = async () => story && source.servedTime(undefined, Date.parse(story.from), address.at);
   const { value: served, error: priceError } = useLoaded(loadIncidents, `incidents ${address.at}`, [story]);
   const causes = withListedChanges(timelineCausesOf(story?.entries ?? [], story?.groups), changes);
+  const context = { served: served?.services ?? [], hostOf, node: source.node, now: address.at ?? source.now() };
   // A search must show the rows that it has found.
-  const found = (search || kind === 'messages' ? causes : withOutages(causes, served?.services ?? [], hostOf))
+  const found = (search || kind === 'messages' ? causes : withOutages(causes, context))
     .filter((cause) => cause.at >= from && cause.at <= until && isOfKind(cause))
     .filter((cause) => (!status || cause.change?.status === status) && (!search || hasText(cause, search.trim().toLowerCase(), hostOf)));
   const [rows, more] = useRows(found);
