@@ -18,11 +18,14 @@ import { edgesOf } from '../uptime/queries.ts';
 import { changeFrom, copyPeriod, type Period, type Timeline } from '../uptime/timeline.ts';
 import { gradedTimes } from './availability.ts';
 import type { AvailabilityRecord, Grade } from './availability-record.ts';
+import type { ServedName } from './availability-shapes.ts';
 
 type Grades = [at: number, grade: Grade][];
 
 const statuses = { u: 'up', s: 'degraded', m: 'maintenance', d: 'down', '-': 'unknown' } as const;
 const bestFirst = ['u', 's', 'm', 'd'] as const;
+/** An incident with more errors is no ordinary failover, so its day is not green. */
+const failoverSecondsMax = 60;
 
 /** `select` receives the states that the timelines have at one moment. */
 function combined(timelines: readonly Timeline[], select: (grades: readonly Grade[]) => Grade): Grades {
@@ -65,6 +68,7 @@ interface Seen {
   readonly cutOffAt: number;
   /** The results of `correctionOf` since the start of this overwatch. */
   readonly corrections: Timeline;
+  readonly incidents: ServedName['incidents'];
 }
 
 /**
@@ -89,13 +93,17 @@ function corrected([recorded = '-', correction = '-']: readonly Grade[]): Grade 
 }
 
 /** Implements the table above. */
-export function publicHistory({ own, ofPeers, cutOffAt, corrections }: Seen, period: Period, steps: number, now: number) {
+export function publicHistory({ own, ofPeers, cutOffAt, corrections, incidents }: Seen, period: Period, steps: number, now: number) {
   const trusted = combined([own, [[cutOffAt, 'd']]], ([grade = '-', doubted]) => (grade === doubted ? '-' : grade));
   const best = combined([trusted, ...ofPeers], (grades) => bestFirst.find((grade) => grades.includes(grade)) ?? '-');
   const timeline = combined([best, corrections], corrected);
   const status = statuses[timeline.findLast(([at]) => at <= now)?.[1] ?? '-'];
   changeFrom(timeline, [now + 1, '-']);
-  return { status, uptime: uptimeOf(timeline, period), strip: stripOf(timeline, edgesOf(period, steps)) };
+  const long = incidents.filter(({ error_seconds: seconds }) => seconds >= failoverSecondsMax);
+  const harmed: Timeline = [];
+  for (const { from, to } of long) copyPeriod(harmed, [[0, 's']], [Date.parse(from), to === null ? now + 1 : Date.parse(to)]);
+  const drawn = combined([timeline, harmed], ([grade = '-', harm]) => (harm === 's' && grade !== 'd' ? harm : grade));
+  return { status, uptime: uptimeOf(timeline, period), strip: stripOf(drawn, edgesOf(period, steps)) };
 }
 
 /** By the newest checks. Those of its own host pass without an uplink. */

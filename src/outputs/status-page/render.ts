@@ -8,6 +8,7 @@ import { formatTime } from '../../base/format-time.ts';
 import { dayMs } from '../../base/values/duration.ts';
 import { lengthText } from '../../history/availability/price-text.ts';
 import { stripHeight, stripRuns, uptimeText } from '../../history/uptime/uptime-strip.ts';
+import { firstOf } from '../../projections/problems/words.ts';
 
 export interface PublicMonitor {
   /** Only in the path of its badges. */
@@ -55,7 +56,7 @@ ul { margin: 24px 0; padding: 0; list-style: none; background: var(--raised); bo
 li { padding: 14px 16px 10px }
 li + li { border-top: 1px solid var(--line) }
 li p { display: flex; justify-content: space-between; gap: 16px }
-li span { flex: none }
+li span, li small:nth-child(odd) { flex: none }
 li span::before { content: ""; display: inline-block; width: 9px; height: 9px; margin-right: 7px; border-radius: 50%; background: var(--mark) }
 small { color: var(--quiet); font-size: 12px }
 svg { display: block; width: 100%; height: 30px; margin: 4px 0 2px }
@@ -79,6 +80,8 @@ function escaped(text: string): string {
 export function renderPage({ title, at, isCurrent, from, monitors, emptyText }: PublicStatus): string {
   const found = new Set<string>(monitors.map(({ status }) => status));
   const [worst, { headline }] = Object.entries(statuses).find(([status]) => found.has(status)) ?? ['unknown', statuses.unknown];
+  const affected = monitors.filter(({ status }) => status === worst && status !== 'up').map(({ name }) => name);
+  const summary = affected.length === 0 ? headline : `${headline}: ${firstOf(affected)}`;
   // Monitors without a group come first, so that they do not seem to belong to one.
   const groups = new Map<string | undefined, string>([[undefined, '']]);
   for (const monitor of monitors) groups.set(monitor.group, (groups.get(monitor.group) ?? '') + renderMonitor(monitor, from));
@@ -93,7 +96,7 @@ export function renderPage({ title, at, isCurrent, from, monitors, emptyText }: 
 <style>${style}</style>
 <main>
 <h1>${escaped(title)}</h1>
-<p class="headline ${worst}">${isCurrent && monitors.length > 0 ? headline : escaped(emptyText ?? 'The current status is not available')}</p>
+<p class="headline ${worst}">${escaped(isCurrent && monitors.length > 0 ? summary : (emptyText ?? 'The current status is not available'))}</p>
 ${sections.join('')}<p><small>Updated ${formatTime(at).slice(0, 19).replace('T', ' ')} UTC</small></p>
 </main>
 </html>

@@ -75,9 +75,9 @@ export function setupPublicNames(node: Node, channel: Peers, availability: NodeA
       const correction = isDoubted ? '-' : correctionOf(harm, grade === '-' && !hasServers ? undefined : grade);
       changeFrom(seen.corrections, [at, harm === undefined && failsWhileFrozen(engine.state, name) ? 'm' : correction]);
       for (const timeline of [...ofPeers, seen.corrections]) while ((timeline[1]?.[0] ?? Infinity) <= period[0]) timeline.shift();
-      const history = publicHistory(seen, period, shownDays, at);
       // The grades know harms that no check sees, and the share knows the errors before each failover.
       const served = isCutOff ? undefined : shares?.get(name);
+      const history = publicHistory({ ...seen, incidents: served?.incidents ?? [] }, period, shownDays, at);
       const watchedSince = Math.max(period[0], seen.own.find(([, known]) => known !== '-')?.[0] ?? at);
       rows.push({
         id: name,

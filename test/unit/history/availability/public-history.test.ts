@@ -13,7 +13,7 @@ for (const [own, ofPeer, cutOffAt, strip, status, uptime] of [
   ['uuss', 'uu--', 15, 'uuuu', 'up', 1],
 ]) {
   test(`shows ${own} beside ${ofPeer} of a peer as ${strip}`, () => {
-    const seen = { own: timelineOf(own), ofPeers: [timelineOf(ofPeer)], cutOffAt, corrections: [] };
+    const seen = { own: timelineOf(own), ofPeers: [timelineOf(ofPeer)], cutOffAt, corrections: [], incidents: [] };
     assert.deepEqual(publicHistory(seen, [0, 40], 4, 39), { strip, status, uptime });
   });
 }
@@ -31,10 +31,17 @@ for (const [harm, own, ofPeer, status] of [
 ]) {
   test(`shows the harm ${harm} with the grade ${own}, and ${ofPeer} of a peer, as ${status}`, () => {
     const corrections = [[5, correctionOf(harm, own)]];
-    const seen = { own: timelineOf(own ?? '-'), ofPeers: [timelineOf(ofPeer)], cutOffAt: Infinity, corrections };
+    const seen = { own: timelineOf(own ?? '-'), ofPeers: [timelineOf(ofPeer)], cutOffAt: Infinity, corrections, incidents: [] };
     assert.equal(publicHistory(seen, [0, 40], 4, 39).status, status);
   });
 }
+
+test('a step with errors for a minute is not green, and one with an ordinary failover is', () => {
+  const time = (at: number) => new Date(at).toISOString();
+  const incidents = [25, 95, 95].map((seconds, step) => ({ from: time(10 * step), to: time(10 * step + 5), error_seconds: seconds }));
+  const seen = { own: timelineOf('uudu'), ofPeers: [], cutOffAt: Infinity, corrections: [], incidents };
+  assert.deepEqual(publicHistory(seen, [0, 40], 4, 39), { strip: 'usdu', status: 'up', uptime: 0.75 });
+});
 
 test('a name is down with its proxies, and has no data while the node did not run', () => {
   const graded = (grades: string) => timelineOf(grades).map(([at, grade]) => ({ at, grade }));
