@@ -41,7 +41,7 @@ test('sends the filters to the node, and fails if the node does not know them', 
 test('asks on a terminal before it undoes an old change, or that of another person', {
   skip: missing('script', 'bsdutils'),
 }, async (context) => {
-  const { url, folder, engine, clock } = await withDrains(context);
+  const { url, folder, engine, clock, ask } = await withDrains(context);
   function undoOnTerminal(name, typed, flags = '') {
     const env = { PATH: process.env.PATH, XDG_CONFIG_HOME: folder, NO_COLOR: '1', ...variablesOf(name) };
     const child = spawn('script', ['-qec', `"${process.execPath}" "${program}" undo --api ${url} ${flags}`, '/dev/null'], { env });
@@ -64,4 +64,11 @@ test('asks on a terminal before it undoes an old change, or that of another pers
   const old = await undoOnTerminal('lee', 'n\n');
   assert.deepEqual([old.code, old.stdout.includes('older than a quarter of an hour'), drained()], [1, true, [app]]);
   assert.deepEqual([(await undoOnTerminal('lee', 'n\n', '--json')).code, drained()], [0, [app, other]]);
+
+  const headers = bearer(tokens[0].token);
+  for (const region of ['us', 'ap']) await ask('POST', `/regions/${region}/drain?force=true`, { headers, body: { reason: 'repair' } });
+  await ask('DELETE', '/regions/ap/drain', { headers });
+  const rejected = await undoOnTerminal('lee', 'y\n');
+  assert.deepEqual([rejected.code, rejected.stdout.includes('[y/N]')], [1, false]);
+  assert.match(rejected.stdout, /--force/);
 });

@@ -21,6 +21,9 @@ test('the recovery, the timeline, `uptime` and the public page have one price, a
   await run('ns1', `webhooks add ${url} --template slack`);
   await world.pass(60_000);
   assert.match(await run('ns1', 'uptime'), /www.example.com +100 % .*no incidents.*is estimated/s);
+  assert.match(await run('ns1', 'uptime --until 2099-01-01'), /www.example.com +100 % +-\n/);
+  const typo = await attempt('ns1', 'uptime ww.example.com');
+  assert.match(typo.stderr, /there is no record of ww.example.com in this period/);
 
   hosts.ns1.cutPower();
   await world.pass(120_000);

@@ -11,8 +11,8 @@ export function workingText(working: number, names: number): string {
   return `${working} of ${counted(names, 'name')} ${names === 1 ? 'works' : 'work'}`;
 }
 
-export function firstOf(texts: readonly string[]): string {
-  return (texts.length > 5 ? [...texts.slice(0, 5), `${texts.length - 5} more`] : texts).join(', ');
+export function firstOf(texts: readonly string[], max = 5): string {
+  return (texts.length > max ? [...texts.slice(0, max), `${texts.length - max} more`] : texts).join(', ');
 }
 
 /** Begins the last sentence of the text of a cause. */

@@ -89,7 +89,8 @@ export function undoCommand(io: Io): Command {
       const { change, client: holder, outdated } = await findChange(clients, id ?? (await newestToUndo(io, clients)));
       for (const { endpoint } of outdated) warn(io, `${endpoint} has an earlier release, which cannot undo: check the result there`);
       const undo = { params: { id: change.id }, query: { reason, force: yes(force) } };
-      if (id === undefined && !flags.dryRun && io.stdin.isTTY && io.stderr.isTTY) await confirmUndo(io, holder, change, flags);
+      if (id === undefined && !flags.dryRun && io.stdin.isTTY && io.stderr.isTTY)
+        await confirmUndo(io, holder, change, flags, () => holder.preview(undoChange, undo));
       await applyToNodes(io, change.only_this_node ? { ...flags, onlyThisNode: true } : flags, {
         clients: change.only_this_node ? [holder] : clients.filter((client) => !outdated.includes(client)),
         apply: async (client, key) => ((await client.call(undoChange, { ...undo, key })).repeated ? 'already undone' : 'undone'),
@@ -108,13 +109,15 @@ export function undoCommand(io: Io): Command {
  * The newest change may be one that another person made a moment ago. A node that does not name the client leads to the question too.
  * A script with `--json` may run on a terminal, and expects no other question than this one.
  */
-async function confirmUndo(io: Io, client: NodeClient, change: ShownChange, { json }: NodeFlags): Promise<void> {
+async function confirmUndo(io: Io, client: NodeClient, change: ShownChange, { json }: NodeFlags, dryRun: () => unknown): Promise<void> {
   const identity = await unlessUnknown(client.call(getIdentity));
   const isOwn = identity !== undefined && identity.name === change.actor?.name;
   // The clock of this host may be wrong.
   const { generated_at: now } = await client.call(listOnNode, { query: { limit: 1 } });
   const doubts = json ? [] : undoDoubts(change, Date.parse(now)).map(plain);
   if (isOwn && doubts.length === 0) return;
+  // A guard rejects the undo before the question, and not after the answer.
+  await dryRun();
   const restored = differenceRows(differencesOfUndo(change.entries)).map(indented);
   const toMove = 'To move clients, run "opengslb failover NAME --to HOST --reason TEXT".';
   io.stderr.write(`${[`the newest change is ${headline(change)}`, ...restored, ...doubts, automaticMovesNote, toMove].join('\n')}\n`);

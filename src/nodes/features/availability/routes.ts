@@ -11,6 +11,7 @@ import { formatTime } from '../../../base/format-time.ts';
 import { dayMs, hourMs } from '../../../base/values/duration.ts';
 import { availabilityIn, outagesIn } from '../../../history/availability/availability.ts';
 import { timeOf } from '../../../history/moments/find-position.ts';
+import { parseTime } from '../../../history/moments/parse-moment.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
 
 export function availabilityRoutes(api: Api, context: OverwatchContext): void {
@@ -32,7 +33,10 @@ export function availabilityRoutes(api: Api, context: OverwatchContext): void {
   });
 
   serve(api, getServedTime, async (request) => {
-    const { records, range } = await read(request, request.query, 30 * dayMs);
+    // A period such as the current month ends now.
+    const end = parseTime(request.query.to ?? 'now', clock.now(), 'end');
+    const to = 'at' in end && end.at > clock.now() ? undefined : request.query.to;
+    const { records, range } = await read(request, { ...request.query, to }, 30 * dayMs);
     const { configuration } = engine.state;
     const services = request.query.services?.map((name) => configuration?.aliases.get(name) ?? name) ?? [...servicesOf(configuration)];
     const served = await context.servedTime(records, services, range);
