@@ -4,10 +4,10 @@
  *
  *     the server                                                           harm       because
  *     has no endpoint, or its agent reports a failure                      certain
+ *     loses a check now and then, which no error of the site explains      possible   checks sample too few requests
  *     has failed its last check with a status below 500                    possible   the check may be wrong
  *     has failed its last check                                            certain
  *     fails only for peers, or its agent is silent                         possible   a ban or a bad path looks the same
- *     has lost several checks lately, which no error of the site explains  possible   visitors may give up sooner than a check
  */
 import { isFailure } from '../decision/condition.ts';
 import { evidenceIn } from '../decision/evidence.ts';
@@ -25,12 +25,12 @@ const illnessEndsMs = 20_000;
 export function harmAt(state: State, server: Server, at = state.at): 'certain' | 'possible' | undefined {
   const { observed, unready } = ownSourcesOf(state, server);
   if (unready !== undefined || observed.operational === 'self-failed') return 'certain';
-  const health = healthOf(state.health, server.service, server.address, server.port);
-  if (health !== undefined && !isPassing(health)) return (health.last.status ?? 500) < 500 ? 'possible' : 'certain';
-  if (isFailure(observed.operational) && observed.basis !== 'checks' && observed.basis !== 'fails-alone') return 'possible';
   const record = recordOf(state, server);
   const evidence = record && at < illnessEndsAt(state, server) ? evidenceIn(record, at) : undefined;
-  return evidence?.isTroubled && evidence.isErratic && evidence.lost > evidence.errors ? 'possible' : undefined;
+  if (evidence?.isTroubled && evidence.isErratic && evidence.lost > 2 * evidence.errors) return 'possible';
+  const health = healthOf(state.health, server.service, server.address, server.port);
+  if (health !== undefined && !isPassing(health)) return (health.last.status ?? 500) < 500 ? 'possible' : 'certain';
+  return isFailure(observed.operational) && observed.basis !== 'checks' && observed.basis !== 'fails-alone' ? 'possible' : undefined;
 }
 
 export function illnessEndsAt(state: State, server: Server): number {
