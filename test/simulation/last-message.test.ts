@@ -105,15 +105,23 @@ test('a name that flaps for an hour sends at most eight messages', async () => {
   assert(chat().length <= 8, chat().join('\n'));
 });
 
-test('an outage of both servers that flaps is red, and names both', async () => {
+test('an outage of both servers that flaps is red and names both, and its end is told', async () => {
   const { world, chat, fail } = await given();
+  let ends: (() => void)[] = [];
   for (let round = 0; round < 3; round += 1) {
-    const ends = [fail('ns1', www), fail('ns2', www)];
+    ends = [fail('ns1', www), fail('ns2', www)];
     await world.pass(60_000);
     for (const end of round < 2 ? ends : []) end();
     await world.pass(120_000);
   }
-  assert.match(chat().at(-1) ?? '', /🔴 Visitors of www\S+ get errors on ns\d and ns\d\..* This flaps/, chat().join('\n'));
+  assert.match(
+    chat().at(-1) ?? '',
+    /🔴 Visitors of www\S+ get errors on ns\d and ns\d \(connection refused\).* This flaps/,
+    chat().join('\n'),
+  );
+  for (const end of ends) end();
+  await world.pass(120_000);
+  assert.match(chat().at(-1) ?? '', /🟡 Visitors of www\S+ .*served by .* This flaps/, chat().join('\n'));
 });
 
 test('names that recover some seconds apart share one message', async () => {

@@ -57,14 +57,13 @@ function* changesOf(witness: Witness, steps: Losses): Iterable<{ readonly at: nu
   }
 }
 
-/** The overwatch on a failed host is off, or learns of the failure late, so the highest loss counts. */
-function highestLoss(running: readonly Witness[], counts: (address: string) => boolean): number {
-  return Math.max(...running.map(({ loss }) => loss?.reduce((sum, [address, share]) => sum + (counts(address) ? share : 0), 0) ?? 0));
-}
+const sumOf = (loss: Shares | null, counts: (address: string) => boolean): number =>
+  loss?.reduce((sum, [address, share]) => sum + (counts(address) ? share : 0), 0) ?? 0;
 
 /**
  * `all` has the losses of each overwatch. One that cannot reach a host sees errors that nobody has, so the errors at an address are
- * certain only if each running overwatch sees visitors harmed, and that address fail, around that time.
+ * certain only if each running overwatch sees visitors harmed, and that address fail, around that time. Resolvers ask any of them, so
+ * the average counts as certain, and the highest loss as possible.
  */
 export function servedNameOf(service: string, all: readonly Losses[], range: TimeRange): ServedName {
   const witnesses = all.map((): Witness => ({ loss: null, nearby: new Set() }));
@@ -76,19 +75,21 @@ export function servedNameOf(service: string, all: readonly Losses[], range: Tim
     const [from, to] = [Math.max(at, range.from), Math.min(changes[index + 1]?.at ?? Infinity, range.to)];
     const running = witnesses.filter(({ loss }) => loss !== null);
     if (running.length === 0 || from >= to) continue;
-    const [seconds, possible] = [(to - from) / 1_000, highestLoss(running, () => true)];
+    const [seconds, possible] = [(to - from) / 1_000, Math.max(...running.map(({ loss }) => sumOf(loss, () => true)))];
     known += seconds;
     if (possible === 0) continue;
     if (from > (found.at(-1)?.to ?? -Infinity) + pauseMs) found.push({ from, to, error_seconds: 0, uncertain_seconds: 0 });
     const incident = found.at(-1) as (typeof found)[number];
     const failing = running.map(({ nearby }) => new Map([...nearby].flat()));
-    const certain = highestLoss(running, (address) => address !== unknownAddress && failing.every((own) => own.has(address)));
+    const isConfirmed = (address: string) => address !== unknownAddress && failing.every((own) => own.has(address));
+    const certain = running.reduce((sum, { loss }) => sum + sumOf(loss, isConfirmed), 0) / running.length;
     incident.error_seconds += certain * seconds;
     incident.uncertain_seconds += (possible - certain) * seconds;
     incident.to = to;
   }
-  // A check that fails for one overwatch now and then is no incident.
-  const incidents = found.filter((each) => each.error_seconds > 0 || each.uncertain_seconds >= uncertainSecondsMin);
+  // Overwatches check at different moments, and a check may fail for one of them now and then.
+  for (const each of found) if (each.uncertain_seconds < uncertainSecondsMin) each.uncertain_seconds = 0;
+  const incidents = found.filter((each) => each.error_seconds + each.uncertain_seconds > 0);
   const errors = incidents.reduce((sum, each) => sum + each.error_seconds, 0);
   return {
     service,

@@ -132,7 +132,7 @@ function headlineOf({ hosts, tallies }: Scene, facts: Facts, addresses: readonly
 }
 
 /** The details quote the whole error. */
-function plainError(error: string): string {
+export function plainError(error: string): string {
   const [reason = ''] = firstReason(error).split(/;| from (?!the )/);
   const status = /^status (\d+)/.exec(reason)?.[1];
   if (status !== undefined) return `HTTP ${status}`;

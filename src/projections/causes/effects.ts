@@ -10,7 +10,7 @@
  *     has no working server, and keeps a record that a person has set         unknown   unchecked
  *     is served an address whose failed checks a freeze has announced         unknown   frozen
  *     is served an address whose access log has stopped                       unknown   stopped-log
- *     has left a server that fails or is held                                 moved     left
+ *     has left a server that fails or is held                                 moved     left; held if none fails now
  *     otherwise                                                               usual     none
  *
  * What a person has asked for is usual, also a delayed failback, and so is a pool with spare servers. A failure does not count if peers
@@ -46,6 +46,7 @@ export type Reason =
   | 'frozen'
   | 'stopped-log'
   | 'left'
+  | 'held'
   | 'none';
 
 export interface NameEffect {
@@ -110,7 +111,8 @@ export function effectOf(state: State, name: string, { views, served: zone, caus
   const unlogged = among(stoppedLogs?.get(name)?.map(({ address }) => address));
   if (unlogged.length > 0) return result('unknown', 'stopped-log', unlogged);
   const left = own.left.filter((address) => !served.has(address));
-  return left.length > 0 ? result('moved', 'left', left) : result('usual', 'none', []);
+  if (left.length === 0) return result('usual', 'none', []);
+  return result('moved', left.some((address) => own.failing.includes(address)) ? 'left' : 'held', left);
 }
 
 /** The part that needs the answer of the name. A node keeps it, so it has nothing that the mere passing of time changes. */

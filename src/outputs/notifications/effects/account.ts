@@ -6,6 +6,8 @@
  *     milder, but a peer still sees a worse one              no
  *     milder                                                 after `group_wait`   half of `resolve_wait`
  *     muted                                                  no
+ *     flapping as before, but harmed now                     yes                  2 minutes
+ *     flapping as before, but no longer harmed               yes                  as long as it had flapped when last told
  *     the same                                               unless it is usual
  *     harmed as before, but on other addresses               as if it were worse
  *     worse, but quiet, or not checked since an isolation    no
@@ -54,17 +56,18 @@ export const noAccount: Account = { entries: [], dueAt: Infinity, holdOf: undefi
 
 const causeFirstMs = 5_000;
 const unwrittenMs = 45_000;
+const flappingHarmMs = 120_000;
 
 /** Implements the table above. */
 export function accountOf(courses: Courses, told: ToldEffects, circumstances: Circumstances): Account {
   const { now, groupMs, holdMs, seenByPeers, isMuted, isDoubtful } = circumstances;
   const ofPeers = groupBy(seenByPeers, ({ name }) => [name]);
   const entries: Entry[] = [];
-  const [kept, improved] = [new Set<string>(), new Set<string>()];
+  const [harmful, improved, flapping] = [new Set<string>(), new Set<string>(), new Set<string>()];
   let dueAt = Infinity;
   for (const [name, course] of courses) {
     const { present, since, flapsSince, shiftedAt } = course;
-    const { effect: before = 'usual', isUnclear = false, sentAt = 0 } = told.get(name) ?? {};
+    const { effect: before = 'usual', now: lastTold, isUnclear = false, sentAt = 0 } = told.get(name) ?? {};
     const effect = flapsSince !== undefined || (before === 'flapping' && now - since < stableMs) ? 'flapping' : present.effect;
     const rise = rankOf(effect) - rankOf(before) || Number(effect === 'harmed' && shiftedAt > sentAt);
     const worseForPeers = ofPeers.get(name)?.filter((seen) => rankOf(seen.effect) > rankOf(effect)) ?? [];
@@ -81,10 +84,15 @@ export function accountOf(courses: Courses, told: ToldEffects, circumstances: Ci
     const entry = { name, effect, present, isListed: isListed(), isMilder } as const;
     entries.push(entry);
     if (entry.isListed && (rise !== 0 || isUnclear)) dueAt = Math.min(dueAt, at);
-    const isKept = before === 'flapping' || worseForPeers.some((seen) => seen.effect === 'harmed');
-    if (entry.isListed && rise < 0 && now >= at) for (const word of [name, ...course.blamed]) improved.add(word);
-    else if (isKept) for (const word of [name, ...course.blamed]) kept.add(word);
-    if (present.effect === 'harmed' && !present.isQuiet) for (const address of present.blamed) kept.add(address);
+    if (entry.isListed && rise === 0 && flapsSince !== undefined && (present.effect === 'harmed') !== (lastTold === 'harmed'))
+      dueAt = Math.min(dueAt, since + (lastTold === 'harmed' ? Math.max(holdMs, sentAt - flapsSince) : flappingHarmMs));
+    const mark = (set: Set<string>, words: Iterable<string> = [name, ...course.blamed]) => {
+      for (const word of words) set.add(word);
+    };
+    if (worseForPeers.some((seen) => seen.effect === 'harmed')) mark(harmful);
+    else if (entry.isListed && rise < 0 && now >= at) mark(improved);
+    else if (before === 'flapping') mark(flapping);
+    if (present.effect === 'harmed' && !present.isQuiet) mark(harmful, present.blamed);
   }
   function holdOf(record: SentCause): 'kept' | 'short' | undefined {
     // The key of a problem ends with its name or address.
@@ -93,8 +101,10 @@ export function accountOf(courses: Courses, told: ToldEffects, circumstances: Ci
       ...(record.failure?.addresses ?? []),
       record.key.replace(/^.* |^[^ ]*:(?=[^ ]*$)/, ''),
     ];
-    if (words.some((word) => kept.has(word))) return 'kept';
-    return words.some((word) => improved.has(word)) ? 'short' : undefined;
+    const isIn = (set: ReadonlySet<string>) => words.some((word) => set.has(word));
+    // One name that flaps must not hold back the recovery of a host with others.
+    if (isIn(improved) && !isIn(harmful)) return 'short';
+    return isIn(harmful) || isIn(flapping) ? 'kept' : undefined;
   }
   return { entries, dueAt, holdOf };
 }
@@ -106,7 +116,7 @@ export interface Telling {
   readonly account: readonly EffectText[];
 }
 
-const flappingNote = 'This flaps, so further changes may send no message until it has been stable for ten minutes.';
+const flappingNote = 'This flaps, so short changes send no message until it has been stable for ten minutes.';
 
 /** It is no good news even while all works. */
 function asFlapping({ effect, text }: EffectText): EffectText {
@@ -130,7 +140,10 @@ export function tellingOf(
   const unsaid = told.filter((entry) => (entry.isListed || entry.isMilder || entry.effect !== 'usual') && !isSaid(entry));
   const textsOf = (flaps: boolean) => describe(unsaid.flatMap(({ effect, present }) => ((effect === 'flapping') === flaps ? present : [])));
   return {
-    effects: [...told, ...[...named].flatMap((name) => effects?.of(name) ?? [])].map(({ name, effect }) => ({ name, effect })),
+    effects: [
+      ...told.map(({ name, effect, present }) => ({ name, effect, ...(effect === 'flapping' && { now: present.effect }) })),
+      ...[...named].flatMap((name) => effects?.of(name) ?? []).map(({ name, effect }) => ({ name, effect })),
+    ],
     account: [...textsOf(true).map(asFlapping), ...textsOf(false)],
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Follows the effect of each name over time, as this overwatch sees it. A name *flaps* if its effect gets worse after three changes,
- * until it has been stable for ten minutes. An incident that harms visitors, moves them and ends has three changes, so it does not flap.
+ * Follows the effect of each name over time, as this overwatch sees it. A name *flaps* if its effect gets worse for the fourth time, or in
+ * the same way for the third time, until it has been stable for ten minutes. So two incidents, or one with a second fault, do not flap.
  */
 import { minuteMs } from '../../../base/values/duration.ts';
 import type { Effect, NameEffect } from '../../../projections/causes/effects.ts';
@@ -10,9 +10,9 @@ import { rankOf, type StatedEffect } from './told-effects.ts';
 export interface Course {
   present: NameEffect;
   since: number;
-  /** The last effect that has lasted long enough for a message, and how often that has changed. */
+  /** The last effect that has lasted long enough for a message, and those that were worse than the one before. */
   lasted: Effect;
-  changes: number;
+  rises: Effect[];
   flapsSince: number | undefined;
   /** The addresses of its last harm, and since when none of those before is among them. */
   harmedOn: readonly string[];
@@ -25,7 +25,7 @@ export interface Course {
 export type Courses = Map<string, Course>;
 
 export const stableMs = 10 * minuteMs;
-const changesMax = 3;
+const risesMax = { all: 3, same: 2 } as const;
 
 interface Look {
   readonly now: number;
@@ -48,28 +48,32 @@ export function followCourses(courses: Courses, effects: Effects, { now, groupMs
     if (present.effect !== course.present.effect) course.since = now;
     course.present = present;
     if (present.effect === 'harmed' && !present.blamed.some((address) => course.harmedOn.includes(address))) {
-      // This counts as a change, so that a harm which wanders flaps too.
+      // This counts as a rise, so that a harm which wanders flaps too.
       if (course.harmedOn.length > 0 && present.blamed.length > 0) [course.since, course.shiftedAt, course.lasted] = [now, now, 'moved'];
       course.harmedOn = present.blamed;
     }
     for (const address of present.blamed) course.blamed.add(address);
     if (present.effect !== course.lasted && now - course.since >= groupMs) {
       const isWorse = rankOf(present.effect) > rankOf(course.lasted);
-      if (!isWorse || !(present.isQuiet || isExcused(present))) {
-        if (isWorse && course.changes >= changesMax) course.flapsSince ??= now;
-        course.changes += 1;
-        course.lasted = present.effect;
-      }
+      if (!isWorse) course.lasted = present.effect;
+      else if (!present.isQuiet && !isExcused(present)) noteRise(course, now);
     }
     const isStable = now - course.since >= stableMs;
-    if (isStable) [course.changes, course.flapsSince] = [0, undefined];
+    if (isStable) [course.rises, course.flapsSince] = [[], undefined];
     if (isStable && present.effect === 'usual' && !open.has(name)) courses.delete(name);
     else courses.set(name, course);
   }
 }
 
+function noteRise(course: Course, now: number): void {
+  const { rises, present } = course;
+  if (rises.length >= risesMax.all || rises.filter((each) => each === present.effect).length >= risesMax.same) course.flapsSince ??= now;
+  else rises.push(present.effect);
+  course.lasted = present.effect;
+}
+
 function newCourse(present: NameEffect, since: number): Course {
-  return { present, since, lasted: 'usual', changes: 0, flapsSince: undefined, harmedOn: [], shiftedAt: 0, blamed: new Set() };
+  return { present, since, lasted: 'usual', rises: [], flapsSince: undefined, harmedOn: [], shiftedAt: 0, blamed: new Set() };
 }
 
 /** For the peers. */

@@ -6,8 +6,8 @@ import { z } from 'zod';
 import { effects } from '../../../projections/causes/effects.ts';
 import { sentLimits } from '../sent-causes.ts';
 
-/** `effect` is not an enum, because a later release may have more. */
-export const statedEffect = z.object({ name: z.string().max(600), effect: z.string().max(100) });
+/** `effect` is not an enum, because a later release may have more. `now`: the present effect of a name that flaps. */
+export const statedEffect = z.object({ name: z.string().max(600), effect: z.string().max(100), now: z.string().max(100).optional() });
 export type StatedEffect = z.output<typeof statedEffect>;
 
 /** `isUnclear`: the message may not have arrived. In a list, `sentAt` is relative to the moment of encoding. */
@@ -39,8 +39,8 @@ function isLater(other: Told, own: Told | undefined, now: number): boolean {
 }
 
 export function recordTold(told: ToldEffects, stated: readonly StatedEffect[], isUnclear: boolean, now: number): void {
-  for (const { name, effect } of stated)
-    told.set(name, { name, effect, version: Math.max((told.get(name)?.version ?? 0) + 1, now), sentAt: now, isUnclear });
+  for (const each of stated)
+    told.set(each.name, { ...each, version: Math.max((told.get(each.name)?.version ?? 0) + 1, now), sentAt: now, isUnclear });
 }
 
 /** A record of a usual name only keeps a peer from bringing back an older one. */

@@ -15,7 +15,7 @@ const rows: readonly (readonly [title: string, losses: readonly Losses[], share:
   ['nothing fails', [fine, fine], '100 %', []],
   ['half of the visitors count half', [between(100, 140, { a: 0.5 })], '98.00 %', [about(20)]],
   ['a peer knows the time in which this overwatch was off', [between(95, 400, null), between(100, 125)], '97.50 %', [about(25)]],
-  ['the overwatch on the failed host learns of it later', [between(115, 130), between(100, 125)], '97.00 %', [about(30)]],
+  ['the overwatches notice it at different moments', [between(104, 130), between(100, 126)], '97.40 %', [about(26)]],
   ['errors that one overwatch denies are a range', [fine, between(100, 125)], '97.50 % to 100 %', [uncertain]],
   [
     'so are errors that each sees on the other host',

@@ -25,7 +25,7 @@ for (const [title, moments, sight, expected] of [
   ['the primary is drained', after(overridden(a, 'drain')), {}, ['usual', 'none', []]],
   ['a freeze has announced the failure', after(frozen(), ...failing(a)), {}, ['unknown', 'frozen', [a]]],
   ['the primary fails', after(...failing(a)), {}, ['moved', 'left', [a]]],
-  ['the primary is an outlier', illness([a]), {}, ['moved', 'left', [a]]],
+  ['the primary is an outlier', illness([a]), {}, ['moved', 'held', [a]]],
   ['the provider still has the failed primary', after(...failing(a)), { served: stale }, ['harmed', 'unwritten', [a]]],
   ['an override keeps the failed primary', after(overridden(a, 'up'), ...failing(a)), {}, ['harmed', 'failed', [a]]],
   ['its check may be wrong', after(overridden(a, 'up'), ...failing(a, { status: 404 })), {}, ['harmed', 'suspected', [a]]],
