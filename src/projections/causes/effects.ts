@@ -36,18 +36,8 @@ import { harmAt, illnessEndsAt } from './server-harm.ts';
 /** The mildest first. */
 export const effects = ['usual', 'moved', 'unknown', 'harmed'] as const;
 export type Effect = (typeof effects)[number];
-export type Reason =
-  | 'unwritten'
-  | 'failed'
-  | 'suspected'
-  | 'no-address'
-  | 'errors'
-  | 'unchecked'
-  | 'frozen'
-  | 'stopped-log'
-  | 'left'
-  | 'held'
-  | 'none';
+type Harm = 'unwritten' | 'failed' | 'suspected' | 'no-address' | 'errors';
+export type Reason = Harm | 'unchecked' | 'frozen' | 'stopped-log' | 'left' | 'held' | 'none';
 
 export interface NameEffect {
   readonly name: string;
@@ -111,8 +101,8 @@ export function effectOf(state: State, name: string, { views, served: zone, caus
   const unlogged = among(stoppedLogs?.get(name)?.map(({ address }) => address));
   if (unlogged.length > 0) return result('unknown', 'stopped-log', unlogged);
   const left = own.left.filter((address) => !served.has(address));
-  if (left.length === 0) return result('usual', 'none', []);
-  return result('moved', left.some((address) => own.failing.includes(address)) ? 'left' : 'held', left);
+  const isFailed = left.some((address) => own.failing.includes(address));
+  return left.length > 0 ? result('moved', isFailed ? 'left' : 'held', left) : result('usual', 'none', []);
 }
 
 /** The part that needs the answer of the name. A node keeps it, so it has nothing that the mere passing of time changes. */

@@ -84,15 +84,15 @@ export function accountOf(courses: Courses, told: ToldEffects, circumstances: Ci
     const entry = { name, effect, present, isListed: isListed(), isMilder } as const;
     entries.push(entry);
     if (entry.isListed && (rise !== 0 || isUnclear)) dueAt = Math.min(dueAt, at);
-    if (entry.isListed && rise === 0 && flapsSince !== undefined && (present.effect === 'harmed') !== (lastTold === 'harmed'))
+    // Only a change since the last message counts, so that peers that disagree do not take turns.
+    const hasTurned = since > sentAt && (present.effect === 'harmed') !== (lastTold === 'harmed');
+    if (entry.isListed && rise === 0 && flapsSince !== undefined && hasTurned)
       dueAt = Math.min(dueAt, since + (lastTold === 'harmed' ? Math.max(holdMs, sentAt - flapsSince) : flappingHarmMs));
-    const mark = (set: Set<string>, words: Iterable<string> = [name, ...course.blamed]) => {
-      for (const word of words) set.add(word);
-    };
-    if (worseForPeers.some((seen) => seen.effect === 'harmed')) mark(harmful);
-    else if (entry.isListed && rise < 0 && now >= at) mark(improved);
-    else if (before === 'flapping') mark(flapping);
-    if (present.effect === 'harmed' && !present.isQuiet) mark(harmful, present.blamed);
+    const isHarmedForPeer = worseForPeers.some((seen) => seen.effect === 'harmed');
+    const own = [name, ...course.blamed];
+    if (entry.isListed && rise < 0 && now >= at) for (const word of own) improved.add(word);
+    else if (isHarmedForPeer || before === 'flapping') for (const word of own) (isHarmedForPeer ? harmful : flapping).add(word);
+    if (present.effect === 'harmed' && !present.isQuiet) for (const address of present.blamed) harmful.add(address);
   }
   function holdOf(record: SentCause): 'kept' | 'short' | undefined {
     // The key of a problem ends with its name or address.

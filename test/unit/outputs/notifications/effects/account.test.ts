@@ -33,3 +33,9 @@ test('an alert stays open while its address harms visitors here, or its name doe
   assert.equal(accountAfter([effectOn('harmed', 'a')]).holdOf?.(alert), 'kept');
   assert.equal(accountAfter([effectOn('harmed', 'b')]).holdOf?.(alert), undefined);
 });
+
+test('two incidents do not flap, although one has a second fault, and a third one does', () => {
+  const after = (...effects: string[]) => accountAfter(effects.flatMap((each) => Array(2).fill(effectOn(each, 'a')))).entries[0]?.effect;
+  assert.equal(after('moved', 'usual', 'moved', 'harmed'), 'harmed');
+  assert.equal(after('moved', 'usual', 'moved', 'usual', 'moved'), 'flapping');
+});
