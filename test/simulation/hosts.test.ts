@@ -354,3 +354,11 @@ test('warns of a short secret in the URL of a check, without repeating it', asyn
   const [warning] = (await run('web1', `add http://${www}/health?token=abc`)).match(/.*every viewer can read.*/);
   assert.doesNotMatch(warning, /abc/);
 });
+
+test('names what the drain of a region leaves at the host of the same name', async () => {
+  const { world, run } = await install();
+  await run('web1', `add http://shop.example.com/ web3=${c4} web1`);
+  await run('web1', `add http://blog.example.com/ west=${c4} web1`);
+  await world.pass(10_000);
+  assert.match(await run('web1', 'drain web3 --reason x'), new RegExp(`of blog.example.com is not draining.*opengslb drain ${c4}`));
+});

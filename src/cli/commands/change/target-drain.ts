@@ -14,7 +14,7 @@ import { parseTarget } from '../../../api/operations/targets.ts';
 import { shellCommand } from '../../../base/shell-command.ts';
 import { counted } from '../../../projections/problems/words.ts';
 import { targetText } from '../../../projections/servers/endpoint.ts';
-import { namesText, restOfHostText, type WaitScope } from '../../../projections/waits/drain-status.ts';
+import { findingText, namesText, restOfHostText, type WaitScope } from '../../../projections/waits/drain-status.ts';
 import { fetchAgent, fetchAgents } from '../../client/agents.ts';
 import { type Answer, type NodeClient, unlessUnknown, yes } from '../../client/client.ts';
 import { fetchItems } from '../../client/domains.ts';
@@ -68,12 +68,16 @@ export async function moveTarget(io: Io, action: Action, target: string, flags: 
 async function warnOfRest(io: Io, clients: readonly NodeClient[], scope: WaitScope): Promise<void> {
   if ('host' in scope || ('port' in scope && scope.port != null)) return;
   const query = 'address' in scope ? { addresses: scope.address } : { ...scope, addresses: undefined, services: undefined };
-  const read = async (client: NodeClient) => {
-    // The status of a drain visits all names, which only a host with several addresses is worth.
-    const isPossible = (await fetchHosts(client)).some(({ addresses }) => addresses.length > 1);
-    return isPossible ? (await client.call(getDrainStatus, { query })).rest_of_hosts : undefined;
+  const read = async (client: NodeClient): Promise<readonly string[]> => {
+    const hosts = await fetchHosts(client);
+    const isHost = hosts.some(({ name }) => 'region' in scope && name === scope.region);
+    // The status of a drain visits all names, which only a host that it may cover in part is worth.
+    if (!isHost && hosts.every(({ addresses }) => addresses.length <= 1)) return [];
+    const { rest_of_hosts: rests = [], findings } = await client.call(getDrainStatus, { query });
+    const obstacles = findings.filter(({ effect }) => isHost && effect === 'fails');
+    return [...rests.map(restOfHostText), ...obstacles.map((each) => `${findingText(each)}; ${each.remedy}`)];
   };
-  for (const rest of (await Promise.any(clients.map(read)).catch(() => undefined)) ?? []) warn(io, restOfHostText(rest));
+  for (const text of await Promise.any(clients.map(read)).catch(() => [])) warn(io, text);
 }
 
 /** The first node that knows the name decides, so that one in a lost region delays nothing. */
