@@ -1,7 +1,6 @@
 /** Adds up the losses that the overwatches have recorded (`loss-recorder.ts`) to incidents, and to the share of time without errors. */
 import { formatTime } from '../../base/format-time.ts';
 import { isSame } from '../../base/plain-data.ts';
-import type { TimeRange } from './availability.ts';
 import type { ServedName } from './availability-shapes.ts';
 import { uncertainSecondsMin } from './price-text.ts';
 
@@ -18,6 +17,7 @@ export type Losses = Stepped<Shares | null>;
 export const noAddress = '';
 export const unknownAddress = '?';
 
+type TimeRange = { readonly from: number; readonly to: number };
 type LossRecord = TimeRange & { readonly losses: ReadonlyMap<string, Losses> };
 
 /** A peer's report reaches the overwatch on the failed host within this time. */
