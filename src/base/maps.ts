@@ -1,7 +1,11 @@
 /** These functions do for maps what newer versions of JavaScript have built in. */
 
 /** Returns the entry for `key`; creates it if it is missing. */
-export function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
+export function getOrCreate<K, V>(
+  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
+  key: NoInfer<K>,
+  create: () => V,
+): V {
   let value = map.get(key);
   if (value === undefined) {
     value = create();

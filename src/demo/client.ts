@@ -3,9 +3,10 @@
  * It rotates through the addresses of the answer, as proxies and gRPC clients do, and never retries a failed request.
  */
 import { Agent, get } from 'node:http';
+import type { ServerAddress } from '../dns/resolution/query-server.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { ClientLog, HttpRequest } from './client-log.ts';
-import { createResolver, type DnsServer } from './resolver.ts';
+import { createResolver } from './resolver.ts';
 
 const requestIntervalMs = 50;
 const witnessIntervalMs = 100;
@@ -15,9 +16,9 @@ const pageCharactersMax = 64;
 export interface ClientOptions {
   readonly service: string;
   readonly port: number;
-  readonly dns: DnsServer;
+  readonly dns: ServerAddress;
   /** Other nameservers of the same zone. Default: none. */
-  readonly otherDns?: readonly DnsServer[];
+  readonly otherDns?: readonly ServerAddress[];
   readonly clock: Clock;
   readonly log: ClientLog;
   /** Whether to query DNS without a cache as well. */

@@ -8,6 +8,7 @@ import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import { decode, encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
 import { tryOr } from '../base/try-or.ts';
+import type { ServerAddress } from '../dns/resolution/query-server.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { DnsAnswer, DnsClientKind, DnsFailure } from './client-log.ts';
 
@@ -20,15 +21,10 @@ const answerBytesMax = 4_096;
 /** Packets that announce more records are not decoded. */
 const recordsMax = 64;
 
-export interface DnsServer {
-  readonly address: string;
-  readonly port: number;
-}
-
 export interface ResolverOptions {
-  readonly server: DnsServer;
+  readonly server: ServerAddress;
   /** Nameservers of the same zone, used when one does not respond. The one that responds is kept. Default: none. */
-  readonly alternatives?: readonly DnsServer[];
+  readonly alternatives?: readonly ServerAddress[];
   readonly name: string;
   readonly clock: Clock;
   readonly by: DnsClientKind;
@@ -77,11 +73,11 @@ export function createResolver({ server, alternatives = [], name, clock, by, onR
 type Response = Pick<DnsAnswer, 'addresses' | 'ttlSeconds' | 'over'>;
 
 /** Moves a server that does not respond to the end of the list. */
-async function lookUp(servers: DnsServer[], name: string, clock: Clock): Promise<Response> {
-  const [first] = servers as [DnsServer];
+async function lookUp(servers: ServerAddress[], name: string, clock: Clock): Promise<Response> {
+  const [first] = servers as [ServerAddress];
   const isAlone = servers.length === 1;
   for (let attempt = 1; attempt <= Math.max(attempts, servers.length); attempt += 1) {
-    const [server] = servers as [DnsServer];
+    const [server] = servers as [ServerAddress];
     const id = randomInt(65_536);
     const reply = await queryOverUdp(server, encodeQuestion(id, name), isReplyTo(id, name), clock, isAlone);
     if (reply === undefined) {
@@ -138,7 +134,7 @@ function read(bytes: Buffer): Reply | undefined {
 }
 
 /** Undefined: timeout. A server without alternatives gets all of that time, also after a socket error, because it may be restarting. */
-function queryOverUdp(server: DnsServer, bytes: Buffer, isReply: IsReply, clock: Clock, isAlone: boolean): Promise<Reply | undefined> {
+function queryOverUdp(server: ServerAddress, bytes: Buffer, isReply: IsReply, clock: Clock, isAlone: boolean): Promise<Reply | undefined> {
   return new Promise((resolve) => {
     const socket = createSocket(server.address.includes(':') ? 'udp6' : 'udp4');
     let isSettled = false;
@@ -163,7 +159,7 @@ function queryOverUdp(server: DnsServer, bytes: Buffer, isReply: IsReply, clock:
 }
 
 /** Undefined: timeout or no valid response. */
-function queryOverTcp(server: DnsServer, bytes: Buffer, isReply: IsReply, clock: Clock): Promise<Reply | undefined> {
+function queryOverTcp(server: ServerAddress, bytes: Buffer, isReply: IsReply, clock: Clock): Promise<Reply | undefined> {
   return new Promise((resolve) => {
     const socket = connect(server.port, server.address);
     const settle = (reply: Reply | undefined) => {

@@ -1,8 +1,7 @@
 /** Executes the first two commands of every start, which apply the configuration and record the start in the log. */
 
 import { CodedError } from '../base/program-error.ts';
-import type { CommandEnvelope, Origin } from '../commands/command.ts';
-import { isRejection } from '../commands/command.ts';
+import { type CommandEnvelope, isRejection, type Origin } from '../commands/command.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';

@@ -2,8 +2,7 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiOptions } from '../api/api.ts';
-import { createApi } from '../api/api.ts';
+import { type ApiOptions, createApi } from '../api/api.ts';
 import type { AccessSettings } from '../api/http/authentication.ts';
 import { builtDashboard } from '../api/http/dashboard-pages.ts';
 import { listenApi } from '../api/http/server.ts';

@@ -237,6 +237,20 @@ export function virtualClock(start: number): VirtualClock {
   };
 }
 
+/** Resolves after the time, or as soon as the signal aborts. */
+export function pause(clock: Pick<Clock, 'now' | 'schedule'>, ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal?.aborted) return resolve();
+    const end = () => {
+      cancel();
+      signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    const cancel = clock.schedule(clock.now() + ms, end);
+    signal?.addEventListener('abort', end);
+  });
+}
+
 /** Whether the work has ended in time, also with an error. The caller handles that error. */
 export function settlesWithin(clock: Clock, ms: number, work: Promise<unknown>): Promise<boolean> {
   return new Promise((resolve) => {

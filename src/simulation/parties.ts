@@ -1,6 +1,5 @@
 /** The parties of a scenario in the simulated world: the addresses of their machines, and the groups that a partition can name. */
-import type { Scenario } from './scenario.ts';
-import { hostOfNode, overwatchNames } from './scenario.ts';
+import { hostOfNode, overwatchNames, type Scenario } from './scenario.ts';
 import type { Endpoint } from './world/servers.ts';
 
 export const clientsParty = 'clients';

@@ -19,7 +19,6 @@ export const connectionsQuery = z.strictObject({
 export type ConnectionsFilter = z.output<typeof connectionsQuery>;
 
 export const connectionsAnswer = z.strictObject({ at: isoTime, servers: z.array(serverConnections) });
-export type ConnectionsAnswer = z.output<typeof connectionsAnswer>;
 export type { ServerConnections };
 
 export const listConnections = operation({

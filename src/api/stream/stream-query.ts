@@ -2,8 +2,7 @@
 
 import { z } from 'zod';
 import { serviceName } from '../../base/values/scalars.ts';
-import type { Event } from '../../events/event.ts';
-import { catalogue, type EventType, isAbout } from '../../events/event.ts';
+import { catalogue, type Event, type EventType, isAbout } from '../../events/event.ts';
 import { schemaError } from '../http/errors.ts';
 import { cursorParameter, firstPosition } from '../operations/events.ts';
 import { wholeNumber } from '../operations/fields.ts';

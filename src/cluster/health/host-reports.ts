@@ -5,7 +5,7 @@
 import { groupBy } from '../../base/maps.ts';
 import { repairTimeOf } from '../../commands/primaries/automatic-failback.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
-import type { Clock } from '../../platform/clock.ts';
+import { type Clock, pause } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { resultKindOf } from '../../projections/health/check-results.ts';
 import { type BackendHealth, failsOutside, hostReportOf } from '../../projections/health/health.ts';
@@ -175,7 +175,7 @@ export function createHostReports({ engine, clock, exchange, results, ownAddress
     const connected = exchange.views().filter(({ connection }) => connection === 'connected');
     // A start goes on as soon as one peer has responded, but only the next peer may know of a failure.
     const late = isFirst && connected.length > 0 ? exchange.views().filter(({ connection }) => connection === 'unreachable') : [];
-    const waited = () => new Promise<void>((resolve) => clock.schedule(clock.now() + exchangeLimits.firstResponseMsMax, resolve));
+    const waited = () => pause(clock, exchangeLimits.firstResponseMsMax);
     await Promise.all([...connected.map(ask), ...late.map((view) => Promise.race([ask(view), waited()]))]);
   }
 

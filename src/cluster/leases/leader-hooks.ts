@@ -11,7 +11,7 @@
  * A command that fails is repeated: soon at first, then once a minute.
  */
 import { backoffMs } from '../../platform/backoff.ts';
-import type { Clock } from '../../platform/clock.ts';
+import { type Clock, pause } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { type Outcome, runCommand } from '../../platform/run-command.ts';
 
@@ -50,17 +50,8 @@ export function createLeaderHooks({ onGained, onLost, clock, logger, run = runCo
   let isStopping = false;
   let failure: { readonly reason: string; readonly at: number } | undefined;
   let running: Promise<void> | undefined;
-  let wake = () => {};
-
-  /** Ends early if another decision arrives. */
-  const pause = (delayMs: number) =>
-    new Promise<void>((resolve) => {
-      const cancel = clock.schedule(clock.now() + delayMs, resolve);
-      wake = () => {
-        cancel();
-        resolve();
-      };
-    });
+  /** Ends the current pause early, because another decision has arrived. */
+  let waking = new AbortController();
 
   const isDone = () => done?.role === decided && (decided === 'standby' || done?.term === terms);
 
@@ -86,7 +77,8 @@ export function createLeaderHooks({ onGained, onLost, clock, logger, run = runCo
       logger.error({ hook, problem, output, attempt: failures, remedy }, 'leader hook failed');
       if (role === 'leader' && failures >= attemptsMax) failure = { reason: `on_gained failed: ${problem}`, at: clock.now() };
       if (isStopping && role === 'standby' && failures >= attemptsMax) break;
-      if (decided === role) await pause(failures < attemptsMax ? backoffMs(backoff, failures - 1) : backoff.maxMs);
+      waking = new AbortController();
+      if (decided === role) await pause(clock, failures < attemptsMax ? backoffMs(backoff, failures - 1) : backoff.maxMs, waking.signal);
     }
     running = undefined;
   }
@@ -95,7 +87,7 @@ export function createLeaderHooks({ onGained, onLost, clock, logger, run = runCo
     if (role === decided) return;
     decided = role;
     if (role === 'leader') terms += 1;
-    wake();
+    waking.abort();
     // Later, so that a loss and a new term in one answer are one decision.
     running ??= Promise.resolve().then(work);
   }
@@ -106,7 +98,7 @@ export function createLeaderHooks({ onGained, onLost, clock, logger, run = runCo
     async stop() {
       isStopping = true;
       if (decided === 'leader') decide('standby');
-      else wake();
+      else waking.abort();
       await running;
     },
   };

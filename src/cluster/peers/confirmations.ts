@@ -1,7 +1,7 @@
 /** Whether a node follows a change, for the response to the request that made it. A change is not applied before DNS answers with it. */
 
 import type { IntentChange } from '../../events/intent/intent.ts';
-import type { Clock } from '../../platform/clock.ts';
+import { type Clock, pause } from '../../platform/clock.ts';
 import { isSigned } from '../../projections/keys/key-rotation.ts';
 import type { State } from '../../projections/state.ts';
 import { whyIgnored, whyTokenIsRejected, whyTooOld } from './first-releases.ts';
@@ -62,7 +62,7 @@ export async function publicationOf(
   const unsigned = () => zones.filter(({ name }) => isSigned(state, name) && (!state.keys.has(name) || dns.servesKeys?.(name) === false));
   const isPublishing = () => dns.isPublished?.() === false || unsigned().length > 0;
   for (const until = clock.now() + exchangeLimits.publishMsMax; isPublishing() && clock.now() < until; ) {
-    await new Promise<void>((resolve) => clock.schedule(clock.now() + 10, resolve));
+    await pause(clock, 10);
   }
   return { isPublishing: isPublishing(), namesLeft: (dns.namesLeft?.() ?? 0) + unsigned().length };
 }
@@ -107,7 +107,7 @@ export async function awaitedConfirmationBy(
   let receipt: Receipt | undefined;
   let isPushing = false;
   while ((receipt === undefined || receipt.isPublishing) && !links.isDown(peer) && !isOver()) {
-    const step = new Promise<void>((resolve) => clock.schedule(clock.now() + awaitStepMs, resolve));
+    const step = pause(clock, awaitStepMs);
     if (isPushing) await step;
     else {
       isPushing = true;

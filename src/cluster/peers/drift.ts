@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { hasOldFailover } from '../../base/compatibility/mode.ts';
+import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import { sectionNames } from '../../base/values/vocabulary.ts';
@@ -94,9 +95,7 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
   let cancel: (() => void) | undefined;
 
   function digest(section: ListedSection): Promise<SectionDigest> {
-    const known = digests.get(section) ?? runInSlices(time, digestOf(state, section));
-    digests.set(section, known);
-    return known;
+    return getOrCreate(digests, section, () => runInSlices(time, digestOf(state, section)));
   }
 
   async function ownDigests(): Promise<Digests> {
@@ -130,9 +129,7 @@ export function createDrift(time: Time, { state, clock, channel, exchange }: Dri
     const rounds = exchange.views().map(({ peer, connection }) => {
       // It may return with another file.
       if (connection !== 'connected') return void results.delete(peer);
-      const round = running.get(peer) ?? compareWith(peer, isForced).finally(() => running.delete(peer));
-      running.set(peer, round);
-      return round;
+      return getOrCreate(running, peer, () => compareWith(peer, isForced).finally(() => running.delete(peer)));
     });
     await Promise.all(rounds);
   }

@@ -40,8 +40,7 @@ export function createPushQueues(links: PeerLinks, clock: Clock, node: string, f
   const queues = new WeakMap<Peer, Push>();
   return (peer, change) => {
     if (links.isRemoved()) return Promise.resolve(undefined);
-    const enqueue = queues.get(peer) ?? createPushQueue(peer, links, clock, node, findingsFor);
-    queues.set(peer, enqueue);
+    const enqueue = getOrCreate(queues, peer, () => createPushQueue(peer, links, clock, node, findingsFor));
     return enqueue(change);
   };
 }

@@ -14,7 +14,7 @@ import { unsharedChanges } from '../../commands/intent/unshared-state.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { type EventLog, LogError } from '../../engine/log/log.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
-import type { Clock } from '../../platform/clock.ts';
+import { type Clock, pause } from '../../platform/clock.ts';
 import type { Time } from '../../platform/host/time.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
@@ -114,7 +114,7 @@ export async function openFirstMerge(time: Time, parts: FirstMergeParts, isUpgra
         scanned = undefined;
         return logger.info({ changes: changes.length }, 'changes of the earlier release shared');
       }
-      if (!isStopped) await new Promise<void>((resolve) => clock.schedule(clock.now() + retryMs, resolve));
+      if (!isStopped) await pause(clock, retryMs);
     }
     // Nothing is merged before the next start.
     await new Promise(() => {});

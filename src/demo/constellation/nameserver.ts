@@ -6,11 +6,12 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ServerAddress } from '../../dns/resolution/query-server.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { DemoError } from '../demo-error.ts';
 import { freePort } from '../ports.ts';
 import { untilReady } from '../processes.ts';
-import { createResolver, type DnsServer } from '../resolver.ts';
+import { createResolver } from '../resolver.ts';
 import { zone } from './hosts.ts';
 import type { ServerOptions } from './lease-store.ts';
 import { findProgram, type OtherProgram, startProgram } from './other-program.ts';
@@ -23,7 +24,7 @@ $TTL 1
 ns  A   ${address}
 `;
 
-export interface Nameserver extends DnsServer {
+export interface Nameserver extends ServerAddress {
   readonly name: 'BIND' | 'Knot DNS';
   /** Settings of `publishers.dns_update`. */
   readonly settings: object;

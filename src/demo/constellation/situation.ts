@@ -1,10 +1,11 @@
 /** What the running hosts answer at a time: who leads, and which hosts get requests. Read from outside, as clients and Traefik read it. */
 import { z } from 'zod';
 import { listLeases } from '../../api/operations/leases.ts';
+import type { ServerAddress } from '../../dns/resolution/query-server.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { machine } from '../../platform/host/machine.ts';
 import { requestJson } from '../../platform/http-request.ts';
-import { createResolver, type DnsServer } from '../resolver.ts';
+import { createResolver } from '../resolver.ts';
 import { type Host, type HostName, type Site, services } from './hosts.ts';
 
 export interface Situation {
@@ -21,7 +22,7 @@ export interface SituationOptions {
   readonly site: Site;
   /** The hosts that were not killed. */
   readonly running: () => readonly Host[];
-  readonly nameserver: DnsServer | undefined;
+  readonly nameserver: ServerAddress | undefined;
   readonly clock: Clock;
 }
 
@@ -39,7 +40,7 @@ export async function readSituation({ site, running, nameserver, clock }: Situat
   const { hosts, ports } = site;
   const named = (addresses: readonly string[]) =>
     hosts.filter(({ address }) => addresses.includes(address)).map(({ name }) => name) as readonly HostName[];
-  const query = async (server: DnsServer) => {
+  const query = async (server: ServerAddress) => {
     const [{ name }] = services as [(typeof services)[0]];
     const result = await createResolver({ server, name, clock, by: 'witness', onResult: () => {} }).query();
     return result.kind === 'answer' ? named(result.addresses) : [];

@@ -26,8 +26,7 @@ import type { Transport } from '../protocol/statistics.ts';
 import { type Heading, parsePacket, type Question } from '../protocol/wire.ts';
 import { addressesOf, closestEncloser, closestZone, cutAbove, matchingNode, nameserverHostsOf, soaOf, type Zone } from '../zones/zone.ts';
 import type { ClientAddress } from './client-address.ts';
-import type { AnswerSource } from './records-at.ts';
-import { type ExistingName, fixedRecords, recordsAt, signatureRecords } from './records-at.ts';
+import { type AnswerSource, type ExistingName, fixedRecords, recordsAt, signatureRecords } from './records-at.ts';
 import type { VariantSelector } from './variant-selector.ts';
 
 export interface Client {

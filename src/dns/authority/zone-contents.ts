@@ -9,8 +9,7 @@ import { types } from '../protocol/codes.ts';
 import type { Name } from '../protocol/names.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { cutAbove, type Zone } from '../zones/zone.ts';
-import type { AnswerSource } from './records-at.ts';
-import { cnameRecord, type ExistingName, fixedRecords, typesAt, variantRecords } from './records-at.ts';
+import { type AnswerSource, cnameRecord, type ExistingName, fixedRecords, typesAt, variantRecords } from './records-at.ts';
 
 export interface ZoneContent {
   readonly rrset: RRset;

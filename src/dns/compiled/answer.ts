@@ -41,12 +41,10 @@ import {
   zoneEntry,
 } from './layout.ts';
 import { writeLinked } from './linked-response.ts';
-import type { PacketBuffer } from './parsed-query.ts';
-import { hashFrom, type ParsedQuery, packetBufferOf, parseQuery } from './parsed-query.ts';
+import { hashFrom, type PacketBuffer, type ParsedQuery, packetBufferOf, parseQuery } from './parsed-query.ts';
 import { answerPulse, asksForPulse } from './pulse.ts';
 import { responseBytesMax, truncated, writeEmptyResponse, writeNameError, writeOpt, writeTemplate } from './response-writer.ts';
-import type { TableReader } from './table-reader.ts';
-import { countDropped, countResponse } from './table-reader.ts';
+import { countDropped, countResponse, type TableReader } from './table-reader.ts';
 import type { TableVariantSelector } from './table-variant-selector.ts';
 
 export interface TableClient {

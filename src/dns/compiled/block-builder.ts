@@ -3,6 +3,7 @@
  * the finished block can be copied to any place.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
 import { candidateNumber } from '../../projections/routing/rendezvous-hashing.ts';
@@ -83,11 +84,8 @@ export function buildNameBlock(
   builder.setBytes(4 * nameBlock.bytes, Buffer.from(name, 'latin1'));
 
   const positions = new Map<CompiledAnswerSet, number>();
-  const positionOf = (each: CompiledAnswerSet, zoneAbove?: Name): number => {
-    const at = positions.get(each) ?? buildWholeAnswerSet(builder, each, numbers, zoneAbove);
-    positions.set(each, at);
-    return at;
-  };
+  const positionOf = (each: CompiledAnswerSet, zoneAbove?: Name): number =>
+    getOrCreate(positions, each, () => buildWholeAnswerSet(builder, each, numbers, zoneAbove));
   const setAnswers = (at: number, pairsAt: number, service: number, answers: CompiledAnswers, zoneAbove?: Name): void => {
     answers.entries.forEach(({ type, answerSet }, index) => {
       const answerSetAt = positionOf(answerSet, zoneAbove);

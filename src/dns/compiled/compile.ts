@@ -7,8 +7,7 @@
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
 import { answerSetKey, answerSetsOf } from '../../projections/answers/client-answers.ts';
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
-import type { AnswerSource } from '../authority/records-at.ts';
-import { typeForAny } from '../authority/records-at.ts';
+import { type AnswerSource, typeForAny } from '../authority/records-at.ts';
 import { createResponder, type Outcome, type Responder } from '../authority/responder.ts';
 import type { VariantSelector } from '../authority/variant-selector.ts';
 import { classIn, types } from '../protocol/codes.ts';
@@ -16,8 +15,15 @@ import { encodeOpt } from '../protocol/edns.ts';
 import { type Name, suffixesOf, wildcardBelow, wireNameOf } from '../protocol/names.ts';
 import { headerBytes } from '../protocol/wire.ts';
 import { cutAbove, matchingNode, type Zone, type ZoneNode } from '../zones/zone.ts';
-import type { CompiledAnswerSet, CompiledAnswers, CompiledName, CompiledVariant, SelectionKey } from './compiled-name.ts';
-import { type ResponseTemplate, responseTemplateOf } from './compiled-name.ts';
+import {
+  type CompiledAnswerSet,
+  type CompiledAnswers,
+  type CompiledName,
+  type CompiledVariant,
+  type ResponseTemplate,
+  responseTemplateOf,
+  type SelectionKey,
+} from './compiled-name.ts';
 import { type Dependency, dependencyOn } from './contents/dependents.ts';
 import { aliasChain, type OnRead, readNodes, reportingDnssec } from './contents/read-names.ts';
 import { linkFrom } from './linked-aliases.ts';

@@ -8,8 +8,7 @@ import { cookieOption } from '../protocol/cookies.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { headerBytes } from '../protocol/wire.ts';
 import { additionalNeeded, denialBlock, nsecsShift, soaBlock, soaShift, soaUse, templatePart, ttlOffset, zoneEntry } from './layout.ts';
-import type { ParsedQuery } from './parsed-query.ts';
-import { copyInto, type PacketBuffer } from './parsed-query.ts';
+import { copyInto, type PacketBuffer, type ParsedQuery } from './parsed-query.ts';
 import type { TableReader } from './table-reader.ts';
 
 export const authoritative = 0x0400;

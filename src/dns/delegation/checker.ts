@@ -5,6 +5,7 @@
  */
 import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { getOrCreate } from '../../base/maps.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { errorCode } from '../../platform/error-code.ts';
@@ -122,9 +123,7 @@ export async function openDelegationChecker(host: Host, options: CheckerOptions)
   }
 
   function check(zone: OwnZone): Promise<DelegationCheck> {
-    const result = running.get(zone.name) ?? checkNow(zone).finally(() => running.delete(zone.name));
-    running.set(zone.name, result);
-    return result;
+    return getOrCreate(running, zone.name, () => checkNow(zone).finally(() => running.delete(zone.name)));
   }
 
   async function checkAll(): Promise<void> {

@@ -11,8 +11,7 @@
 
 import { join } from 'node:path';
 import type { Engine } from '../../engine/engine.ts';
-import type { Clock } from '../../platform/clock.ts';
-import { every } from '../../platform/clock.ts';
+import { type Clock, every, settlesWithin } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { clientRegionsOf, type DatabaseSetting, databaseSettings } from '../../projections/clients/geo-mappings.ts';
@@ -140,14 +139,8 @@ export function watchCountryDatabase(
     await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, command: { kind: 'recordGeoDatabase', ...identity } });
   }
   const watcher: CountryDatabaseWatcher = {
-    prepare() {
-      return new Promise((resolve) => {
-        const stopWaiting = clock.schedule(clock.now() + startDelayMaxMs, resolve);
-        void watcher.update().then(() => {
-          stopWaiting();
-          resolve();
-        });
-      });
+    async prepare() {
+      await settlesWithin(clock, startDelayMaxMs, watcher.update());
     },
     update() {
       working = working.then(update).catch((error: Error) => logger.error({ reason: error.message }, 'cannot load the country database'));

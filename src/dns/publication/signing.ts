@@ -11,8 +11,7 @@
 
 import type { Steps } from '../../base/steps.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
-import type { Clock, RandomSource } from '../../platform/clock.ts';
-import { every } from '../../platform/clock.ts';
+import { type Clock, every, type RandomSource } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Time } from '../../platform/host/time.ts';
 import type { Logger } from '../../platform/logger.ts';

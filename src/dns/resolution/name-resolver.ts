@@ -4,8 +4,7 @@
  */
 
 import { backoffMs } from '../../platform/backoff.ts';
-import type { Clock, RandomSource } from '../../platform/clock.ts';
-import { withResolver } from '../../platform/clock.ts';
+import { type Clock, type RandomSource, withResolver } from '../../platform/clock.ts';
 import type { AddressLookup, FamilyLookup } from './address-lookup.ts';
 import { resolutionLimits } from './limits.ts';
 import { type PeerLookup, resolverFailure, takenLookup } from './taken-lookup.ts';

@@ -4,8 +4,7 @@
  */
 
 import { getOrCreate } from '../../base/maps.ts';
-import type { Clock } from '../../platform/clock.ts';
-import { every } from '../../platform/clock.ts';
+import { type Clock, every } from '../../platform/clock.ts';
 import type { AnsweredQueries, QueryMix } from '../../projections/clients/query-mix.ts';
 import type { Decision, DecisionTally } from '../protocol/reply.ts';
 import type { DnsStatistics } from '../protocol/statistics.ts';

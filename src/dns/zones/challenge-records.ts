@@ -9,8 +9,7 @@ import type { Challenge } from '../../projections/intent/challenges.ts';
 import { types } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { type Name, nameOf, suffixesOf, textOf, wildcardBelow } from '../protocol/names.ts';
-import type { ZonesWithCopies } from './host-records.ts';
-import { withChangedNodes } from './host-records.ts';
+import { withChangedNodes, type ZonesWithCopies } from './host-records.ts';
 import { challengeTtlSeconds, closestEncloser, closestZone, cutAbove, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
 
 const empty: ZoneNode = { rrsets: new Map(), service: undefined };

@@ -3,6 +3,7 @@
  * problems are returned, and the caller rejects a configuration that has any.
  */
 import ipaddr from 'ipaddr.js';
+import { getOrCreate } from '../../base/maps.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -172,11 +173,7 @@ function contains(zone: Zone, name: Name): boolean {
 }
 
 function nodeAt(zone: ZoneDraft, name: Name): NodeDraft {
-  const existing = zone.nodes.get(name);
-  if (existing !== undefined) return existing;
-  const node: NodeDraft = { rrsets: noRecords, service: undefined };
-  zone.nodes.set(name, node);
-  return node;
+  return getOrCreate(zone.nodes, name, () => ({ rrsets: noRecords, service: undefined }));
 }
 
 /** Shared, because most names have no records. */

@@ -30,7 +30,7 @@ export type OperatorEvent = {
 }[Definition['type']];
 
 const schemas = new Map<string, z.ZodType>(definitions.map(({ type, data }) => [type, z.strictObject({ type: z.literal(type), data })]));
-export const operatorEvent = z.union([...schemas.values()] as [z.ZodType, z.ZodType]) as z.ZodType<OperatorEvent>;
+const operatorEvent = z.union([...schemas.values()] as [z.ZodType, z.ZodType]) as z.ZodType<OperatorEvent>;
 
 /** Undefined: it is not valid. The union would first build an error for each other type, which is slow for a large change. */
 export function validOperatorEvent(event: { readonly type: string }): OperatorEvent | undefined {

@@ -5,8 +5,7 @@
  */
 
 import { dayMs, floorTo, hourMs } from '../../base/values/duration.ts';
-import type { EventLog } from '../../engine/log/log.ts';
-import { isOfLog } from '../../engine/log/log.ts';
+import { type EventLog, isOfLog } from '../../engine/log/log.ts';
 import type { DataOf, Event } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Host } from '../../platform/host/host.ts';

@@ -6,6 +6,7 @@
 import { isUtf8 } from 'node:buffer';
 import { constants } from 'node:fs';
 import { dirname } from 'node:path';
+import { getOrCreate } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
@@ -58,9 +59,7 @@ export function argumentFileContent(host: Host, file: string, expected: string):
   // A configuration with problems is read twice.
   const { pipes } = host.system;
   if (!pipes.has(file) && !isPipe(host.files, file)) return contentOf(host, file, false, expected);
-  const content = pipes.get(file) ?? contentOf(host, file, true, expected);
-  pipes.set(file, content);
-  return content;
+  return getOrCreate(pipes, file, () => contentOf(host, file, true, expected));
 }
 
 const isStandardInput = (file: string) => file === '-' || file === '/dev/stdin';

@@ -9,8 +9,7 @@
  */
 
 import { isPublicName, sharedAddressProblem } from '../../commands/servers/public-names.ts';
-import type { Clock } from '../../platform/clock.ts';
-import { withResolver } from '../../platform/clock.ts';
+import { type Clock, withResolver } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { healthyServerOfName } from '../../projections/servers/inherited-state.ts';

@@ -8,7 +8,7 @@ import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { TcpInfo, TcpInfoOptions, TcpInfoPoll, TcpInfoStatus } from '../../native/tcp-info.ts';
 import { backoffMs } from '../../platform/backoff.ts';
-import type { Clock, RandomSource } from '../../platform/clock.ts';
+import { type Clock, pause, type RandomSource } from '../../platform/clock.ts';
 import { networkKeys } from './client-network.ts';
 import { countSegments, createSegmentCounts, type NetworkSegments } from './segment-counts.ts';
 import { createSubnetLatencies, type LatencyCounters, type SubnetLatency } from './subnet-latencies.ts';
@@ -66,8 +66,7 @@ export function startLatencyCollector(options: LatencyCollectorOptions): Latency
   });
   let tcpInfo: TcpInfoStatus = { state: 'off' };
   let [connections, samples] = [0, 0];
-  let isStopped = !settings.enabled;
-  let cancel = () => {};
+  const stopping = new AbortController();
 
   const setStatus = (status: TcpInfoStatus) => {
     const isNew = status.state !== tcpInfo.state;
@@ -89,27 +88,19 @@ export function startLatencyCollector(options: LatencyCollectorOptions): Latency
     // The first sample of a connection that is older than the collector has the segments of its whole life, which tell nothing about now.
     const oldSampledAt = clock.now() + minConnectionAgeMs;
     let areSamplesRecent = false;
-    while (!isStopped) {
+    while (!stopping.signal.aborted) {
       const began = clock.now();
       const poll = await reader.poll();
       failures = poll.status.state !== 'ok' && poll.samples.count === 0 ? failures + 1 : 0;
       if (areSamplesRecent) countSegments(segments, poll.samples, networkKeys(prefixes));
       areSamplesRecent = began >= oldSampledAt;
       await learn(poll);
-      if (!isStopped) await wait(began + backoffMs(backoff, failures));
+      await pause(clock, began + backoffMs(backoff, failures) - clock.now(), stopping.signal);
     }
     await reader.close();
   };
 
-  const wait = (until: number) =>
-    new Promise<void>((resolve) => {
-      const cancelTimer = clock.schedule(until, resolve);
-      cancel = () => {
-        cancelTimer();
-        resolve();
-      };
-    });
-  const running = isStopped ? Promise.resolve() : run();
+  const running = settings.enabled ? run() : Promise.resolve();
 
   return {
     status: () => ({ tcpInfo, connections, samples, subnets: latencies.size }),
@@ -120,8 +111,7 @@ export function startLatencyCollector(options: LatencyCollectorOptions): Latency
       return taken;
     },
     async stop() {
-      isStopped = true;
-      cancel();
+      stopping.abort();
       await running;
       setStatus({ state: 'off' });
     },

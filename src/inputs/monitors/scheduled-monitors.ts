@@ -1,5 +1,6 @@
 /** Converts the monitors of the state to scheduled checks: with their secrets, which the state does not contain. */
 
+import { getOrCreate } from '../../base/maps.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { isPush } from '../../events/settings/push-monitor.ts';
 import { expiryOf, isOutdated, type Monitors, type Tally } from '../../projections/monitors/monitors.ts';
@@ -59,9 +60,7 @@ function createSchedules(): (settings: MonitorSettings) => Schedule {
   return (settings) => {
     if (settings.cron === undefined) return scheduleOf(settings);
     const key = `${settings.cron} ${settings.time_zone}`;
-    const schedule = known.get(key) ?? scheduleOf(settings);
-    known.set(key, schedule);
-    return schedule;
+    return getOrCreate(known, key, () => scheduleOf(settings));
   };
 }
 

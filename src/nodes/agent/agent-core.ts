@@ -22,8 +22,7 @@ import { type AgentStatus, isAccepted, notAccepted } from './control/control-mes
 import { gossipTransport } from './links/agent-gossip.ts';
 import { createAgentLinks } from './links/agent-links.ts';
 import { openKnownOverwatches } from './links/known-overwatches.ts';
-import type { LinkEvent } from './links/link.ts';
-import { createLinkLog } from './links/link.ts';
+import { createLinkLog, type LinkEvent } from './links/link.ts';
 import type { OverwatchAddresses } from './links/overwatch-addresses.ts';
 import type { OverwatchLinks } from './links/overwatch-links.ts';
 import { type AgentKeyRing, openReceivedCredentials } from './links/received-credentials.ts';

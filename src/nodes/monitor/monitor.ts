@@ -10,8 +10,7 @@ import { setupMonitors } from '../features/monitors/setup.ts';
 import { problemRoutes } from '../features/problems/routes.ts';
 import { setupProblems } from '../features/problems/setup.ts';
 import type { NodeHost } from '../node-host.ts';
-import type { NodeOptions, RunningNode } from '../node-runner.ts';
-import { runNode } from '../node-runner.ts';
+import { type NodeOptions, type RunningNode, runNode } from '../node-runner.ts';
 
 export interface MonitorNode extends RunningNode {
   /** Whether this node runs the monitors. */

@@ -47,8 +47,7 @@ import { setupTraffic } from '../features/traffic/setup.ts';
 import { setupTrafficMoves } from '../features/traffic-moves/setup.ts';
 import { setupViews } from '../features/views/setup.ts';
 import type { NodeHost } from '../node-host.ts';
-import type { NodeOptions, RunningNode } from '../node-runner.ts';
-import { runNode } from '../node-runner.ts';
+import { type NodeOptions, type RunningNode, runNode } from '../node-runner.ts';
 
 export interface Overwatch extends RunningNode {
   readonly dnsPort: number;

@@ -1,16 +1,11 @@
 /** The position of an export in the log. Deliveries advance it, also past an event that the target rejects for its content. */
 
-import type { EventLog } from '../../engine/log/log.ts';
-import { isOfLog } from '../../engine/log/log.ts';
+import { type EventLog, isOfLog } from '../../engine/log/log.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { Checkpoint, Delivery, ExportTarget, Gap } from './export-target.ts';
+import type { Checkpoint, Delivery, ExportTarget, Gap, Receipt } from './export-target.ts';
 
-export interface DeliveryCounts {
-  /** Since the start. */
-  readonly delivered: number;
-  readonly rejected: number;
-  /** Events that the target already had. */
-  readonly duplicates: number;
+/** Since the start. */
+export interface DeliveryCounts extends Receipt {
   /** Events that were deleted from the log before their delivery. */
   readonly missing: number;
 }

@@ -12,7 +12,7 @@
 import { describeError } from '../../base/program-error.ts';
 import type { EventLog } from '../../engine/log/log.ts';
 import { backoffMs } from '../../platform/backoff.ts';
-import type { Clock, RandomSource } from '../../platform/clock.ts';
+import { type Clock, pause, type RandomSource, settlesWithin } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { createExportCursor, type DeliveryCounts } from './export-cursor.ts';
 import type { Checkpoint, ExportedEvent, ExportTarget, Gap } from './export-target.ts';
@@ -56,14 +56,13 @@ export interface LogFollowerOptions {
 
 export function startLogExport({ log, target, clock, random, logger, onGap }: LogFollowerOptions): LogFollower {
   const cursor = createExportCursor({ log, target, logger, onAdvanced, onGap });
-  const pauses = createPauses(clock);
+  const stopping = new AbortController();
   const aborting = new AbortController();
   const { signal } = aborting;
   /** Time of the oldest event that waits. */
   let waitingSince: number | undefined;
   let lengthMax = eventsMax;
   let error: string | undefined;
-  let isStopping = false;
   /** Undefined: no request waits for the target. */
   let requestedAt: number | undefined;
 
@@ -92,8 +91,8 @@ export function startLogExport({ log, target, clock, random, logger, onGap }: Lo
       await request(() => cursor.deliver({ after: cursor.checkpoint(), upTo: { position: event.position, at: event.at }, items, gap }));
       [items, characters, gap, waitingSince] = [[], 0, undefined, undefined];
       if (!isNewest) continue;
-      await pauses.wait(paceMs);
-      if (isStopping && event.position >= log.synced.position) return;
+      await pause(clock, paceMs, stopping.signal);
+      if (stopping.signal.aborted && event.position >= log.synced.position) return;
     }
   }
 
@@ -118,8 +117,8 @@ export function startLogExport({ log, target, clock, random, logger, onGap }: Lo
         // A slow target may be in time with fewer events.
         lengthMax = Math.max(1, Math.floor(lengthMax / 2));
         if (cursor.checkpoint() !== before) retries = 0;
-        if (isStopping) return;
-        await pauses.wait(backoffMs(backoff, retries, random()));
+        if (stopping.signal.aborted) return;
+        await pause(clock, backoffMs(backoff, retries, random()), stopping.signal);
       }
     }
   }
@@ -137,49 +136,13 @@ export function startLogExport({ log, target, clock, random, logger, onGap }: Lo
     async stop() {
       // The last results of a node that will not start again.
       await log.sync().catch(() => {});
-      isStopping = true;
+      stopping.abort();
       if (error !== undefined || cursor.lastPosition() >= log.synced.position) aborting.abort();
-      pauses.end();
-      let cancel = () => {};
-      const deadline = new Promise<false>((resolve) => {
-        cancel = clock.schedule(clock.now() + stopMsMax, () => resolve(false));
-      });
-      const hasEnded = await Promise.race([running.then(() => true), deadline]);
-      cancel();
+      const hasEnded = await settlesWithin(clock, stopMsMax, running);
       aborting.abort();
       // A target that hangs closes later.
       const closed = target.close();
       if (hasEnded) await closed;
-    },
-  };
-}
-
-interface Pauses {
-  wait(ms: number): Promise<void>;
-  /** Ends the running pause, and all later ones at once. */
-  end(): void;
-}
-
-function createPauses(clock: Clock): Pauses {
-  let hasEnded = false;
-  let wake = () => {};
-
-  function wait(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      if (hasEnded) return resolve();
-      const cancel = clock.schedule(clock.now() + ms, resolve);
-      wake = () => {
-        cancel();
-        resolve();
-      };
-    });
-  }
-
-  return {
-    wait,
-    end() {
-      hasEnded = true;
-      wake();
     },
   };
 }

@@ -9,7 +9,7 @@ import { metricsPorts } from '../../base/values/metrics-ports.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { limitConnections } from '../../platform/connection-limit.ts';
 import type { Network } from '../../platform/host/network.ts';
-import { ListenError, openHttpListener } from '../../platform/listen.ts';
+import { type HttpListener, ListenError, openHttpListener } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { builtManual } from '../../platform/manual/built-manual.ts';
 import { createManualResponder, type ManualResponder } from '../../platform/manual/manual-responder.ts';
@@ -34,17 +34,11 @@ interface Paths {
   readonly allowedNetworks: () => readonly string[] | undefined;
 }
 
-export interface MetricsListener {
-  readonly port: number;
-  /** Accepts no more requests, closes active connections, and resolves when everything is closed. */
-  close(): Promise<void>;
-}
-
 /**
  * Listens on `host:port`. Port 0 selects a free port; without a host, it listens on all addresses. Rejects with a
  * ListenError.
  */
-async function listenMetrics(network: Network, metrics: ReadableMetrics, listenAddress: string, paths: Paths): Promise<MetricsListener> {
+async function listenMetrics(network: Network, metrics: ReadableMetrics, listenAddress: string, paths: Paths): Promise<HttpListener> {
   const { requestMsMax } = limits;
   const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
   const probes = new Map(Object.entries({ '/health': () => undefined, ...paths.probes }));
@@ -57,7 +51,7 @@ async function listenMetrics(network: Network, metrics: ReadableMetrics, listenA
 const onLoopback = (port: number): string => `127.0.0.1:${port}`;
 
 /** All kinds of nodes have the same default address, which must not keep a second node on a host from starting. */
-async function listenOnFreePort(network: Network, metrics: ReadableMetrics, logger: Logger, paths: Paths): Promise<MetricsListener> {
+async function listenOnFreePort(network: Network, metrics: ReadableMetrics, logger: Logger, paths: Paths): Promise<HttpListener> {
   for (let port: number = metricsPorts.first; ; port += 1) {
     try {
       const listener = await listenMetrics(network, metrics, onLoopback(port), paths);
@@ -77,7 +71,7 @@ export async function serveMetrics(
   { address, required }: Configuration['metrics'],
   logger: Logger,
   paths: Paths,
-): Promise<MetricsListener | undefined> {
+): Promise<HttpListener | undefined> {
   if (required === undefined && address === onLoopback(metricsPorts.first)) return listenOnFreePort(network, metrics, logger, paths);
   try {
     return await listenMetrics(network, metrics, address, paths);

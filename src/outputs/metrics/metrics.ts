@@ -10,10 +10,8 @@ import type { Host } from '../../platform/host/host.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import type { State } from '../../projections/state.ts';
 import type { Detail } from './detail.ts';
-import type { Exposition, Scrape } from './exposition.ts';
-import { createExposition } from './exposition.ts';
-import type { NodeMetricsOptions } from './node.ts';
-import { nodeMetrics, processMetrics } from './node.ts';
+import { createExposition, type Exposition, type Scrape } from './exposition.ts';
+import { type NodeMetricsOptions, nodeMetrics, processMetrics } from './node.ts';
 import { withOldMetrics } from './old-metrics.ts';
 
 export interface MetricsOptions extends NodeMetricsOptions {

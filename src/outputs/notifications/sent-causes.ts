@@ -64,7 +64,6 @@ export const sentLimits = {
 
 /** With times relative to the moment of encoding. */
 export const sentLists = z.array(z.object({ webhook: z.string().max(100), causes: z.array(sentCause).max(sentLimits.recordsMax) }));
-export type SentLists = z.output<typeof sentLists>;
 
 export const shortenedCause = (text: string): string => truncateWithEllipsis(text, 600);
 

@@ -24,6 +24,9 @@ export interface RegionAnswer {
   readonly answerSet: AnswerSet;
 }
 
+/** One answer set of a family. */
+export type KeyedAnswerSet = Omit<RegionAnswer, 'tier'>;
+
 export function viewFor({ views }: FamilyAnswer, client: string | undefined): FamilyView | undefined {
   return client === undefined ? undefined : views?.find(({ clients }) => clients.includes(client));
 }
@@ -39,13 +42,6 @@ export function answerForRegion(family: FamilyAnswer, client: string | undefined
 /** Distinguishes the answer sets of a family; undefined: the default one. */
 export function answerSetKey(view: FamilyView | undefined, region: string | undefined): string | undefined {
   return view === undefined ? region : JSON.stringify([view.clients[0], region]);
-}
-
-/** One answer set of a family. */
-export interface KeyedAnswerSet {
-  readonly view: FamilyView | undefined;
-  readonly region: string | undefined;
-  readonly answerSet: AnswerSet;
 }
 
 /** All answer sets: of the default view, then of each other one; in each the default answer set, then those of regions. */

@@ -177,14 +177,9 @@ export interface Results {
 /** How often the premise of each guarantee held, by whether the judge then checked it, or which exception excused it. */
 export type Judgements = Partial<Record<GuaranteeId, Partial<Record<Excuse | 'checked', number>>>>;
 
-function countJudgements(all: Judgements, guarantee: GuaranteeId, outcome: Excuse | 'checked', count: number): void {
+function countJudgements(all: Judgements, guarantee: GuaranteeId, outcome: Excuse | 'checked'): void {
   const own = (all[guarantee] ??= {});
-  own[outcome] = (own[outcome] ?? 0) + count;
-}
-
-export function addJudgements(sum: Judgements, more: Judgements): void {
-  for (const [guarantee, counts] of Object.entries(more))
-    for (const [outcome, count] of Object.entries(counts)) countJudgements(sum, guarantee as GuaranteeId, outcome as Excuse, count);
+  own[outcome] = (own[outcome] ?? 0) + 1;
 }
 
 export interface Findings {
@@ -206,11 +201,11 @@ export function createFindings(now: () => number): Findings {
     resultsOf: (overwatch, service) => ({
       reach: (state) => void reached.add(state),
       excuses(guarantee, excuse) {
-        if (excuse) countJudgements(judgements, guarantee, excuse, 1);
+        if (excuse) countJudgements(judgements, guarantee, excuse);
         return Boolean(excuse);
       },
       check(guarantee, reason) {
-        countJudgements(judgements, guarantee, 'checked', 1);
+        countJudgements(judgements, guarantee, 'checked');
         reached.add(guarantee);
         if (reason === undefined || reason === false) return;
         const key = `${guarantee} ${overwatch} ${service}`;

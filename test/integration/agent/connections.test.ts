@@ -10,7 +10,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
-import type { ConnectionsAnswer } from '../../../src/api/operations/connections.ts';
 import { addressWordsOf } from '../../../src/inputs/connections/client-networks.ts';
 import type { ServerConnections } from '../../../src/inputs/connections/server-connections.ts';
 import { selectSocketWatch } from '../../../src/native/select-tcp-info.ts';
@@ -87,7 +86,7 @@ test('counts short and open connections of clients, without checks and ignored n
     await rm(folder, { recursive: true });
   });
   const url = `http://127.0.0.1:${overwatch.apiPort}/api/v1`;
-  const read = async (query: string) => (await api<ConnectionsAnswer>(`${url}/connections?${query}`)).body.servers;
+  const read = async (query: string) => (await api<{ servers: ServerConnections[] }>(`${url}/connections?${query}`)).body.servers;
   const when = (what: string, holds: (server: ServerConnections) => boolean) =>
     until(what, async () => (await read('agent=web-1')).find(holds));
 

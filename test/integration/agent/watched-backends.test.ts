@@ -92,8 +92,8 @@ test('a backend has no health status before its first check', async (context) =>
   const web = await tcpServer(context, answerWith(ok));
   const { watched } = watch(context, [{ port: web.port }]);
   assert.deepEqual(
-    watched.list().map(({ healthy, since, checkedAt }) => [healthy, since, checkedAt]),
-    [[null, null, null]],
+    watched.list().map(({ healthy, since }) => [healthy, since]),
+    [[null, null]],
   );
 });
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { simulationFlags } from '../../../scripts/simulation-flags.mjs';
-import { addJudgements, guarantees, type Judgements, rareStates } from '../../../src/simulation/judge/laws.ts';
+import { guarantees, type Judgements, rareStates } from '../../../src/simulation/judge/laws.ts';
 import { excusedLines } from '../../../src/simulation/report-text.ts';
 import { isCalm } from '../../../src/simulation/search/calm-scenario.ts';
 import { selectsClusters } from '../../../src/simulation/search/random-clusters.ts';
@@ -92,4 +92,11 @@ export async function searchLaws({ firstSeed, seeds, seconds, only, onStep }) {
   assert.deepEqual(failed, [], 'seeds that break a law');
   if (played >= longRunSeeds && !isFiltered) assert.deepEqual(missed(), [], 'states and rows that no seed has reached');
   return { seeds: played };
+}
+
+function addJudgements(sum: Judgements, more: Judgements): void {
+  for (const [guarantee, counts] of Object.entries(more)) {
+    const own = (sum[guarantee] ??= {});
+    for (const [outcome, count] of Object.entries(counts)) own[outcome] = (own[outcome] ?? 0) + count;
+  }
 }

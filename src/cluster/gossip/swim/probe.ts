@@ -109,10 +109,7 @@ function sendIndirectPings(state: SwimState, probe: Probe): void {
 }
 
 function expireProbe(state: SwimState, probe: Probe, now: number) {
-  if (probe.acknowledgedByTcp) {
-    state.counters.probesByTcp++;
-    return completeProbe(state);
-  }
+  if (probe.acknowledgedByTcp) return completeProbe(state);
   state.probe = undefined;
   state.counters.probesFailed++;
   changeAwareness(state, failureScore(probe.expectedNacks, probe.receivedNacks));
@@ -131,12 +128,8 @@ function completeProbe(state: SwimState): void {
 }
 
 /** An acknowledgement belongs to the current probe or to a relayed ping; any other is too late. */
-export function receiveAck(state: SwimState, sequence: number, from: Address) {
-  const { probe } = state;
-  if (probe?.sequence === sequence) {
-    if (probe.indirectAt === undefined && !sameAddress(probe.target, from)) state.counters.probesRelayed++;
-    return completeProbe(state);
-  }
+export function receiveAck(state: SwimState, sequence: number) {
+  if (state.probe?.sequence === sequence) return completeProbe(state);
   const relay = state.relays.get(sequence);
   if (relay === undefined) return reject(state, 'unknown-acknowledgement');
   state.relays.delete(sequence);

@@ -178,8 +178,6 @@ function finishPushPull(
   now: number,
 ): void {
   state.exchanges.delete(stream);
-  if (failure === undefined) state.counters.pushPulls++;
-  else state.counters.pushPullsFailed++;
   if (joining !== undefined) joining.batch.results[joining.index] = { address: to, failure };
   startPendingJoins(state, now);
 }

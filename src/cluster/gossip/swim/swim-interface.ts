@@ -180,14 +180,9 @@ export type Output =
 export interface SwimCounters {
   probes: number;
   probesFailed: number;
-  /** Probes that were acknowledged through another member. */
-  probesRelayed: number;
-  /** Probes that were acknowledged only over TCP: UDP between the two members does not work. */
-  probesByTcp: number;
+
   suspicions: number;
   refutes: number;
-  pushPulls: number;
-  pushPullsFailed: number;
   /** Number of detected stalls, after which deadlines of other members were extended. */
   stalls: number;
   readonly rejected: Record<SwimRejection, number>;

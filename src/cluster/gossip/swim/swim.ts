@@ -111,12 +111,8 @@ function zeroCounters(): SwimCounters {
   return {
     probes: 0,
     probesFailed: 0,
-    probesRelayed: 0,
-    probesByTcp: 0,
     suspicions: 0,
     refutes: 0,
-    pushPulls: 0,
-    pushPullsFailed: 0,
     stalls: 0,
     rejected,
   };
@@ -163,7 +159,7 @@ function receiveMessage(state: SwimState, message: Message, from: Address, now: 
     case 'indirectPing':
       return relayPing(state, message, from, now);
     case 'ack':
-      return receiveAck(state, message.seqNo, from);
+      return receiveAck(state, message.seqNo);
     case 'nack':
       return receiveNack(state, message.seqNo);
     case 'alive':

@@ -16,8 +16,7 @@ import { activeKeyOf, keysOf, successorOf, type ZoneKey } from '../../../project
 import type { Keys } from '../keys/keys.ts';
 import { hashAlgorithmOf, signingKey } from '../signing-key.ts';
 import type { KeySyncClient } from './client.ts';
-import type { ListedKey, ListedZone } from './protocol.ts';
-import { keySyncLimits } from './protocol.ts';
+import { keySyncLimits, type ListedKey, type ListedZone } from './protocol.ts';
 
 export interface ImportOptions {
   readonly engine: Pick<Engine, 'state' | 'execute'>;

@@ -5,6 +5,7 @@
  */
 
 import { chunksOf } from '../../../base/lists.ts';
+import { getOrCreate } from '../../../base/maps.ts';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import { type Peer, PeerError } from '../../../cluster/peers/operation.ts';
@@ -89,9 +90,7 @@ export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
   const dnssec = () => state.configuration?.configuration.overwatch.dnssec;
   const signingPeers = () => (dnssec()?.enabled ? channel.peers() : []);
   function stateOf(peer: Peer): PeerState {
-    const known = peerStates.get(peer) ?? createPeerState(peer, logger);
-    peerStates.set(peer, known);
-    return known;
+    return getOrCreate(peerStates, peer, () => createPeerState(peer, logger));
   }
   const peers = () => signingPeers().map(stateOf);
   const announcements = createAnnouncements(clock, signingPeers);

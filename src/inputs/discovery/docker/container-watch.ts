@@ -8,8 +8,7 @@
 
 import { z } from 'zod';
 import { backoffMs } from '../../../platform/backoff.ts';
-import type { Clock } from '../../../platform/clock.ts';
-import { withResolver } from '../../../platform/clock.ts';
+import { type Clock, withResolver } from '../../../platform/clock.ts';
 import type { Container } from './container.ts';
 import { createContainerInventory } from './container-inventory.ts';
 import { type EngineClient, engineLimits } from './engine-client.ts';

@@ -10,8 +10,7 @@
 
 import { z } from 'zod';
 import { backoffMs } from '../../../platform/backoff.ts';
-import type { Clock, RandomSource } from '../../../platform/clock.ts';
-import { every } from '../../../platform/clock.ts';
+import { type Clock, every, type RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import type { KubernetesClient } from './api-client.ts';
 import type { KubernetesError } from './kubernetes-error.ts';

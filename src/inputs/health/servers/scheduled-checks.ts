@@ -1,6 +1,7 @@
 /** Lists the health checks of an overwatch: every server of every service, with the active settings. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { getOrCreate } from '../../../base/maps.ts';
 import { type ActiveConfiguration, differInRecordsOnly } from '../../../projections/configuration/configuration.ts';
 import {
   checkSettingsOf,
@@ -73,9 +74,7 @@ function stillValid(known: KnownTargets, active: ActiveConfiguration, secrets: R
 }
 
 function ofServer({ byServer }: KnownTargets, server: Server, build: (server: Server) => ScheduledCheck): ScheduledCheck {
-  const target = byServer.get(server) ?? build(server);
-  byServer.set(server, target);
-  return target;
+  return getOrCreate(byServer, server, () => build(server));
 }
 
 function ofList(

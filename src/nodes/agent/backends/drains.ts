@@ -11,7 +11,7 @@ import { basename, dirname } from 'node:path';
 import { z } from 'zod';
 import { serviceName } from '../../../base/values/scalars.ts';
 import { printable } from '../../../inputs/configuration/problem.ts';
-import type { Clock } from '../../../platform/clock.ts';
+import { type Clock, pause } from '../../../platform/clock.ts';
 import type { Files } from '../../../platform/host/files.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
@@ -242,18 +242,8 @@ export interface StopDrainOptions {
 }
 
 /** Drains all backends before an orderly stop, and waits until no resolver can have a cached answer with their addresses. */
-export function drainBeforeStop({ clock, drains, waitMs, signal }: StopDrainOptions): Promise<'waited' | 'cut-short'> {
+export async function drainBeforeStop({ clock, drains, waitMs, signal }: StopDrainOptions): Promise<'waited' | 'cut-short'> {
   drains.begin({ by: 'stop', service: null, reason: 'the agent stops' });
-  return new Promise((resolved) => {
-    if (signal.aborted) return resolved('cut-short');
-    const cutShort = () => {
-      cancel();
-      resolved('cut-short');
-    };
-    const cancel = clock.schedule(clock.now() + waitMs, () => {
-      signal.removeEventListener('abort', cutShort);
-      resolved('waited');
-    });
-    signal.addEventListener('abort', cutShort, { once: true });
-  });
+  await pause(clock, waitMs, signal);
+  return signal.aborted ? 'cut-short' : 'waited';
 }

@@ -30,9 +30,8 @@ export interface WatchedBackend {
   readonly weight: number;
   /** Null: not checked yet. */
   readonly healthy: boolean | null;
-  /** Time of the last change of `healthy`, and of the latest check; null: not checked yet. */
+  /** Time of the last change of `healthy`; null: not checked yet. */
   readonly since: number | null;
-  readonly checkedAt: number | null;
   /** Error of the latest check; null: it succeeded. */
   readonly error: string | null;
   /** Set if the backend is unhealthy, and each failure since it was well is a timeout. */
@@ -154,7 +153,6 @@ function watched(backend: BackendSettings, health: Health, hasExplicitFailure: b
     weight,
     healthy: isHealthy(health, backend),
     since: known?.since ?? null,
-    checkedAt: known?.lastAt ?? null,
     error: known?.last.error ?? null,
     ...(known?.status === 'unhealthy' && known.lastOkAt !== null && !hasExplicitFailure && { isTimedOut: true }),
   };

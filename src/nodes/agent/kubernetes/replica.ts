@@ -9,11 +9,11 @@
 import { describeError } from '../../../base/program-error.ts';
 import type { ClusterAdmission } from '../../../cluster/peers/join-protocol.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
+import { pause } from '../../../platform/clock.ts';
 import { admissionIn, type PodToken, type StoredAdmission, withAdmission } from './admission.ts';
 import type { ProblemSubject } from './agent-problems.ts';
 import { type StoredSecret, withNextBoot } from './identity-secret.ts';
 import { type Lease, leaseTiming } from './lease.ts';
-import { pause } from './pause.ts';
 import { type Reporter, type ReporterOptions, startReporter } from './reporter.ts';
 
 export interface Replica {

@@ -4,6 +4,7 @@
  */
 
 import { assertNever } from '../../../base/assert-never.ts';
+import type { Address } from '../../../cluster/gossip/swim/address.ts';
 import type { Claims, MessageOf, Signals } from '../../../cluster/identity/agent-messages.ts';
 import type { Credentials } from '../../../cluster/identity/credentials.ts';
 import type { AgentIdentity, PendingEnrollment } from '../../../cluster/identity/handshake.ts';
@@ -17,21 +18,16 @@ import type { LatencyOutbox } from './latency-outbox.ts';
 import type { Outbox } from './outbox.ts';
 import type { Reconnect } from './reconnect.ts';
 
-export interface NodeAddress {
-  readonly address: string;
-  readonly port: number;
-}
-
 /** Access of the links to the network. */
 export interface AgentTransport {
   /** Joins the gossip through this node. Rejects with a sentence if it does not answer. */
-  join(node: string): Promise<NodeAddress>;
+  join(node: string): Promise<Address>;
   /** Does not wait. */
-  send(to: NodeAddress, bytes: Uint8Array, over: Carrier): void;
+  send(to: Address, bytes: Uint8Array, over: Carrier): void;
   /** Reports the address of an authenticated overwatch to the gossip. */
-  authenticated(overwatch: string, at: NodeAddress): void;
+  authenticated(overwatch: string, at: Address): void;
   /** Whether the node answers over UDP. */
-  answersUdp(to: NodeAddress): Promise<boolean>;
+  answersUdp(to: Address): Promise<boolean>;
   /** The gossip port of this agent. */
   port(): number;
 }
@@ -111,7 +107,7 @@ export interface Link {
   /** Address in the configuration, or as it was announced. */
   readonly node: string;
   readonly latencies: LatencyOutbox;
-  address?: NodeAddress;
+  address?: Address;
   attempt?: EnrollmentAttempt | undefined;
   session?: Session | undefined;
   helloAt?: number;

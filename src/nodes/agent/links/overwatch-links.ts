@@ -8,6 +8,7 @@
  */
 
 import { assertNever } from '../../../base/assert-never.ts';
+import type { Address } from '../../../cluster/gossip/swim/address.ts';
 import {
   type Decoded,
   decodeAgentMessage,
@@ -20,7 +21,7 @@ import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
 import { createEnroller, type Enroller } from './enrollment.ts';
 import { createLatencyOutbox } from './latency-outbox.ts';
-import { isEnrolled, type Link, type LinkEvent, type LinkOptions, type NodeAddress, problemAfter } from './link.ts';
+import { isEnrolled, type Link, type LinkEvent, type LinkOptions, problemAfter } from './link.ts';
 import { linkStatuses } from './link-status.ts';
 import {
   type BypassedFrom,
@@ -38,7 +39,7 @@ import {
 } from './outgoing-messages.ts';
 import { createUdpChecks } from './udp-checks.ts';
 
-type MemberAddress = NodeAddress & { readonly name: string };
+type MemberAddress = Address & { readonly name: string };
 
 export interface OverwatchLinks {
   /** Starts connecting to every overwatch. */

@@ -9,6 +9,7 @@
  *     trusted         earlier                                        no        no
  */
 import { z } from 'zod';
+import { getOrCreate } from '../../../base/maps.ts';
 import { describeError } from '../../../base/program-error.ts';
 import type { GossipKeys } from '../../../cluster/gossip/host/gossip.ts';
 import { type Credentials, newTokens, tokenIdOf } from '../../../cluster/identity/credentials.ts';
@@ -73,9 +74,7 @@ export function openReceivedCredentials({ folder, pins, known, keyRing, logger }
   return {
     tokensFor(configured) {
       if (stored === undefined) return configured;
-      const tokens = replaced.get(configured) ?? new Map([...configured].map(([service, token]) => [service, replacementOf(token)]));
-      replaced.set(configured, tokens);
-      return tokens;
+      return getOrCreate(replaced, configured, () => new Map([...configured].map(([service, token]) => [service, replacementOf(token)])));
     },
     receive(overwatch, credentials) {
       const next = {

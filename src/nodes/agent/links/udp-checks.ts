@@ -14,9 +14,10 @@
  * answers on a new connection: that answer shows which direction is blocked. The second check excludes an overwatch that was
  * restarted meanwhile.
  */
+import type { Address } from '../../../cluster/gossip/swim/address.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { Enroller } from './enrollment.ts';
-import { isEnrolled, type Link, type LinkOptions, type NodeAddress, type UdpProblem } from './link.ts';
+import { isEnrolled, type Link, type LinkOptions, type UdpProblem } from './link.ts';
 
 /** Half of the time after which an agent with default settings is stale. */
 const intervalMs = 15_000;
@@ -49,7 +50,7 @@ export function createUdpChecks(
     checked.delete(link);
   }
 
-  async function update(link: Link, address: NodeAddress): Promise<void> {
+  async function update(link: Link, address: Address): Promise<void> {
     const { node } = link;
     const isAnswered = await answersUdp(link, address);
     if (isAnswered === undefined || isAnswered === (link.udpProblem === undefined)) return;
@@ -65,7 +66,7 @@ export function createUdpChecks(
   }
 
   /** Undefined: the agent has stopped. */
-  async function answersUdp(link: Link, address: NodeAddress): Promise<boolean | undefined> {
+  async function answersUdp(link: Link, address: Address): Promise<boolean | undefined> {
     // A closed gossip answers nothing.
     const isAnswered = await transport.answersUdp(address).catch(() => undefined);
     if (isStopped || isAnswered === undefined) return undefined;
@@ -93,7 +94,7 @@ export function createUdpChecks(
   };
 }
 
-function problemOf({ isUdpReceived }: Link, { address, port }: NodeAddress, ownPort: number): UdpProblem {
+function problemOf({ isUdpReceived }: Link, { address, port }: Address, ownPort: number): UdpProblem {
   const node = endpointText(address, port);
   return isUdpReceived
     ? { blocked: `from ${address} to port ${ownPort} of this host`, remedy: `allow UDP from ${address} to port ${ownPort} of this host` }

@@ -13,8 +13,7 @@ import type { AgentSettings } from '../agent-settings.ts';
 import { type AgentContainers, openAgentContainers } from '../backends/agent-containers.ts';
 import { openContestedNames } from '../backends/contested-names.ts';
 import type { StateFolder } from '../state-folder.ts';
-import type { AgentReportOptions } from './agent-report.ts';
-import { type AgentReport, createAgentReport } from './agent-report.ts';
+import { type AgentReport, type AgentReportOptions, createAgentReport } from './agent-report.ts';
 
 export interface ActiveReportOptions
   extends Pick<AgentReportOptions, 'configuration' | 'clock' | 'drains' | 'changed' | 'checked' | 'discarded'> {

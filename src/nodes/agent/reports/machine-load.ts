@@ -2,7 +2,7 @@
  * Computes CPU and memory usage from the texts of kernel files (proc(5), cgroups(7)). If control groups limit this process, usage is
  * relative to the limit, and the fullest group counts; otherwise to the whole machine. Pure: it reads no files.
  */
-import { controlNumber, processorLimit, type ReadText } from '../../../platform/control-groups.ts';
+import { controlNumber, type GroupFolders, processorLimit, type ReadText } from '../../../platform/control-groups.ts';
 
 /** Counters at one time; two of them give a percentage. */
 export interface CpuReading {
@@ -19,11 +19,6 @@ export interface CpuFolders {
   readonly version: 1 | 2;
   readonly limits: readonly string[];
   readonly usages: readonly string[];
-}
-
-export interface MemoryFolders {
-  readonly version: 1 | 2;
-  readonly folders: readonly string[];
 }
 
 export function readCpu(read: ReadText, folders: CpuFolders | undefined, atMs: number): CpuReading {
@@ -61,7 +56,7 @@ export function cpuPercent(before: CpuReading, after: CpuReading): number | unde
 }
 
 /** Reclaimable page cache does not count as used. */
-export function memoryPercent(read: ReadText, folders: MemoryFolders | undefined): number | undefined {
+export function memoryPercent(read: ReadText, folders: GroupFolders | undefined): number | undefined {
   const meminfo = read('/proc/meminfo');
   const total = kibibytes(meminfo, 'MemTotal');
   const shares = (folders?.folders ?? []).flatMap((folder) => {

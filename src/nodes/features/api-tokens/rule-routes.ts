@@ -4,8 +4,7 @@ import { executeChange, executeDryRun, requestEnvelope } from '../../../api/exec
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { fetchChangesOfPeers, reviewOf } from '../../../api/left-behind.ts';
-import type { listApiTokens } from '../../../api/operations/api-tokens.ts';
-import { blockSubject, removeTokenRule, setTokenRule, unblockSubject } from '../../../api/operations/api-tokens.ts';
+import { blockSubject, type listApiTokens, removeTokenRule, setTokenRule, unblockSubject } from '../../../api/operations/api-tokens.ts';
 import type { ResponseOf } from '../../../api/operations/operation.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';

@@ -1,8 +1,7 @@
 /** Metrics of overrides: how many are active, and how many were set, cleared or expired. */
 
 import { labelling, summarized } from '../../../outputs/metrics/detail.ts';
-import type { Exposition } from '../../../outputs/metrics/exposition.ts';
-import { createLabelledCounter } from '../../../outputs/metrics/exposition.ts';
+import { createLabelledCounter, type Exposition } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import type { State } from '../../../projections/state.ts';
 

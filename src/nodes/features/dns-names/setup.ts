@@ -6,8 +6,7 @@
 import type { LookupFallback } from '../../../dns/resolution/name-resolver.ts';
 import type { Event } from '../../../events/event.ts';
 import { type AliasLookups, resolveAliases } from '../../../inputs/dns-names/alias-lookups.ts';
-import type { DnsNames } from '../../../inputs/dns-names/dns-names.ts';
-import { resolveDnsNames } from '../../../inputs/dns-names/dns-names.ts';
+import { type DnsNames, resolveDnsNames } from '../../../inputs/dns-names/dns-names.ts';
 import { createPeerLookups, serveLookups } from '../../../inputs/dns-names/peer-lookups.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import { changesSection } from '../../../projections/intent/intent.ts';

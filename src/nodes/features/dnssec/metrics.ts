@@ -1,8 +1,7 @@
 /** Metrics of zone keys: signing status, key age, rotation stage and the DS records that parents publish. */
 import type { KeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
-import type { Exposition } from '../../../outputs/metrics/exposition.ts';
-import { createLabelledCounter } from '../../../outputs/metrics/exposition.ts';
+import { createLabelledCounter, type Exposition } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { activeKeyOf } from '../../../projections/keys/key-rotation.ts';

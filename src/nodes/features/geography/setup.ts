@@ -2,8 +2,7 @@
 
 import { watchCountryDatabase } from '../../../dns/geography/current-databases.ts';
 import { hasAsns } from '../../../dns/geography/databases.ts';
-import type { Geography } from '../../../dns/geography/geography.ts';
-import { createGeography } from '../../../dns/geography/geography.ts';
+import { createGeography, type Geography } from '../../../dns/geography/geography.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { startGroupLearner } from '../../../inputs/latency/group-learner.ts';
 import { clientRegionsOf } from '../../../projections/clients/geo-mappings.ts';

@@ -1,7 +1,6 @@
 /** The leases of an overwatch, with their route and metrics. */
 
-import type { OverwatchLeases } from '../../../cluster/leases/overwatch-leases.ts';
-import { holdOverwatchLeases } from '../../../cluster/leases/overwatch-leases.ts';
+import { holdOverwatchLeases, type OverwatchLeases } from '../../../cluster/leases/overwatch-leases.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { leaseMetrics } from './metrics.ts';

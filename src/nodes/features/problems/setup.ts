@@ -1,5 +1,6 @@
 /** The problems of a node: reads the facts of its features, and judges them with its state (`projections/problems`). */
 
+import { getOrCreate } from '../../../base/maps.ts';
 import { clockOffsetSeconds } from '../../../platform/clock.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { Causes } from '../../../projections/causes/causes.ts';
@@ -83,9 +84,7 @@ export function setupProblems(
   node.metrics((exposition) => problemMetrics(exposition, () => list(0)));
   const found = new WeakMap<Causes, Promise<readonly NameWithoutAddress[]>>();
   function withoutAddress(current: Causes): Promise<readonly NameWithoutAddress[]> {
-    const names = found.get(current) ?? runInSlices(node.host.time, namesWithoutAddress(views, current));
-    found.set(current, names);
-    return names;
+    return getOrCreate(found, current, () => runInSlices(node.host.time, namesWithoutAddress(views, current)));
   }
   return { list, harms, withoutAddress };
 }

@@ -6,11 +6,13 @@ import { dnsWriterLease } from '../../../cluster/leases/lease-store.ts';
 import { leaseStoreOf } from '../../../cluster/leases/open-lease-store.ts';
 import type { OverwatchLeases } from '../../../cluster/leases/overwatch-leases.ts';
 import type { PublisherStatus } from '../../../outputs/publishers/publisher-status.ts';
-import type { RecordPublisherOptions, RecordPublishers } from '../../../outputs/publishers/record-publishers.ts';
-import { prepareRecordPublishers } from '../../../outputs/publishers/record-publishers.ts';
+import {
+  prepareRecordPublishers,
+  type RecordPublisherOptions,
+  type RecordPublishers,
+} from '../../../outputs/publishers/record-publishers.ts';
 import { watchRoutes } from '../../../outputs/publishers/traefik/route-watch.ts';
-import type { TraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
-import { openTraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
+import { openTraefikPublisher, type TraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { type ProviderChecks, providerChecks } from '../../../outputs/publishers/writer/zone-checks.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import type { Host } from '../../../platform/host/host.ts';

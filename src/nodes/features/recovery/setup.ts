@@ -7,7 +7,7 @@ import type { Peer } from '../../../cluster/peers/operation.ts';
 import { type DataStatus, needsConfirmation, statusAfterSync, statusAtStart } from '../../../cluster/recovery/data-status.ts';
 import { readMembership, restoreIdentity } from '../../../cluster/recovery/membership-record.ts';
 import { readMark, writeMark } from '../../../engine/backup/unconfirmed-mark.ts';
-import type { Clock } from '../../../platform/clock.ts';
+import { type Clock, pause } from '../../../platform/clock.ts';
 import { isReaderToken } from '../../../projections/agents/reader-tokens.ts';
 import { peerSettings } from '../../../projections/intent/peers.ts';
 import type { State } from '../../../projections/state.ts';
@@ -159,5 +159,5 @@ async function untilAgentsReported(clock: Clock, isOver: () => boolean, compare:
 
 async function untilOrAfter(clock: Clock, holds: () => boolean, ms: number): Promise<void> {
   const end = clock.now() + ms;
-  while (!holds() && clock.now() < end) await new Promise<void>((resolve) => clock.schedule(clock.now() + pollMs, resolve));
+  while (!holds() && clock.now() < end) await pause(clock, pollMs);
 }

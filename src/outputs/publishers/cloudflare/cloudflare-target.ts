@@ -62,8 +62,7 @@ export function cloudflareTargets(host: Host, clock: Clock): (settings: Cloudfla
   const limiters = new Map<string, RequestLimiter>();
   return (settings) => {
     const key = `${settings.api_url} ${settings.token}`;
-    const limiter = limiters.get(key) ?? createRequestLimiter(clock);
-    limiters.set(key, limiter);
+    const limiter = getOrCreate(limiters, key, () => createRequestLimiter(clock));
     return createTarget(host, settings, createCloudflareClient(host, { settings, limiter, clock }), clock);
   };
 }
@@ -208,11 +207,7 @@ function foundRecords(records: readonly StoredRecord[], { zone, proxied: isProxi
   const collected = new Map<string, Collected>();
   const aliases = new Set<string>();
   const byName = new Map<string, PlainRecord[]>();
-  const setOf = (key: Collected['key']) => {
-    const known = collected.get(`${key.type} ${key.name}`) ?? { key, records: [] };
-    collected.set(`${key.type} ${key.name}`, known);
-    return known;
-  };
+  const setOf = (key: Collected['key']) => getOrCreate(collected, `${key.type} ${key.name}`, () => ({ key, records: [] }));
   for (const stored of records) {
     const { id, type, name: written, content, ttl, proxied } = stored;
     const name = written.toLowerCase();

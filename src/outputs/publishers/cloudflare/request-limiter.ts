@@ -2,7 +2,7 @@
  * Delays requests to Cloudflare, which counts those of all zones of a token together: 1,200 in 5 minutes. More of them block the token for
  * minutes. So at most 4 requests start within a second.
  */
-import type { Clock } from '../../../platform/clock.ts';
+import { type Clock, pause } from '../../../platform/clock.ts';
 
 const requestsMax = 4;
 /** A second, and a margin for requests that take different time to arrive. */
@@ -29,17 +29,8 @@ export function createRequestLimiter(clock: Pick<Clock, 'now' | 'schedule'>): Re
       starts.push(at);
       if (starts.length > requestsMax) starts.shift();
       if (at <= clock.now()) return;
-      await new Promise<void>((resolve, reject) => {
-        const abort = () => {
-          cancel();
-          reject(signal.reason);
-        };
-        const cancel = clock.schedule(at, () => {
-          signal.removeEventListener('abort', abort);
-          resolve();
-        });
-        signal.addEventListener('abort', abort, { once: true });
-      });
+      await pause(clock, at - clock.now(), signal);
+      signal.throwIfAborted();
     },
     block(until) {
       blockedUntil = Math.max(blockedUntil, until);

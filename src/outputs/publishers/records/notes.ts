@@ -5,6 +5,7 @@
  *
  * A repeated or late request can leave two records of one node. The higher number is the newer one, and the next write deletes the other.
  */
+import { tryOr } from '../../../base/try-or.ts';
 
 export interface Note {
   readonly sequence: number;
@@ -26,11 +27,7 @@ export function noteContent({ sequence, node, text }: Note): string {
 export function noteIn(content: string): Note | undefined {
   const [, sequence, node = '', text = ''] = /^opengslb-note (\d{1,15}) (\S+) (.*)$/.exec(content) ?? [];
   if (sequence === undefined) return undefined;
-  try {
-    return { sequence: Number(sequence), node: decodeURIComponent(node), text: decodeURIComponent(text) };
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => ({ sequence: Number(sequence), node: decodeURIComponent(node), text: decodeURIComponent(text) }), undefined);
 }
 
 export function newestTexts(notes: readonly Note[]): ReadonlyMap<string, string> {

@@ -11,7 +11,7 @@ import { ranks } from '../../../projections/decision/ranks.ts';
 import { handoverOf } from '../../../projections/intent/handovers.ts';
 import type { NameserverLag, ServedName, ServedZone } from '../../../projections/provider/served-zone.ts';
 import type { State } from '../../../projections/state.ts';
-import type { NameserverWatch as Watch } from '../nameservers/nameserver-watch.ts';
+import type { NameserverWatch } from '../nameservers/nameserver-watch.ts';
 import type { PeerViews } from '../nameservers/peer-views.ts';
 import { type ProviderView, shownUnion } from '../writer/provider-publisher.ts';
 import { heldAddresses } from '../writer/shared-addresses.ts';
@@ -24,7 +24,7 @@ import { unknownTtlSeconds } from './zone-memory.ts';
 type Names = ServedZone['names'];
 
 interface Observers {
-  readonly watch: Watch;
+  readonly watch: NameserverWatch;
   readonly peers: PeerViews;
 }
 
@@ -151,7 +151,14 @@ function assumedAddresses({ algorithm, candidates }: ServiceAnswer, view: Provid
 }
 
 /** Undefined: the wanted records are not known yet. Only a name that differs costs an answer. */
-function servedNames(state: State, view: ProviderView, watch: Watch, desired: DesiredRecords | undefined, before: Names, now: number) {
+function servedNames(
+  state: State,
+  view: ProviderView,
+  watch: NameserverWatch,
+  desired: DesiredRecords | undefined,
+  before: Names,
+  now: number,
+) {
   const [active, found] = [state.configuration, view.records?.found];
   if (desired === undefined || active === undefined) return undefined;
   const [wantedSets, foundSets] = [groupBy(desired.sets, ({ name }) => [name]), groupBy(found?.sets ?? [], ({ name }) => [name])];

@@ -111,24 +111,19 @@ test('selects only alive members as relays', () => {
 });
 
 test('accepts an acknowledgement over any path before the deadline', () => {
-  const rows: readonly (readonly [
-    name: string,
-    answer: (a: A, seqNo: number, stream: number, node: string) => void,
-    counts: Partial<ReturnType<A['swim']['counters']>>,
-  ])[] = [
-    ['direct and late', (a, seqNo, _, node) => a.receiveFrom(node, ack(seqNo)), {}],
-    ['relayed', (a, seqNo) => a.receiveFrom('relay', ack(seqNo)), { probesRelayed: 1 }],
-    ['over TCP', (a, seqNo, stream) => a.step({ type: 'response', stream, message: ack(seqNo) }), { probesByTcp: 1 }],
+  const rows: readonly (readonly [name: string, answer: (a: A, seqNo: number, stream: number, node: string) => void])[] = [
+    ['direct and late', (a, seqNo, _, node) => a.receiveFrom(node, ack(seqNo))],
+    ['relayed', (a, seqNo) => a.receiveFrom('relay', ack(seqNo))],
+    ['over TCP', (a, seqNo, stream) => a.step({ type: 'response', stream, message: ack(seqNo) })],
   ];
-  for (const [name, answer, counts] of rows) {
+  for (const [name, answer] of rows) {
     const a = memberA({ peers: ['b', 'c', 'd', 'e'] });
     const { seqNo, node, at } = nextProbe(a);
     const [stream] = only(a.moveTo(at + 500), 'open');
     answer(a, seqNo, stream?.stream ?? 0, node);
     assert.deepEqual(changes(a.moveTo(at + 1_000)), [], name);
     assert.equal(a.stateOf(node), 'alive', name);
-    const { probesRelayed, probesByTcp } = a.swim.counters();
-    assert.deepEqual({ ...(probesRelayed > 0 && { probesRelayed }), ...(probesByTcp > 0 && { probesByTcp }) }, counts, name);
+    assert.equal(a.swim.counters().probesFailed, 0, name);
   }
 });
 

@@ -134,9 +134,6 @@ test('joins each address and reports one result for each', () => {
     { address: addressOf('f'), failure: 'timed out; check that the member runs and that the firewall allows TCP' },
     { address: addressOf('g'), failure: 'timed out; check that the member runs and that the firewall allows TCP' },
   ]);
-  const { pushPulls, pushPullsFailed } = a.swim.counters();
-  // Periodic push/pulls with b have no response here, so they fail as well.
-  assert.deepEqual([pushPulls, pushPullsFailed >= 5], [1, true]);
 });
 
 test('reports separate results for concurrent joins, also during a probe', () => {

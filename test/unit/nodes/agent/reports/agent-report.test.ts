@@ -22,7 +22,7 @@ function settings(changes: object = {}): AgentSettings {
   return configuration.parse({ mode: 'agent', agent: written }).agent as AgentSettings;
 }
 
-const checked = { since: 1, checkedAt: 1, error: null };
+const checked = { since: 1, error: null };
 const backend = (changes: Partial<WatchedBackend>): WatchedBackend => {
   return { service: app, address: '192.0.2.7', port: 80, weight: 100, healthy: true, ...checked, ...changes };
 };
