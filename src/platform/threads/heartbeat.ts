@@ -1,11 +1,9 @@
 /**
  * The side of a worker thread in `watched-thread.ts`: a counter in shared memory, which its event loop increments. `workerUrl` loads this
- * module in every thread.
+ * module in every thread, before its bundle, so it imports no other module of the project.
  */
-
 import { readlinkSync } from 'node:fs';
 import { getEnvironmentData } from 'node:worker_threads';
-import { tryOr } from '../../base/try-or.ts';
 
 /** The key of the shared words in the environment data of a thread. */
 export const heartbeatKey = 'opengslb.heartbeat';
@@ -21,7 +19,11 @@ export function beat(): void {
 }
 
 function kernelId(): number {
-  return tryOr(() => Number(readlinkSync('/proc/thread-self').split('/').at(-1)), 0);
+  try {
+    return Number(readlinkSync('/proc/thread-self').split('/').at(-1));
+  } catch {
+    return 0;
+  }
 }
 
 // The bundle of a thread may contain a second copy of this module.
