@@ -21,19 +21,29 @@ import type { IntentChange } from '../events/intent/intent.ts';
 import { encodeFamilies } from '../history/encode-answers.ts';
 import { tryAliasTargets } from '../inputs/dns-names/alias-trial.ts';
 import { tryNamedServers } from '../inputs/dns-names/name-trial.ts';
-import { isAssertion } from '../projections/intent/assertions.ts';
+import { authorText, isAssertion } from '../projections/intent/assertions.ts';
+import { isApplicable, isByApply } from '../projections/intent/change-kinds.ts';
+import { entriesOf, type Subject, wholeEntry } from '../projections/intent/intent.ts';
+import { settingsIn } from '../projections/intent/intent-subjects.ts';
 import { type AnswerChange, isSeen } from '../projections/preview.ts';
 import { servedDoubt } from '../projections/provider/served-doubt.ts';
 import type { ServedZone } from '../projections/provider/served-zone.ts';
+import type { State } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 import { encodeDifferences } from './changed-values.ts';
-import { encodeFileNotes } from './file-notes.ts';
 import { type Identity, identityOf } from './http/authentication.ts';
 import { staysOnNode } from './http/compatibility.ts';
 import { ApiError, rejectionError } from './http/errors.ts';
 import { permitted } from './http/token-limits.ts';
 import { encodeMovedPrimaries } from './moved-primaries.ts';
-import { type answerChangeSchema, commandHeaders, type dryRunSchema, reasonText, type SharedChange } from './operations/command-fields.ts';
+import {
+  type answerChangeSchema,
+  commandHeaders,
+  comparedEntriesMax,
+  type dryRunSchema,
+  reasonText,
+  type SharedChange,
+} from './operations/command-fields.ts';
 import type { OverwatchContext, RouteContext } from './route-context.ts';
 import { encodeZoneWarnings } from './zone-warnings.ts';
 
@@ -285,4 +295,20 @@ function encodeChange({ service, before, after }: AnswerChange): z.output<typeof
 
 function rounded(share: number): number {
   return Math.round(10_000 * share) / 10_000;
+}
+
+/** Names the files that define what a command would change, because a file that stays as it is may revert the change later. */
+function encodeFileNotes(state: State, change: IntentChange | undefined): { file_notes?: string[] } {
+  if (change === undefined || change.undoes !== undefined) return {};
+  const subjects = change.entries.slice(0, comparedEntriesMax).filter(isApplicable);
+  const notes = new Set(subjects.flatMap((subject) => noteAbout(subject, state) ?? []));
+  return notes.size === 0 ? {} : { file_notes: [...notes] };
+}
+
+function noteAbout(subject: Subject, { intent, configuration }: State): string | undefined {
+  const whole = wholeEntry(entriesOf(intent, subject));
+  if (whole !== undefined && isByApply(whole.change) && whole.value !== null && whole.value !== 'removed')
+    return `This comes from a file that was applied ${authorText(whole.change)}. Change that file too, or its next apply reverts your change or fails.`;
+  if (configuration === undefined || settingsIn(configuration.file, subject) === undefined) return undefined;
+  return 'This comes from the configuration file, which stays as it is. Your change holds until that part of the file is edited.';
 }

@@ -2,12 +2,11 @@
  * Runs the whole demo: starts the environment, runs the scenario, stops the overwatch and replays its log.
  * It prints nothing; the caller receives all progress through callbacks.
  */
-import type { Clock } from '../platform/clock.ts';
+import { type Clock, pause } from '../platform/clock.ts';
 import type { ClientEntry } from './client-log.ts';
 import { DemoError } from './demo-error.ts';
 import { type DemoEnvironment, type ObservedOverwatch, openEnvironment } from './environment.ts';
-import type { ServerStatus } from './overwatch-api.ts';
-import { pollStatuses } from './poll-statuses.ts';
+import type { OverwatchApi, ServerStatus } from './overwatch-api.ts';
 import { runDemoSteps, type StepOutcome, type StepRun } from './run-steps.ts';
 import { failures, type Step, warmUp } from './scenario.ts';
 import { service } from './servers.ts';
@@ -68,15 +67,13 @@ async function withEnvironment<T>(options: DemoOptions, action: (environment: De
 /** Reports what the client and the overwatch observe during the action, and closes the environment after it. */
 export async function whileReporting<On extends ObservedOverwatch, T>(
   environment: On,
-  { clock, signal, report }: DemoOptions,
+  options: DemoOptions,
   action: (run: StepRun<On>) => Promise<T>,
 ): Promise<T> {
+  const { clock, signal, report } = options;
   environment.log.follow((entry) => report({ kind: 'observed', entry }));
-  const stopPolling = pollStatuses({
-    clock,
-    fetchStatuses: () => environment.api.serverStatuses(service),
-    onStatuses: (statuses) => report({ kind: 'statuses', statuses }),
-  });
+  const polling = new AbortController();
+  void pollStatuses(environment.api, options, polling.signal);
   try {
     return await action({
       environment,
@@ -86,7 +83,18 @@ export async function whileReporting<On extends ObservedOverwatch, T>(
       onEnd: (outcome) => report({ kind: 'step-ended', outcome }),
     });
   } finally {
-    stopPolling();
+    polling.abort();
     await environment.close();
+  }
+}
+
+const pollIntervalMs = 250;
+
+/** Reports the health status of the servers, for display, until the signal. */
+async function pollStatuses(api: OverwatchApi, { clock, report }: DemoOptions, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const statuses = await api.serverStatuses(service);
+    if (statuses !== undefined && !signal.aborted) report({ kind: 'statuses', statuses });
+    await pause(clock, pollIntervalMs, signal);
   }
 }

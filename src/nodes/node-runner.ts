@@ -12,6 +12,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Readiness, RouteContext, Routes } from '../api/route-context.ts';
 import { hasOldWords } from '../base/compatibility/mode.ts';
+import { shellCommand } from '../base/shell-command.ts';
 import { durationMs } from '../base/values/duration.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
@@ -25,12 +26,13 @@ import { serveMetrics } from '../outputs/metrics/listen.ts';
 import { createMetrics, type Metrics, type MetricsOptions } from '../outputs/metrics/metrics.ts';
 import { systemClock } from '../platform/clock.ts';
 import { type Closer, closeAll } from '../platform/close-all.ts';
+import { checkedMode } from '../platform/file-modes.ts';
+import type { Host } from '../platform/host/host.ts';
 import type { Logger } from '../platform/logger.ts';
 import { openSecretsFolder } from '../platform/secrets-folder.ts';
 import { openSupervisor, type SupervisorOptions } from '../platform/supervisor.ts';
 import { logThreadHangs } from '../platform/threads/watched-thread.ts';
 import type { State } from '../projections/state.ts';
-import { closeToOtherUsers } from './close-to-other-users.ts';
 import { configureNode } from './configure-node.ts';
 import type { Node } from './node.ts';
 import type { NodeHost } from './node-host.ts';
@@ -275,4 +277,16 @@ async function startFeatures({ host, onStop, afterStop }: Node, starters: readon
 
 function metricsIfEnabled(host: NodeHost, { enabled, detail }: Configuration['metrics'], options: MetricsOptions): Metrics | undefined {
   return enabled ? createMetrics(host, { ...options, detail }) : undefined;
+}
+
+/** Other users who can write to an existing log could change the history. The folder can only be closed by its owner. */
+function closeToOtherUsers(host: Host, directory: string, logger: Pick<Logger, 'warn'>): void {
+  const status = host.files.statSync(directory, { throwIfNoEntry: false });
+  if (status === undefined || (checkedMode(host.env, status.mode) & 0o002) === 0) return;
+  try {
+    host.files.chmodSync(directory, status.mode & 0o770);
+  } catch (error) {
+    const reason = (error as Error).message;
+    logger.warn({ reason, remedy: shellCommand`chmod 700 ${directory}` }, 'event log is writable by all users');
+  }
 }

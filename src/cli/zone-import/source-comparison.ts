@@ -9,12 +9,12 @@
  *     a host whose name an overwatch has taken        it is an old nameserver
  *     another zone, with a record for such a host     never
  */
-import { getOrCreate } from '../../base/maps.ts';
+import { groupBy } from '../../base/maps.ts';
 import type { Loss } from '../../dns/comparison/judge-name.ts';
 import { type ListedName, nameOfEscapedText } from '../../dns/comparison/name-list.ts';
 import type { ComparedZone } from '../../dns/comparison/planned-names.ts';
 import type { ServedSet } from '../../dns/export/served-sets.ts';
-import { isAtOrBelow, isWildcard, type Name, nameOfWire } from '../../dns/protocol/names.ts';
+import { isAtOrBelow, isWildcard, nameOfWire } from '../../dns/protocol/names.ts';
 import { escapedName } from '../../dns/zone-file/presentation.ts';
 import { providerTypes } from '../../dns/zone-file/provider-dialects.ts';
 import { canonicalType, codeOfType } from '../../dns/zone-file/record-types.ts';
@@ -64,8 +64,7 @@ export function* lossesOfSource(source: ZoneSource, { apex, sets }: ComparedZone
     for (const record of recordsUsingHosts(source, replaced)) yield loss(record, 'leads to a name that an overwatch takes');
     return;
   }
-  const setsOf = new Map<Name | undefined, ServedSet[]>();
-  for (const set of sets) getOrCreate(setsOf, nameOfEscapedText(set.name), () => []).push(set);
+  const setsOf = groupBy(sets, (set) => [nameOfEscapedText(set.name)]);
   for (const { owner, type, line, message } of unreadLines(source)) {
     // WINS resolves other names than that of its line.
     const isOfAddresses = type === 'ALIAS' || (providerTypes.has(type) && !type.startsWith('WINS'));

@@ -22,7 +22,13 @@
 
 import { memoize } from '../../base/memoize.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
-import { type AgentClaims, type ClaimedBackend, fixedCountOf, type Heartbeat } from '../../events/agents/heartbeats.ts';
+import {
+  type AgentClaims,
+  type ClaimedBackend,
+  fixedCountOf,
+  type Heartbeat,
+  type LabelledBackend,
+} from '../../events/agents/heartbeats.ts';
 import type { DataOf, NewEvent, NewEventOf } from '../../events/event.ts';
 import { agentDrainOn } from '../../projections/agents/agent-drains.ts';
 import { agentTermsOf, listedAgents, termsOfService } from '../../projections/agents/agent-terms.ts';
@@ -39,7 +45,6 @@ import { newDomains, wildcardFor } from '../configuration/discovered-domains.ts'
 import { serverNetworkProblem } from '../servers/server-networks.ts';
 import { attributes, serversMax } from '../servers/servers.ts';
 import type { ReceiveClaims } from './agent-commands.ts';
-import { labelChanges } from './container-labels.ts';
 import { newRestarts } from './container-restarts.ts';
 import { mayWithdraw } from './server-owner.ts';
 
@@ -274,4 +279,31 @@ export function rejected(
 ): NewEventOf<'agent.rejected'> {
   const backend = `${service} ${endpointText(address, port)}`;
   return { type: 'agent.rejected', data: { agent, reason, address: backend.slice(0, 300), count: 1 } };
+}
+
+const textOf = ({ labels, derived }: LabelledBackend) => JSON.stringify([labels, derived?.name, derived?.project]);
+const isSame = (known: LabelledBackend | undefined, reported: LabelledBackend) => known !== undefined && textOf(known) === textOf(reported);
+
+/**
+ * Decides which labels for Traefik are recorded. An agent repeats all with each claim; the log gets those that changed.
+ * They go `before` and `after` the events about servers, so that a server is never registered without its labels.
+ */
+function labelChanges(
+  { labels: recorded }: Pick<State, 'labels'>,
+  { agent, claims }: Heartbeat,
+  reported: readonly LabelledBackend[],
+): { readonly before: readonly NewEvent[]; readonly after: readonly NewEvent[] } {
+  const known = recorded.get(agent) ?? new Map<string, LabelledBackend>();
+  if (claims === undefined || (known.size === 0 && reported.length === 0)) return { before: [], after: [] };
+  // Without their labels, the private containers that are kept would be public.
+  const earlier = fixedCountOf(claims.host) === undefined ? [...known] : [];
+  const event = (backends: LabelledBackend[]): readonly NewEvent[] =>
+    backends.length === 0 ? [] : [{ type: 'labels.changed', data: { agent, backends } }];
+  const current = new Set(reported.map(backendKey));
+  return {
+    before: event(reported.filter((backend) => !isSame(known.get(backendKey(backend)), backend))),
+    after: event(
+      earlier.flatMap(([key, { service, address, port }]) => (current.has(key) ? [] : [{ service, address, port, labels: [] }])),
+    ),
+  };
 }

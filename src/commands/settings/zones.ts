@@ -4,7 +4,7 @@
  * rejects any remaining problem.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
+import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { shellCommand } from '../../base/shell-command.ts';
 import { hasSymbols, isRecordName } from '../../base/values/dns-name.ts';
 import { genericTypeNumber } from '../../base/values/record-data.ts';
@@ -101,8 +101,7 @@ function* problemsIn(context: ZoneContext): Iterable<ConfigurationProblem> {
     yield* valueProblems(record, at, zone.name);
     yield* aliasProblems(record, at, context);
   }
-  const byName = new Map<string, RecordWithOwner[]>();
-  for (const entry of records) getOrCreate(byName, entry.owner, () => []).push(entry);
+  const byName = groupBy(records, (entry) => [entry.owner]);
   for (const [name, records] of byName) yield* problemsAt(name, records, context);
   yield* nameserverProblems(context, byName);
   yield* delegationProblems(context, records);

@@ -1,6 +1,7 @@
 /** The addresses of an answer with their shares, and what differs between two answers. */
 import type { Overview } from '../../history/overview.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
+import type { ShownAddress } from '../../projections/explain/timeline.ts';
 
 type Families = Overview['services'][number]['families'];
 /** null: the service did not exist. */
@@ -12,13 +13,8 @@ export type Shares = ReadonlyMap<string, number>;
 
 type FamilyAnswer = { readonly nodata?: true | undefined; readonly nodata_share?: number | undefined } & (
   | { readonly variants: Variants }
-  | { readonly addresses: readonly AddressShare[] }
+  | { readonly addresses: readonly ShownAddress[] }
 );
-
-interface AddressShare {
-  readonly address: string;
-  readonly share: number;
-}
 
 /** The answer for clients without a region. Empty if they receive no address at all. */
 export function sharesOf(answer: { readonly A?: FamilyAnswer | undefined; readonly AAAA?: FamilyAnswer | undefined } | null): Shares {

@@ -1,6 +1,6 @@
 /** Changes of a timeline, grouped by what caused them: one failed server can change the answers of many services. */
 
-import { getOrCreate } from '../../base/maps.ts';
+import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { type ChangeGroup, groupKeyOf, hasHealthyTier } from '../../history/change-groups.ts';
 import { changeText } from '../../history/changed-values/difference-text.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
@@ -64,8 +64,7 @@ export function timelineCausesOf(entries: readonly StoryEntry[], groups: readonl
     Object.assign(group.mixed ? causeAt(group.from, mixedText(group), `${group.from} ${group.key}`) : causeAt(group.from, group.text), {
       group,
     });
-  const byKey = new Map<string, ChangeGroup[]>();
-  for (const group of groups) getOrCreate(byKey, group.key, () => []).push(group);
+  const byKey = groupBy(groups, (group) => [group.key]);
   const unlisted = new Set(groups);
   function causeOfAnswer(entry: Extract<StoryEntry, { readonly kind: 'answer' }>) {
     const group = byKey.get(groupKeyOf(entry))?.findLast(({ from }) => from <= entry.at);

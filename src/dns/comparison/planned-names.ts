@@ -9,7 +9,7 @@
  *     the wildcard below each of these           the same, for a random label; that also finds a wildcard that the zone lacks
  *     a further one of the list                  its listed and the common types
  */
-import { getOrCreate } from '../../base/maps.ts';
+import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { typeOfMnemonic } from '../export/record-text.ts';
 import type { ServedSet } from '../export/served-sets.ts';
 import { types } from '../protocol/codes.ts';
@@ -57,8 +57,7 @@ const isAsked = (type: number): boolean => !unaskedTypes.has(type) && (type < 12
 /** `label`: a random one, which no zone has. */
 export function planNames(zone: ComparedZone, listed: readonly ListedName[], label: string): NamePlan {
   const { apex } = zone;
-  const setsOf = new Map<Name, ServedSet[]>();
-  for (const set of zone.sets) getOrCreate(setsOf, nameOfEscapedText(set.name) as Name, () => []).push(set);
+  const setsOf = groupBy(zone.sets, (set) => [nameOfEscapedText(set.name) as Name]);
   const roles = rolesOf(zone, setsOf);
   const cutAbove = (name: Name): Name | undefined => suffixesOf(name).findLast((suffix) => suffix !== name && isCut(roles.get(suffix)));
 

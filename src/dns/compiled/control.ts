@@ -24,6 +24,12 @@ const slotWords = 16;
 
 /** Labels of the counters of responses, by type and rcode. */
 export const typeLabels: readonly string[] = [...Object.keys(types), 'other', 'none'];
+/** All types from this number on are unknown. */
+export const knownTypes = types.CAA + 1;
+export const labelOfType = Uint8Array.from({ length: knownTypes }, (_, type) => {
+  const name = Object.entries(types).find(([, number]) => number === type)?.[0];
+  return typeLabels.indexOf(name ?? 'other');
+});
 const rcodeLabels: readonly string[] = Object.keys(rcodes);
 const transports = ['udp', 'tcp'] as const;
 const dropReasons = ['short', 'response'] as const;

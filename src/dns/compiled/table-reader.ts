@@ -4,7 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { columnOf, types } from '../protocol/codes.ts';
+import { columnOf } from '../protocol/codes.ts';
 import { createServerCookies, type ServerCookies } from '../protocol/cookies.ts';
 import type { Sign } from '../update/signed-query.ts';
 import {
@@ -16,6 +16,8 @@ import {
   droppedAt,
   enterEpoch,
   generationOf,
+  knownTypes,
+  labelOfType,
   leaveEpoch,
   rcodeStride,
   typeLabels,
@@ -182,14 +184,8 @@ export function endReading(reader: TableReader): void {
 
 /* Counts responses and dropped packets in this reader's part of the control buffer, which has no other writer. */
 
-/** All types from this number on are unknown. */
-const knownTypes = types.CAA + 1;
 const otherLabel = typeLabels.indexOf('other');
 const noLabel = typeLabels.indexOf('none');
-const labelOfType = Uint8Array.from({ length: knownTypes }, (_, type) => {
-  const name = Object.entries(types).find(([, number]) => number === type)?.[0];
-  return name === undefined ? otherLabel : typeLabels.indexOf(name);
-});
 
 function labelOf(type: number): number {
   if (type < 0) return noLabel;

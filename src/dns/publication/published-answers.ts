@@ -9,6 +9,7 @@ import type { Change, Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
 import type { Host } from '../../platform/host/host.ts';
 import type { Time } from '../../platform/host/time.ts';
+import { startInSlices } from '../../platform/run-in-slices.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
@@ -18,13 +19,13 @@ import { allZones, raisedSerials, serialOf } from '../../projections/intent/seri
 import type { State } from '../../projections/state.ts';
 import type { ZoneSigningSource } from '../authority/records-at.ts';
 import { type AnswerTable, createAnswerTable } from '../compiled/answer-table.ts';
+import { prepareGroupBlock } from '../compiled/latency-block.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
 import { createGeography, type Geography } from '../geography/geography.ts';
 import { nameOf } from '../protocol/names.ts';
 import { withChallenges } from '../zones/challenge-records.ts';
 import type { ZoneSet } from '../zones/zone.ts';
 import { type AnsweredNames, createAnsweredNames } from './answered-names.ts';
-import { createClientPublisher } from './client-publisher.ts';
 import type { Presigner } from './presigner.ts';
 import { createSlicedPublisher, type SlicedPublisherOptions } from './sliced-publisher.ts';
 import { createZonePublisher, withCopiedAnswers } from './zone-publisher.ts';
@@ -267,4 +268,41 @@ function changesDerivedNames({ type, data }: Event, { clusterNames, intent }: St
     return data.service.startsWith('*') && (clusterNames.size > 0 || intent.has('cluster'));
   if (type === 'agent.revoked' || type === 'agent.forgotten') return intent.has('cluster');
   return type === 'domain.derived' || type === 'domain.removed';
+}
+
+interface ClientPublisher {
+  update(): void;
+  isCurrent(): boolean;
+  stop(): void;
+}
+
+/**
+ * Publishes the regions of clients to the answer table. Mappings and places are published at once. Latency groups follow when their
+ * ranges are sorted, which takes several slices if they are many; the table keeps the previous groups until then.
+ */
+function createClientPublisher(time: Time, geography: Geography, currentTable: () => TableWriter | undefined): ClientPublisher {
+  let isSorting = false;
+  let cancel = (): void => {};
+
+  function update(): void {
+    const table = currentTable();
+    if (table === undefined) return;
+    const clients = geography.clients();
+    const { groups } = clients;
+    const isReady = groups === undefined || groups === table.clients.groups;
+    if (isReady && table.clients !== clients) table.setClients(clients);
+    if (isReady) return;
+    if (table.clients.layers !== clients.layers) table.setClients({ ...clients, groups: table.clients.groups });
+    // Groups that change all the time must not keep a sort from ending.
+    if (isSorting) return;
+    isSorting = true;
+    const publish = (): void => {
+      isSorting = false;
+      if (geography.clients().groups !== undefined) table.setClients({ ...table.clients, groups });
+      update();
+    };
+    cancel = startInSlices(time, prepareGroupBlock(groups), publish, undefined, 1);
+  }
+
+  return { update, isCurrent: () => !isSorting, stop: () => cancel() };
 }

@@ -5,9 +5,9 @@
 
 import { udpCounters } from '../../native/udp-batch.ts';
 import { latencyRules } from '../../projections/routing/learned-latency.ts';
-import { controlOf, countsOf, type TableCounts, typeLabels } from '../compiled/control.ts';
+import { controlOf, countsOf, knownTypes, labelOfType, type TableCounts, typeLabels } from '../compiled/control.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
-import { type Rcode, rcodes, types } from '../protocol/codes.ts';
+import { type Rcode, rcodes } from '../protocol/codes.ts';
 import type { DurationCount, QueryCount } from '../protocol/statistics.ts';
 import { isPlaceholder } from '../zones/unreported-names.ts';
 import { type ClientCounts, createClientCounts } from './client-counts.ts';
@@ -91,12 +91,6 @@ export function countDuration({ durations }: ReaderCounts, row: number, replies:
 export function repliesOf({ durations }: ReaderCounts): number {
   return durations.reduce((sum, value, at) => (at % durationStride === durationStride - 1 ? sum : sum + value), 0);
 }
-
-const knownTypes = types.CAA + 1;
-const labelOfType = Uint8Array.from({ length: knownTypes }, (_, type) => {
-  const name = Object.entries(types).find(([, number]) => number === type)?.[0];
-  return typeLabels.indexOf(name ?? 'other');
-});
 
 /** Position of a counter of a service; -1: the service is newer than the buffer. */
 function serviceCounterAt(counts: Int32Array, service: number, type: number, isFailure: boolean): number {

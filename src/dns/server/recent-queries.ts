@@ -3,6 +3,7 @@
  * so a query costs nothing more. Counts of current answers stay in a tally until they are requested.
  */
 
+import { sumOf } from '../../base/lists.ts';
 import { getOrCreate } from '../../base/maps.ts';
 import { type Clock, every } from '../../platform/clock.ts';
 import type { AnsweredQueries, QueryMix } from '../../projections/clients/query-mix.ts';
@@ -102,8 +103,4 @@ export function createRecentQueries(clock: Pick<Clock, 'now' | 'schedule'>): Rec
       return every(clock, sliceMs, collectNow);
     },
   };
-}
-
-function sumOf(counts: readonly number[]): number {
-  return counts.reduce((sum, count) => sum + count, 0);
 }

@@ -2,6 +2,7 @@
 
 import { pipeline, Readable } from 'node:stream';
 import { ProgramError } from '../../base/program-error.ts';
+import type { Event } from '../../events/event.ts';
 import { readLine } from '../../events/ndjson.ts';
 import { gunzipStream } from '../../platform/gzip-streams.ts';
 import type { Files } from '../../platform/host/files.ts';
@@ -20,10 +21,7 @@ const chunkBytes = 1 << 18;
 const linesAtEnd = 100;
 
 /** Position and time of the last event. */
-export interface LogEnd {
-  readonly position: number;
-  readonly at: number;
-}
+export type LogEnd = Pick<Event, 'position' | 'at'>;
 
 interface NdjsonOptions {
   readonly skipBad: boolean;

@@ -13,6 +13,7 @@ import { promisify } from 'node:util';
 import { gunzipSync, gzip } from 'node:zlib';
 import { formatTime } from '../../base/format-time.ts';
 import { dayMs, hourMs } from '../../base/values/duration.ts';
+import type { Event } from '../../events/event.ts';
 import type { Host } from '../../platform/host/host.ts';
 import { encodeKeyedFile, readKeyedFile } from '../../platform/keyed-file.ts';
 import type { Warn } from '../../platform/logger.ts';
@@ -32,10 +33,7 @@ interface Parts {
 export type Summary = { readonly [Part in keyof Parts]: Map<string, Parts[Part]> };
 
 /** The last event that was folded. */
-export interface Progress {
-  readonly position: number;
-  readonly at: number;
-}
+export type Progress = Pick<Event, 'position' | 'at'>;
 
 export interface SummaryFiles {
   /** The hours and days that have a summary. */

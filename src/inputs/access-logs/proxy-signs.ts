@@ -8,6 +8,7 @@
  *     anything else, such as a scanner or a monitor on a quiet site                       real
  */
 import { spanOf } from '../../base/client-networks.ts';
+import { sumOf } from '../../base/lists.ts';
 import type { LoggedRequest } from './parse-line.ts';
 
 export interface ProxySigns {
@@ -71,17 +72,15 @@ export function createProxySigns(): ProxySigns {
   };
 }
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
-
 /** Undefined: the period has too few requests. */
 function verdictOf({ from, to, networks, userAgents }: Period): boolean | undefined {
   const relays = Array.from(networks.values(), ({ relayed }) => relayed).filter((relayed) => relayed > 0);
-  if (2 * relays.length > networks.size) return sum(relays) >= relayedFrom ? true : undefined;
+  if (2 * relays.length > networks.size) return sumOf(relays) >= relayedFrom ? true : undefined;
   const served = [...networks].filter(([, { successes }]) => successes > 0).sort(([, one], [, other]) => other.successes - one.successes);
   if (served.length > concentrated.networksMax) return false;
   const successes = served.map(([, own]) => own.successes);
-  if (sum(successes) < concentrated.successes) return undefined;
-  if (sum(successes.slice(0, 2)) < concentrated.share * sum(successes)) return false;
-  const isBusy = 1_000 * sum(successes) >= concentrated.perSecond * (to - from);
+  if (sumOf(successes) < concentrated.successes) return undefined;
+  if (sumOf(successes.slice(0, 2)) < concentrated.share * sumOf(successes)) return false;
+  const isBusy = 1_000 * sumOf(successes) >= concentrated.perSecond * (to - from);
   return userAgents.size >= concentrated.userAgents || (isBusy && isPrivate(served[0]?.[0] ?? 0));
 }

@@ -5,6 +5,7 @@
  * be a consequence of earlier ones are omitted.
  */
 
+import { isAbsolute } from 'node:path';
 import { defaultEngineAddress } from '../../base/values/engine-address.ts';
 import { configuredChecks } from '../../commands/settings/health-checks.ts';
 import { type ConfigurationProblem, error } from '../../commands/settings/problem.ts';
@@ -17,15 +18,23 @@ import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
 import { withoutMeaninglessSettings } from './original-settings.ts';
-import { ConfigurationError, formatLocation, formatProblem, type Problem, pathText, problemList } from './problem.ts';
+import {
+  ConfigurationError,
+  formatLocation,
+  formatProblem,
+  type Problem,
+  pathText,
+  printable,
+  problemList,
+  type Report,
+} from './problem.ts';
 import { readSources } from './read-sources.ts';
-import { relativePaths } from './relative-paths.ts';
 import { parseTree } from './schema-problems.ts';
 import { checkPathLocations, secretLocations, urlLocations } from './secrets.ts';
-import { isPipe } from './source-file.ts';
+import { folderOf, isPipe } from './source-file.ts';
 import { tlsFileProblems } from './tls-file-problems.ts';
 import { locationAt, type MapTree } from './tree.ts';
-import { typedValue } from './typed-values.ts';
+import { type Typing, typedValue } from './typed-values.ts';
 import { validPart } from './valid-part.ts';
 
 export interface ReadConfigurationOptions {
@@ -223,4 +232,31 @@ export function rejectDigests(tree: MapTree, plain: object, report: (problem: Pr
       remedy,
     });
   }
+}
+
+interface RelativePaths {
+  readonly onFilePath: NonNullable<Typing['onFilePath']>;
+  /** A sentence for each path, by its first setting. */
+  readonly notes: ReadonlyMap<string, string>;
+}
+
+/**
+ * Relative paths in settings, such as `data_dir`, begin at the working directory, and those of `includes` and `${file:…}` at the folder of
+ * the file. Changing that would move the data of existing nodes, so the difference is stated wherever the two folders differ.
+ * Warns if a path exists only beside the file.
+ */
+function relativePaths(host: Host, warn: Report): RelativePaths {
+  const notes = new Map<string, string>();
+  const seen = new Set<string>();
+  const onFilePath: RelativePaths['onFilePath'] = (filePath, location, path) => {
+    if (isAbsolute(filePath) || filePath === 'builtin' || filePath.includes('://') || seen.has(filePath)) return;
+    seen.add(filePath);
+    const [used, beside] = [host.system.resolve(filePath), host.system.resolve(folderOf(host.system, location.file), filePath)];
+    if (used === beside) return;
+    const message = printable(`${filePath} is ${used}: it is relative to the working directory, not to the configuration file`);
+    notes.set(pathText(path), message);
+    if (!host.files.existsSync(used) && host.files.existsSync(beside))
+      warn({ ...location, path: pathText(path), message, remedy: `write ${beside} if that is meant` });
+  };
+  return { onFilePath, notes };
 }

@@ -1,5 +1,6 @@
 /** Decides when each check of servers is due: the first time, at its interval, and earlier for a retry or a recheck of its region. */
 
+import { groupBy } from '../../base/maps.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { type Slots, type Ticket, windowMin } from './scheduling/concurrency.ts';
 import { createDispatcher } from './scheduling/dispatcher.ts';
@@ -107,11 +108,5 @@ export function createCheckQueue({ clock, slots, backends, isUrgent, statusOf, s
 }
 
 function byEndpoint(checks: readonly SharedCheck[]): Iterable<readonly SharedCheck[]> {
-  const groups = new Map<string, SharedCheck[]>();
-  for (const check of checks) {
-    const others = groups.get(check.endpoint);
-    if (others === undefined) groups.set(check.endpoint, [check]);
-    else others.push(check);
-  }
-  return groups.values();
+  return groupBy(checks, ({ endpoint }) => [endpoint]).values();
 }

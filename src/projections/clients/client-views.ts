@@ -12,6 +12,7 @@
  * Clients without a region belong to the default region.
  */
 
+import { getOrCreate } from '../../base/maps.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
@@ -42,9 +43,7 @@ export function clientViewsOf(active: ActiveConfiguration, domain: Domain): read
     const allowed = allowedFor(client);
     const key = viewKey(allowed);
     if (key === viewKey(byDefault.allowed)) continue;
-    const view = views.get(key);
-    if (view === undefined) views.set(key, { clients: [client], allowed });
-    else view.clients.push(client);
+    getOrCreate(views, key, () => ({ clients: [], allowed })).clients.push(client);
   }
   return [byDefault, ...views.values()];
 }

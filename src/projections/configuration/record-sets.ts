@@ -3,7 +3,7 @@
  * belongs to the closest zone above its name, so glue of a nested zone in its parent is in none.
  */
 
-import { getOrCreate } from '../../base/maps.ts';
+import { getOrCreate, groupBy } from '../../base/maps.ts';
 import { createMemo, memoize } from '../../base/memoize.ts';
 import { keysToCompare, patched } from '../../base/patched-map.ts';
 import { characterStrings } from '../../base/values/record-data.ts';
@@ -45,8 +45,7 @@ const knownOwners = createMemo<Zone['records'], { readonly zone: string; readonl
 export function recordsByOwner({ name, records }: ZoneRecords): RecordsByOwner {
   const known = knownOwners.get(records);
   if (known?.zone === name) return known.index;
-  const index = new Map<string, StaticRecord[]>();
-  for (const record of records) getOrCreate(index, ownerName(record.name, name), () => []).push(record);
+  const index = groupBy(records, (record) => [ownerName(record.name, name)]);
   knownOwners.keep(records, { zone: name, index });
   return index;
 }
@@ -122,8 +121,7 @@ interface ChangedSet {
 /** The zones with these sets instead of their own. No set is named twice. */
 export function withRecordSets(zones: readonly Zone[], sets: readonly ChangedSet[]): Zone[] {
   const byName = zonesByName(zones);
-  const byZone = new Map<string | undefined, ChangedSet[]>();
-  for (const set of sets) getOrCreate(byZone, closestZoneName(byName, ownerOfSet(set.name)), () => []).push(set);
+  const byZone = groupBy(sets, (set) => [closestZoneName(byName, ownerOfSet(set.name))]);
   return zones.map((zone) => (byZone.has(zone.name) ? zoneWithSets(zone, byZone.get(zone.name) ?? []) : zone));
 }
 

@@ -26,7 +26,7 @@ import { describeDeadline, describeEvent } from './events.ts';
 import { comparisonText } from './outliers.ts';
 
 /** An address that clients may receive, with the share (0 to 1) of the answers that contain it. */
-interface ShownAddress {
+export interface ShownAddress {
   readonly address: string;
   readonly share: number;
 }

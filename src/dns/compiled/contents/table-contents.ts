@@ -4,17 +4,21 @@
  */
 import type { ServiceAnswer } from '../../../projections/answers/answers.ts';
 import { type AnswerSource, typesOfService } from '../../authority/records-at.ts';
-import type { Name } from '../../protocol/names.ts';
-import { createBlockBuilder } from '../block-buffer.ts';
+import { rankIn } from '../../dnssec/nsec.ts';
+import { type Name, suffixesOf } from '../../protocol/names.ts';
+import { type BlockBuilder, createBlockBuilder } from '../block-buffer.ts';
+import { buildDenialBlock, buildSoaBlock } from '../block-builder.ts';
+import type { Proof } from '../compiled-name.ts';
+import { proofAt } from '../load-balanced-names.ts';
+import { denialRecords, soaRecords } from '../shared-records.ts';
 import { createTableMemory, type InitialSizes } from '../table-memory.ts';
 import { differInAddressesOnly } from './changed-addresses.ts';
 import { type ClientBlocks, createClientBlocks } from './client-blocks.ts';
 import { type Aspect, createDependents, type Dependents, dependencyOn } from './dependents.ts';
-import { directoryExtent, nodeCount, rewriteDirectory } from './directory.ts';
+import { denialPointer, directoryExtent, nodeCount, rewriteDirectory, soaPointer } from './directory.ts';
 import { answeringZone, createNameBlocks, type NameNumbers } from './name-blocks.ts';
 import { emptyLayout, type Layout } from './table-layout.ts';
 import { createTableStore, type TableSize, type TableStore, type TableStoreOptions } from './table-store.ts';
-import { createZoneBlocks } from './zone-blocks.ts';
 import { zoneDifference } from './zone-difference.ts';
 import type { ZoneView } from './zone-views.ts';
 
@@ -157,4 +161,36 @@ function ownNames(layout: Layout): Name[] {
   return [...layout.zones.values()].flatMap((placed) =>
     [...placed.zone.nodes.keys()].filter((name) => answeringZone(layout, name) === placed),
   );
+}
+
+interface ZoneBlocks {
+  /** Does nothing unless the name is the apex of a zone. */
+  buildSoa(apex: Name): void;
+  /** Builds the NSEC records of the name. `known`: the proof of a plain load-balanced name, which has one. */
+  buildDenials(name: Name, known?: Proof): void;
+}
+
+/** Builds the blocks that negative responses share: the SOA of each zone, and its NSEC records in canonical order. */
+function createZoneBlocks(source: AnswerSource, layout: Layout, store: TableStore, builder: BlockBuilder): ZoneBlocks {
+  return {
+    buildSoa(apex) {
+      const placed = layout.zones.get(apex);
+      if (placed === undefined) return;
+      const parts = soaRecords(placed.zone, source);
+      buildSoaBlock(builder, parts.ttls, parts.behindOwner);
+      store.replace(soaPointer(store.memory(), placed), builder);
+    },
+    buildDenials(name, known) {
+      // At the apex of a nested zone, both zones have records.
+      for (const suffix of suffixesOf(name)) {
+        const placed = layout.zones.get(suffix);
+        const rank = placed?.ring && rankIn(placed.ring, name);
+        if (placed === undefined || rank === undefined) continue;
+        const proof = known ?? proofAt(placed.zone, name, source);
+        if (proof === undefined) continue;
+        buildDenialBlock(builder, denialRecords(placed.zone, proof.nsec, proof.signatures));
+        store.replace(denialPointer(store.memory(), placed, rank), builder);
+      }
+    },
+  };
 }

@@ -2,13 +2,12 @@
  * Reads the whole response for a monitor, within limits, and records its size and some of its headers. The size is that of the transferred
  * bytes. Text is decoded only as far as the conditions need it, or the result contains it. With `endsEarly`, the rest is not read.
  */
-import type { IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { Attempt } from '../attempt.ts';
 import { checkLimits, type FullResult } from '../check.ts';
 import type { Evaluation } from './conditions.ts';
 import { readText } from './http-body.ts';
-import { headersWithoutSecrets } from './response-headers.ts';
 
 /** Ends the attempt with the response. */
 export function readTransfer(attempt: Attempt, response: IncomingMessage, { failure, body }: Evaluation): void {
@@ -100,4 +99,11 @@ export function discardBody(attempt: Attempt, response: IncomingMessage, discard
     if (bytes > checkLimits.redirectBytesMax) end();
   };
   response.on('data', read).once('end', end);
+}
+
+const secretName = /cookie|authorization|token|secret|passw|api-?key|session/;
+
+/** Headers of a response for results that many can read: a session cookie in them would be a login. */
+function headersWithoutSecrets(headers: IncomingHttpHeaders): Record<string, string> {
+  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, secretName.test(name) ? '[redacted]' : String(value)]));
 }

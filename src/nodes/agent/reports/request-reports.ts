@@ -2,6 +2,8 @@
  * Reads the access logs, and sends their counts to every overwatch: at least as often as heartbeats, and every two seconds while a name
  * has trouble. Each report is complete, so none is repeated.
  */
+import { join } from 'node:path';
+import { z } from 'zod';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { MessageOf } from '../../../cluster/identity/agent-messages.ts';
 import { loggedNamesMax, type NameRequests, namesWithSuccessesMax, sendablePath } from '../../../cluster/identity/request-fields.ts';
@@ -9,13 +11,14 @@ import { type LogReader, openLogReader } from '../../../inputs/access-logs/log-r
 import { createNameCounts, type NameCount } from '../../../inputs/access-logs/name-counts.ts';
 import { checkMarksOf } from '../../../inputs/access-logs/own-checks.ts';
 import { type Clock, every } from '../../../platform/clock.ts';
+import { createFileWriter, followText } from '../../../platform/host/background-files.ts';
 import type { Files } from '../../../platform/host/files.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import { parseJson } from '../../../platform/parse-json.ts';
 import type { AgentSettings } from '../agent-settings.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
 import type { RequestReport } from '../links/outgoing-messages.ts';
 import type { OverwatchLinks } from '../links/overwatch-links.ts';
-import { openUnfilteredNames } from './unfiltered-names.ts';
 
 export interface RequestReports {
   /** It has no fields while no log is configured. */
@@ -175,4 +178,37 @@ function logChange(logger: RequestReportOptions['logger'], log: OpenLog): void {
   log.loggedReason = problem?.reason;
   if (problem === undefined) logger.info({ path: log.path }, 'access log problem ended');
   else logger.warn({ path: log.path, ...problem }, 'access log has a problem');
+}
+
+const fileSchema = z.object({ unfiltered: z.array(z.string().nullable()) });
+/** Names that the host no longer serves leave when there are more. */
+const namesMax = 2 * loggedNamesMax;
+
+/** Null stands for the lines and checks without a host name, whose success counts for all names. */
+interface UnfilteredNames {
+  has(name: string | null): boolean;
+  add(name: string | null): void;
+  /** Begins to store the names, if some are new. */
+  store(): void;
+}
+
+/**
+ * Remembers the names for which the access logs have shown a success. The lines of any other name may be filtered to errors, so those move no
+ * clients. The agent may restart while all pages fail, and must still trust its logs then. A lost file is rebuilt by the next successes.
+ */
+function openUnfilteredNames(files: Files, folder: string, logger: Pick<Logger, 'warn'>): UnfilteredNames {
+  const file = join(folder, 'access-logs.json');
+  const writer = createFileWriter(files, file, (reason) => logger.warn({ path: file, reason }, 'cannot store state of access logs'));
+  let names = new Set(fileSchema.safeParse(parseJson(followText(files, file)())).data?.unfiltered);
+  let storedSize = names.size;
+  return {
+    has: (name) => names.has(name) || names.has(null),
+    add: (name) => void names.add(name),
+    store() {
+      if (names.size === storedSize) return;
+      const unfiltered = [...names].slice(-namesMax);
+      [names, storedSize] = [new Set(unfiltered), unfiltered.length];
+      writer.write(`${JSON.stringify({ unfiltered })}\n`);
+    },
+  };
 }

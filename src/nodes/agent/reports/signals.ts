@@ -7,7 +7,7 @@ import { cpus, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { tryOr } from '../../../base/try-or.ts';
 import type { Claims, Signals as SignalsMessage } from '../../../cluster/identity/agent-messages.ts';
-import type { Clock } from '../../../platform/clock.ts';
+import { type Clock, every } from '../../../platform/clock.ts';
 import { groupFolders, type ReadText } from '../../../platform/control-groups.ts';
 import type { Host } from '../../../platform/host/host.ts';
 import { type CpuFolders, type CpuReading, cpuPercent, memoryPercent, readCpu } from './machine-load.ts';
@@ -76,13 +76,9 @@ export interface SignalsOptions {
 
 /** Measures immediately and then at each interval. Returns a function that stops it. */
 export function watchSignals({ clock, intervalMs, readLoad, failuresPerMinute, measured }: SignalsOptions): () => void {
-  let cancel = () => {};
-  const measure = () => {
-    cancel = clock.schedule(clock.now() + intervalMs, measure);
-    measured({ ...readLoad(), errorRate: failuresPerMinute(clock.now()) });
-  };
+  const measure = () => measured({ ...readLoad(), errorRate: failuresPerMinute(clock.now()) });
   measure();
-  return () => cancel();
+  return every(clock, intervalMs, measure);
 }
 
 /** Converts signals to the fields of a message. */
