@@ -90,7 +90,6 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     const ownHost = setupOwnHost(node, peers, delegation.lastParent);
     const checks = setupChecks(node, views, ownHost.behindNat);
     const { agents, facts: agentFacts } = await setupAgents(node, peers, isUnconfirmed);
-    const gossip = agents?.gossip;
     const connections = setupConnections(node, agents);
     setupDrainDecay(node, connections);
     const clientFacts = { ...setupPacketLoss(node, agents), ...setupRequests(node, agents) };
@@ -178,7 +177,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
         overwatchRoutes({
           geography: countries.geography,
           dnsNames,
-          gossip,
+          gossip: agents?.gossip,
           causes,
           views,
           problems: { list: problems.list, comparePeers: drift.comparePeers },
@@ -197,7 +196,7 @@ export function startOverwatch(options: NodeOptions, host: NodeHost): Promise<Ov
     await statusPage.open();
     const forChanges = { sharing: peers, previewReadiness, providerChecks: publishers.providerChecks };
     const running = await serve({ ...forChanges, isUnconfirmed, issuerKeys: issuers.keys, check: checks.check });
-    const gossipPort = gossip?.port ?? null;
+    const gossipPort = agents?.gossip.port ?? null;
     const ports = Object.entries({ dns: dnsPort, api: running.apiPort, metrics: running.metricsPort, gossip: gossipPort });
     const listeners = ports.map(([name, port]) => [name, port === null ? 'off' : `port ${port}`] as const);
     logger.info({ node: node.world.log.node, ...Object.fromEntries(listeners), position: node.engine.state.position }, 'serving');
