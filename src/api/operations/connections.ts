@@ -18,7 +18,7 @@ export const connectionsQuery = z.strictObject({
 });
 export type ConnectionsFilter = z.output<typeof connectionsQuery>;
 
-export const connectionsAnswer = z.strictObject({ at: isoTime, servers: z.array(serverConnections) });
+const connectionsAnswer = z.strictObject({ at: isoTime, servers: z.array(serverConnections) });
 export type { ServerConnections };
 
 export const listConnections = operation({
