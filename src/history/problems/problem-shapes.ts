@@ -40,12 +40,15 @@ export const problemListSchema = z.strictObject({
   counts: z.array(z.strictObject({ code, severity, count: z.int().positive() })).describe('Of all problems, listed or not.'),
   services: z.int().nonnegative().describe('Number of all services.'),
   visitors: z.string().optional().describe('Sentences about the worst effect on visitors. Set while some get errors, or that is unknown.'),
+  failed_services: z.int().optional().describe('Number of services that send visitors to a failed server, or to none. Omitted if 0.'),
 });
 export type ProblemList = z.output<typeof problemListSchema>;
 
 export function encodeProblems({ problems, counts, services, effects }: Problems): ProblemList {
   const visitors = effects?.visitors;
-  return { problems: problems.map(encodeProblem), counts: [...counts], services, ...(visitors !== undefined && { visitors }) };
+  const failed = effects?.unusual.filter(({ reason, isQuiet }) => !isQuiet && (reason === 'failed' || reason === 'no-address')).length;
+  const ofVisitors = { ...(visitors !== undefined && { visitors }), ...(failed ? { failed_services: failed } : {}) };
+  return { problems: problems.map(encodeProblem), counts: [...counts], services, ...ofVisitors };
 }
 
 function encodeProblem({ since, cause, service, message, ...problem }: Problem): ListedProblem {

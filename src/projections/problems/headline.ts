@@ -20,12 +20,12 @@ const clientsTexts: Readonly<Record<Impact, string>> = {
   unaffected: 'This does not affect visitors.',
 };
 
-/** Without checks, it is unknown whether visitors are harmed. */
+/** Without checks, or in a freeze, it is unknown whether visitors are harmed. */
 export const uncheckedEffect = 'visitors may be sent to dead servers';
 
 /** The title has no full stop, and the effect has whole sentences. */
 export function headlineOf({ code, title, clients, cause }: Omit<Listed, 'severity'>): { title: string; effect: string } {
-  if (code === 'names-unchecked') return { title, effect: `Meanwhile, ${uncheckedEffect}.` };
+  if (code === 'names-unchecked' || code === 'health-frozen') return { title, effect: `Meanwhile, ${uncheckedEffect}.` };
   return cause === undefined ? { title, effect: (clients && clientsTexts[clients]) ?? '' } : sentencesOf(cause.text);
 }
 

@@ -50,6 +50,8 @@ export interface NodeProblems {
   /** What the banner of its dashboard shows. Omitted by older nodes. */
   readonly worst?: ListedProblem | undefined;
   readonly visitors?: string | undefined;
+  /** By what their visitors get. A frozen name may have failed without a critical problem. */
+  readonly failedServices?: number | undefined;
   /** The number of all services, and of those with a problem, listed or not. */
   readonly services: number;
   readonly serviceCounts: Counts;
@@ -144,6 +146,7 @@ export function readProblemList(endpoint: string, list: ProblemList & { readonly
     causes: causes.flatMap(({ cause, code, remedy, runbook }) => (cause === undefined ? [] : { ...cause, code, remedy, runbook })),
     worst: entries.sort(worstFirst)[0],
     visitors: list.visitors,
+    failedServices: list.failed_services,
     services: list.services,
     ...(list.records_unknown && { isUnread: true }),
     serviceCounts: sums(list.counts.filter(({ code }) => serviceCodes.includes(code))),
