@@ -3,13 +3,21 @@
 import { type Impact, type Severity, severities } from './severities.ts';
 import { sentencesOf } from './words.ts';
 
+interface ListedCause {
+  readonly kind: string;
+  readonly text: string;
+  readonly explains?: readonly string[] | undefined;
+  readonly counts?: { readonly no_healthy_server: number };
+}
+
 /** A problem as the API lists it. Earlier releases lack `clients` and `explains`. */
 interface Listed {
   readonly code: string;
   readonly severity: Severity;
   readonly title: string;
   readonly clients?: Impact | undefined;
-  readonly cause?: { readonly kind: string; readonly text: string; readonly explains?: readonly string[] | undefined } | undefined;
+  readonly since?: string | null | undefined;
+  readonly cause?: ListedCause | undefined;
 }
 
 /** Each speaks only of its own problem, because another one may harm visitors at the same time. */
@@ -40,7 +48,13 @@ export function effectBeside(
 }
 
 export function worstFirst(a: Omit<Listed, 'title'>, b: Omit<Listed, 'title'>): number {
-  return severities.indexOf(a.severity) - severities.indexOf(b.severity) || placeOf(a) - placeOf(b);
+  return severities.indexOf(a.severity) - severities.indexOf(b.severity) || placeOf(a) - placeOf(b) || byLostNames(a, b);
+}
+
+/** Of causes that leave equally many names without a server, the later one took the last, where the visitors still are. */
+function byLostNames(a: Omit<Listed, 'title'>, b: Omit<Listed, 'title'>): number {
+  const [ofA, ofB] = [a.cause?.counts?.no_healthy_server ?? 0, b.cause?.counts?.no_healthy_server ?? 0];
+  return ofB - ofA || (ofA > 0 ? (b.since ?? '').localeCompare(a.since ?? '') : 0);
 }
 
 /** Among equals, a problem of the view of this overwatch comes first, because it may explain the others. Harm to clients follows. */
@@ -54,7 +68,7 @@ function placeOf({ code, cause, clients }: Omit<Listed, 'title'>): number {
 }
 
 /** Returns whether a problem is part of one of the causes, and so has no entry of its own. */
-export function explainedBy(causes: readonly (Pick<NonNullable<Listed['cause']>, 'explains'> | undefined)[]) {
+export function explainedBy(causes: readonly (Pick<ListedCause, 'explains'> | undefined)[]) {
   const parts = new Set(causes.flatMap((cause) => cause?.explains ?? []));
   return ({ code, subject }: { readonly code?: string | undefined; readonly subject: string }) => parts.has(`${code}:${subject}`);
 }
