@@ -52,11 +52,13 @@ export function withEssentialProblems(base: View, selection: Selection): View {
 
   const isOverloaded = (name: string) => covering(open, `overload ${name}`, 1) !== undefined;
 
-  const causes = base.causes.filter(({ key, event, level, since, names = [], counts, topics = [] }) => {
+  const causes = base.causes.filter(({ key, kind, event, level, since, names = [], counts, topics = [] }) => {
     const isOfOverload = level === 1 && !isOpen(key) && names.length === counts?.names && names.every(isOverloaded);
     // The warning about a standby must not hide a failover.
     const told = open.filter((each) => each.failure !== undefined && (each.event !== 'no_standby' || event === 'no_standby'));
-    const ofHosts = level === 1 && !isOpen(key) ? topics.map((topic) => covering(told, topic, level)) : [];
+    // Nor may one about some sites hide that their host is down.
+    const asWide = isWhole(kind) ? told.filter((each) => isWhole(each.kind)) : told;
+    const ofHosts = level === 1 && !isOpen(key) ? topics.map((topic) => covering(asWide, topic, level)) : [];
     const isOfToldHosts = ofHosts.length > 0 && !ofHosts.includes(undefined);
     if (isOfToldHosts && now - since < overloadGraceMs) for (const each of ofHosts) prolong(each as Incident, level);
     if ((isOfOverload || isOfToldHosts) && now - since < overloadGraceMs) return false;
@@ -113,6 +115,8 @@ function withLevelsOf(causes: readonly Incident[], lasting: Map<string, Level>):
   for (const { key, level } of causes) if (level > (lasting.get(key) ?? 2)) lasting.set(key, level);
   return lasting;
 }
+
+const isWhole = (kind: string): boolean => kind === 'region' || kind === 'host';
 
 function covering(incidents: readonly Incident[], topic: string, level: Level): Incident | undefined {
   return incidents.find((each) => each.level >= level && (each.key === topic || each.topics?.includes(topic)));
