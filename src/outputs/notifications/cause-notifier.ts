@@ -22,7 +22,7 @@ import {
 import { type CauseRecords, type CauseRecordsOptions, openCauseRecords, type Shared } from './cause-records.ts';
 import type { CauseMessage } from './cause-templates.ts';
 import { accountOf, noAccount, tellingOf } from './effects/account.ts';
-import { type Courses, followCourses, seenIn } from './effects/courses.ts';
+import { type Courses, followCourses, noteDisputes, seenIn } from './effects/courses.ts';
 import { openNamesOf, recordTold } from './effects/told-effects.ts';
 import type { Claim } from './isolation.ts';
 import { noteMissed, recordMissed } from './missed-outages.ts';
@@ -182,6 +182,7 @@ async function compare(running: Running): Promise<void> {
   catchUp(running, peers);
   const turn = { ...options.waits(), now: clock.now(), informedAt: running.informedAt, hasEnded: options.hasEnded };
   const seenByPeers = peers.flatMap(({ seen = [] }) => seen);
+  noteDisputes(running.courses, seenByPeers, turn.now);
   function checkedAt({ key }: CauseChange): number | undefined {
     const servers = checkedServers.get(key);
     return servers && options.failedAfter?.(servers);

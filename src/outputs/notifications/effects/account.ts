@@ -66,14 +66,16 @@ export function accountOf(courses: Courses, told: ToldEffects, circumstances: Ci
   const [harmful, improved, flapping] = [new Set<string>(), new Set<string>(), new Set<string>()];
   let dueAt = Infinity;
   for (const [name, course] of courses) {
-    const { present, since, flapsSince, shiftedAt } = course;
+    const { present, since, flapsSince, shiftedAt, disputedAt = 0 } = course;
     const { effect: before = 'usual', now: lastTold, isUnclear = false, sentAt = 0 } = told.get(name) ?? {};
     const effect = flapsSince !== undefined || (before === 'flapping' && now - since < stableMs) ? 'flapping' : present.effect;
     const rise = rankOf(effect) - rankOf(before) || Number(effect === 'harmed' && shiftedAt > sentAt);
     const worseForPeers = ofPeers.get(name)?.filter((seen) => rankOf(seen.effect) > rankOf(effect)) ?? [];
     const worseMs = Math.max(groupMs + causeFirstMs, present.reason === 'unwritten' ? unwrittenMs : 0);
     const milderMs = before === 'flapping' ? stableMs : Math.max(groupMs, holdMs / 2);
-    const at = flapsSince === undefined ? since + (rise < 0 ? milderMs : worseMs) : flapsSince + causeFirstMs;
+    // The alerts end only some seconds after a peer last saw them, and would miss an earlier message.
+    const changeAt = rise < 0 ? Math.max(since + milderMs, disputedAt + holdMs / 4) : since + worseMs;
+    const at = flapsSince === undefined ? changeAt : flapsSince + causeFirstMs;
     const isMilder = rise < 0 && worseForPeers.length === 0;
     function isListed(): boolean {
       if (rise < 0) return isMilder && now - since >= groupMs;

@@ -17,6 +17,8 @@ export interface Course {
   /** The addresses of its last harm, and since when none of those before is among them. */
   harmedOn: readonly string[];
   shiftedAt: number;
+  /** When a peer last saw a worse effect. */
+  disputedAt?: number;
   /** All addresses that it has blamed. */
   readonly blamed: Set<string>;
 }
@@ -74,6 +76,13 @@ function noteRise(course: Course, now: number): void {
 
 function newCourse(present: NameEffect, since: number): Course {
   return { present, since, lasted: 'usual', rises: [], flapsSince: undefined, harmedOn: [], shiftedAt: 0, blamed: new Set() };
+}
+
+export function noteDisputes(courses: Courses, seenByPeers: readonly StatedEffect[], now: number): void {
+  for (const seen of seenByPeers) {
+    const course = courses.get(seen.name);
+    if (course !== undefined && rankOf(seen.now ?? seen.effect) > rankOf(course.present.effect)) course.disputedAt = now;
+  }
 }
 
 /** For the peers. */
