@@ -145,3 +145,75 @@ test('a muted name and a drain send nothing', async () => {
   await world.pass(120_000);
   assert.deepEqual(chat(), []);
 });
+
+test('`status` does not count a frozen name as working while its visitors get errors', async () => {
+  const { run, attempt, expect, fail } = await given();
+  await run('ns1', `freeze --name ${www} --for 10m`);
+  fail('ns1', www);
+  await expect({ [www]: 'harmed' });
+  assert.match((await attempt('ns1', 'status')).stdout, /^1 of 2 names work/m);
+});
+
+test('`status` begins with the failure that took the last server of a name', async () => {
+  const { attempt, expect, fail } = await given();
+  for (const name of [www, blog]) fail('ns1', name);
+  await expect({ [www]: 'moved' });
+  fail('ns2', www);
+  await expect({ [www]: 'harmed' });
+  assert.match((await attempt('ns2', 'status')).stdout, /^ns2 fails for www.* Repair ns2\.\n.*ns1 is down/s);
+});
+
+/** A site of the primary has failed twice, and its alert is still open when the host loses power. */
+async function givenPowerLossAfterIncident() {
+  const all = await given();
+  const { world, hosts, run, fail } = all;
+  let ends = [fail('ns1', www), fail('ns1', blog)];
+  await world.pass(60_000);
+  for (const end of ends) end();
+  await world.pass(105_000);
+  await run('ns1', `drain ${addresses.ns2} --service ${blog} --reason work`);
+  ends = [fail('ns1', blog)];
+  await world.pass(80_000);
+  await run('ns1', `undrain ${addresses.ns2} --service ${blog}`);
+  await world.pass(45_000);
+  for (const end of ends) end();
+  await world.pass(110_000);
+  hosts.ns1.cutPower();
+  await world.pass(50_000);
+  return all;
+}
+
+test('an open alert about one site does not hide that its host is down', async () => {
+  const { chat } = await givenPowerLossAfterIncident();
+  assert.match(chat().at(-1) ?? '', /ns1 is down \(no response\)/, chat().join('\n'));
+});
+
+test('the alerts of two incidents end in one message, which has the price of the later one too', async () => {
+  const { world, hosts, chat } = await givenPowerLossAfterIncident();
+  await world.pass(60_000);
+  hosts.ns1.boot();
+  await world.pass(600_000);
+  const green = chat()
+    .slice(2)
+    .filter((text) => text.includes('🟢'));
+  assert.equal(green.length, 1, chat().join('\n'));
+  assert.match(green[0], /Visitors had errors for about [23]\d s/);
+});
+
+test('a name that flaps is not called well while a peer sends its visitors elsewhere', async () => {
+  const { world, attempt, chat, fail } = await given();
+  for (let round = 0; round < 3; round += 1) {
+    const end = fail('ns1', www);
+    await world.pass(60_000);
+    end();
+    await world.pass(300_000);
+  }
+  const heal = world.network.cut({ from: 'ns1', to: ['ns2'] });
+  await world.pass(100_000);
+  heal();
+  const { length } = chat();
+  await world.pass(90_000);
+  assert.match((await attempt('ns2', 'status')).stdout, /^www\S+ +healthy .* ns2 \(/m);
+  assert.match(chat().slice(length).join('\n'), /Some visitors of www\S+ are not served as usual yet.*ns2 works again/s);
+  assert.doesNotMatch(chat().slice(length).join('\n'), /www\S+ are now served by ns1/);
+});

@@ -22,6 +22,7 @@ import type { Causes } from '../../../projections/causes/causes.ts';
 import type { EffectText } from '../../../projections/causes/effect-text.ts';
 import type { NameEffect } from '../../../projections/causes/effects.ts';
 import type { Effects } from '../../../projections/problems/problems.ts';
+import { firstThree } from '../../../projections/problems/service-problems.ts';
 import { sentencesOf } from '../../../projections/problems/words.ts';
 import type { CauseChange, Comparison } from '../cause-changes.ts';
 import type { SentCause } from '../sent-causes.ts';
@@ -43,6 +44,8 @@ interface Entry extends StatedEffect {
   /** Whether a message has it even if none of its alerts is about the name. */
   readonly isListed: boolean;
   readonly isMilder: boolean;
+  /** It flaps, and is usual only for this overwatch. */
+  readonly isDisputed: boolean;
 }
 
 export interface Account {
@@ -83,7 +86,8 @@ export function accountOf(courses: Courses, told: ToldEffects, circumstances: Ci
       const isNews = effect === 'flapping' || (!present.isQuiet && now - since >= groupMs);
       return isNews && !isMuted(present) && !isDoubtful;
     }
-    const entry = { name, effect, present, isListed: isListed(), isMilder } as const;
+    const isDisputed = effect === 'flapping' && present.effect === 'usual' && disputedAt === now;
+    const entry = { name, effect, present, isListed: isListed(), isMilder, isDisputed } as const;
     entries.push(entry);
     if (entry.isListed && (rise !== 0 || isUnclear)) dueAt = Math.min(dueAt, at);
     // Only a change since the last message counts, so that peers that disagree do not take turns.
@@ -140,13 +144,15 @@ export function tellingOf(
   const told = entries.filter((entry) => entry.isListed || named.has(entry.name) || isSaid(entry));
   for (const { name } of told) named.delete(name);
   const unsaid = told.filter((entry) => (entry.isListed || entry.isMilder || entry.effect !== 'usual') && !isSaid(entry));
-  const textsOf = (flaps: boolean) => describe(unsaid.flatMap(({ effect, present }) => ((effect === 'flapping') === flaps ? present : [])));
+  const [agreed, disputed] = [unsaid.filter((entry) => !entry.isDisputed), unsaid.flatMap((entry) => (entry.isDisputed ? entry.name : []))];
+  const dispute = { effect: 'unknown', text: `Some visitors of ${firstThree(disputed)} are not served as usual yet.` } as const;
+  const textsOf = (flaps: boolean) => describe(agreed.flatMap(({ effect, present }) => ((effect === 'flapping') === flaps ? present : [])));
   return {
     effects: [
       ...told.map(({ name, effect, present }) => ({ name, effect, ...(effect === 'flapping' && { now: present.effect }) })),
       ...[...named].flatMap((name) => effects?.of(name) ?? []).map(({ name, effect }) => ({ name, effect })),
     ],
-    account: [...textsOf(true).map(asFlapping), ...textsOf(false)],
+    account: [...[...textsOf(true), ...(disputed.length > 0 ? [dispute] : [])].map(asFlapping), ...textsOf(false)],
   };
 }
 

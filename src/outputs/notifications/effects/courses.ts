@@ -87,6 +87,8 @@ export function noteDisputes(courses: Courses, seenByPeers: readonly StatedEffec
 
 /** For the peers. */
 export function seenIn(courses: Courses): StatedEffect[] {
-  const all = Array.from(courses, ([name, { present, flapsSince }]) => ({ name, effect: flapsSince ? 'flapping' : present.effect }));
+  const all = Array.from(courses, ([name, { present, flapsSince }]) =>
+    flapsSince ? { name, effect: 'flapping', now: present.effect } : { name, effect: present.effect },
+  );
   return all.filter(({ effect }) => effect !== 'usual');
 }
