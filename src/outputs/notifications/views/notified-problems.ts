@@ -42,6 +42,8 @@ export interface Sender {
   readonly sent: SentCauses;
   /** Omitted: addresses are shown alone. */
   readonly hostOf?: HostOf | undefined;
+  /** Whether any name is harmed, so that no text may reassure. */
+  readonly isHarmed?: boolean | undefined;
 }
 
 /** `list` is undefined if the node could not judge its problems. */
@@ -161,14 +163,15 @@ const headlineMin = 90;
 const product = 'opengslb';
 
 /** The text says where and what, whether visitors notice, and what to do. The evidence comes last, because a long text is cut. */
-function causeOf(problem: Omit<Problem, 'runbook'>, { node, now, hostOf }: Omit<Sender, 'sent'>): NotifiableCause {
+function causeOf(problem: Omit<Problem, 'runbook'>, { node, now, hostOf, isHarmed }: Omit<Sender, 'sent'>): NotifiableCause {
   const { code, severity, subject, title, text, since, clients, remedy, command, message } = problem;
   // The reader may not know what an overwatch is.
   const sender = `${product} on ${node}`;
   const words = (message?.title ?? title).replace(/\bthis (?:node|overwatch)\b/i, () => sender);
   const needsNode = !problemRules[code].isCommon && message?.title === undefined && !words.split(' ').includes(node);
   const named = (part: string): string => (hostOf === undefined ? part : withHosts(part, hostOf));
-  const effect = `; ${named(message?.effect ?? effects[clients])}.`;
+  const usual = isHarmed && clients === 'unprotected' ? 'visitors have less protection' : effects[clients];
+  const effect = `; ${named(message?.effect ?? usual)}.`;
   const headline = `${needsNode ? `${sender}: ` : ''}${named(words)}`;
   const advice = `${remedy.charAt(0).toUpperCase()}${remedy.slice(1).replace(/\.?$/, '.')}${command === undefined ? '' : ` Command: \`${command}\`.`}`;
   // Other texts may have the words of a user.

@@ -104,7 +104,7 @@ function wholeViewOf(recipient: CauseRecipient, contents: Contents, { node, cloc
   const cutOff = missed.size > 0 && isAlone?.() !== true ? [] : isolation.causes();
   const ofServers = wantsEssentials(recipient) ? contents.causes.map(withTopics) : contents.causes;
   const causes = [...cutOff, ...ofServers, ...untoldTakeovers(contents.takeovers, sent)];
-  const sender = { node, now: clock.now(), sent, hostOf };
+  const sender = { node, now: clock.now(), sent, hostOf, isHarmed: list?.effects?.unusual.some(({ effect }) => effect === 'harmed') };
   const selection = { ...sender, list, topicOf, graceStarts, covers, webhook: webhook.settings().name };
   if (needsProblems && wantsProblems(recipient)) {
     const problems = notifiedProblems(list, sender);

@@ -50,3 +50,11 @@ test('the first sentence of each problem is short and says whether visitors noti
     }
   }
 });
+
+test('no problem says that visitors notice nothing while a name is harmed', () => {
+  const problem = { code: 'hosts-cut-off', severity: 'warning', subject: 'a', title: 'Cut', text: '', clients: 'unprotected', remedy: '' };
+  const list = { problems: [problem], counts: [{ ...problem, count: 1 }] };
+  const textOf = (isHarmed: boolean) => notifiedProblems(list, { node: 'a', now: 0, sent: new Map(), isHarmed }).causes[0].text;
+  assert.match(textOf(false), /^Cut; visitors notice nothing yet\./);
+  assert.match(textOf(true), /^Cut; visitors have less protection\./);
+});
