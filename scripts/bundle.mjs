@@ -38,9 +38,12 @@ const program = {
 const keptImports = {
   name: 'kept imports',
   setup: ({ onResolve }) =>
-    onResolve({ filter: /^\./ }, ({ kind, path }) =>
-      kind === 'entry-point' ? null : { path: path.replace(/\.ts$/, '.js'), external: true },
-    ),
+    onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
+      if (kind === 'entry-point') return null;
+      // Any other module is missing in dist, which would show only when its importer starts.
+      const isBuilt = [...starters, ...commandLine, ...otherPrograms].includes(join(resolveDir, path));
+      return isBuilt ? { path: path.replace(/\.ts$/, '.js'), external: true } : { errors: [{ text: `${path} is only in the bundles` }] };
+    }),
 };
 
 const shared = {
