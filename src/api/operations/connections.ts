@@ -19,6 +19,7 @@ export const connectionsQuery = z.strictObject({
 export type ConnectionsFilter = z.output<typeof connectionsQuery>;
 
 const connectionsAnswer = z.strictObject({ at: isoTime, servers: z.array(serverConnections) });
+
 export type { ServerConnections };
 
 export const listConnections = operation({
