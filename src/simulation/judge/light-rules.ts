@@ -26,7 +26,7 @@ export function problemsIn(stdout: string): readonly ShownProblem[] | undefined 
 const message = z.object({
   overwatch: z.string(),
   causes: z.array(z.object({ key: z.string(), status: z.string(), severity: z.string(), text: z.string(), names: z.array(z.string()) })),
-  effects: z.array(z.object({ name: z.string(), effect: z.string() })).default([]),
+  effects: z.array(z.object({ name: z.string(), effect: z.string(), now: z.string().optional() })).default([]),
 });
 export type Message = z.output<typeof message>;
 

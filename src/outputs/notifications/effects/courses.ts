@@ -50,8 +50,10 @@ export function followCourses(courses: Courses, effects: Effects, { now, groupMs
     if (present.effect !== course.present.effect) course.since = now;
     course.present = present;
     if (present.effect === 'harmed' && !present.blamed.some((address) => course.harmedOn.includes(address))) {
+      // Servers of a pool that all fail in part take turns in their checks, which changes nothing for visitors.
+      const hasLeft = course.harmedOn.length > 0 && !course.harmedOn.some((address) => present.served.includes(address));
       // This counts as a rise, so that a harm which wanders flaps too.
-      if (course.harmedOn.length > 0 && present.blamed.length > 0) [course.since, course.shiftedAt, course.lasted] = [now, now, 'moved'];
+      if (hasLeft && present.blamed.length > 0) [course.since, course.shiftedAt, course.lasted] = [now, now, 'moved'];
       course.harmedOn = present.blamed;
     }
     for (const address of present.blamed) course.blamed.add(address);

@@ -92,7 +92,8 @@ export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatc
   /** The severity of each open alert, by its key. */
   const open = new Map<string, string>();
   /** The effect of each name by the last message about it. */
-  const told = new Map<string, string>();
+  const told = new Map<string, Message['effects'][number]>();
+  const lastOf = (name: string): string => told.get(name)?.effect ?? 'usual';
   const effectsOf = watchEffects(context);
   /** The messages since the first fault. */
   let received: Received[] = [];
@@ -114,7 +115,7 @@ export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatc
     if (!isAgreed || !running.every(isAble)) return;
     // Where two effects are true, a change of the answers may be one of the effect.
     const key = `${effects} ${effects.length > 1 && views[0]?.answered} ${all.map((each) => each.changedAt)} ${running.map(truth.runningSince)}`;
-    const last = told.get(service) ?? 'usual';
+    const last = lastOf(service);
     const afterMs = Math.max(...all.map((each) => toldWithinMs(truth, each))) + (last === 'flapping' ? stableMs : 0);
     const breach = () => !effects.includes(last) && `its effect is ${effects.join(' or ')}, but the webhook was last told ${last}`;
     const excuse = all.some((each) => each.mayBeFrozen) && 'freeze';
@@ -202,9 +203,9 @@ export function watchMessages(context: RuleContext, ledger: Ledger): MessageWatc
     receive(message) {
       const own = findings.resultsOf(message.overwatch, null);
       const alerts = alertsIn(message);
-      const news = message.effects.filter(({ name, effect }) => effect !== (told.get(name) ?? 'usual'));
-      const worse = news.filter(({ name }) => (told.get(name) ?? 'usual') === 'usual').map(({ name }) => name);
-      for (const { name, effect } of news) told.set(name, effect);
+      const news = message.effects.filter(({ name, effect, now: present }) => effect !== lastOf(name) || present !== told.get(name)?.now);
+      const worse = news.filter(({ name }) => lastOf(name) === 'usual').map(({ name }) => name);
+      for (const each of news) told.set(each.name, each);
       received.push({ ...message, isNews: news.length > 0 });
       for (const { key, status, severity } of message.causes) {
         if (status === 'firing') open.set(key, severity);

@@ -1,0 +1,28 @@
+# opengslb simulate --scenario FILE --seed 941045
+description: "Law 7: all servers of a pool fail in part and take turns in their checks, which is one harm and one message"
+configuration:
+  regions:
+    - name: eu
+      health_check: { interval: 3s, timeout: 1s, path: /health }
+      servers: [ { service: app.gslb.example.com, address: 10.0.1.1 } ]
+    - name: us
+      health_check: { interval: 3s, timeout: 1s, path: /health }
+      servers: [ { service: app.gslb.example.com, address: 10.0.2.1 } ]
+  domains: [ { name: app.gslb.example.com, regions: [ eu, us ], ttl: 5, public: true, routing_algorithm: round-robin } ]
+  dns:
+    zones: [ { name: gslb.example.com, nameservers: [ { name: ns.gslb.example.com, address: 198.18.0.1 } ] } ]
+    return_last_healthy: true
+    return_drained: false
+  overwatch:
+    public_servers: true
+    stale: { remove_after: 30s }
+    notifications: { group_wait: 8s }
+    validation: { confirm_takeovers: true, outlier_detection: true }
+  guards: { prove_checks: true, protect_changes: true, protect_people: true, protect_zones: true }
+  webhooks: [ { name: chat, url: https://hooks.example.com/, essential_problems: true } ]
+duration: 3m7s
+spare_servers:
+  - { service: app.gslb.example.com, address: 203.0.113.91, port: 80 }
+steps:
+  - { at: 1m40s, for: 5m, failing: { server: all, share: 50% } }
+peers: true
