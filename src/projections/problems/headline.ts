@@ -54,7 +54,8 @@ export function worstFirst(a: Omit<Listed, 'title'>, b: Omit<Listed, 'title'>): 
 /** Of causes that leave equally many names without a server, the later one took the last, where the visitors still are. */
 function byLostNames(a: Omit<Listed, 'title'>, b: Omit<Listed, 'title'>): number {
   const [ofA, ofB] = [a.cause?.counts?.no_healthy_server ?? 0, b.cause?.counts?.no_healthy_server ?? 0];
-  return ofB - ofA || (ofA > 0 ? Date.parse(b.since ?? '') - Date.parse(a.since ?? '') || 0 : 0);
+  if (ofA !== ofB || ofA === 0 || a.since === b.since) return ofB - ofA;
+  return (a.since ?? '') < (b.since ?? '') ? 1 : -1;
 }
 
 /** Among equals, a problem of the view of this overwatch comes first, because it may explain the others. Harm to clients follows. */
