@@ -271,3 +271,19 @@ test('warns at a restore of all hosts that later revocations are lost, and bring
   await runWith(judy, 'ns2', 'tokens list');
   assert.match(await redeem(invitation), /the token is not valid/);
 });
+
+test('lets a reader of events wait while a restored overwatch cannot confirm its token, and then names the restore', async () => {
+  const kim = await createAdmin('kim');
+  await eventually(() => runWith(kim, 'ns1', 'tokens list'));
+  await run('ns1', 'backup one.tar.gz');
+  await run('ns1', 'tokens create later --role operator');
+  const tail = hosts.ns1.spawn(['events', 'tail', '--follow'], { env: { OPENGSLB_TOKEN: kim } });
+  await world.pass(3_000);
+  await stop('ns1', 'ns2');
+  await run('ns1', 'restore one.tar.gz');
+  await start('ns1');
+  await world.pass(10_000);
+  assert.equal(tail.exitCode, undefined, tail.stderr);
+  await start('ns2');
+  await eventually(() => assert.match(`${tail.exitCode} ${tail.stderr}`, /^1 .*the cursor is not of the present log/s));
+});

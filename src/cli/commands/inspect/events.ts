@@ -118,7 +118,7 @@ async function nextPage(io: Io, client: NodeClient, flags: TailFlags, start: Eve
         reportIncomplete(io, `events ${from} to ${page.oldest - 1} were deleted from the log`);
       return page;
     } catch (error) {
-      if (!(error instanceof NodeError) || error.kind === 'rejected') throw error;
+      if (!(error instanceof NodeError) || (error.kind === 'rejected' && error.reason !== 'not-available')) throw error;
       if (!unreachable) warn(io, `${error.message}; retrying`);
       unreachable = true;
     }
