@@ -815,7 +815,9 @@ describe('a log', () => {
     await second.engine.fold(first.log, (events) => positions.push(...events.map(({ position }) => position)));
     assert.equal(digest(second.engine.state), digest(first.engine.state));
     assert.equal(answersDigest(second.engine.state), answersDigest(first.engine.state));
-    assert.deepEqual(second.changes, first.changes);
+    // A replay reads several batches at once.
+    const unbatched = ({ isPartial: _, ...change }) => change;
+    assert.deepEqual(second.changes.map(unbatched), first.changes.map(unbatched));
     assert.deepEqual(
       positions,
       positions.map((_, index) => index + 1),

@@ -38,12 +38,17 @@ async function changedDomain(test: TestContext, settings: object = { ttl: 7 }, n
 
 it('takes the system time of a peer as evidence only if that peer does not doubt it', async (test) => {
   const { parts } = await changedDomain(test);
-  const compared = [];
+  const [compared, doubted] = [[], []];
   let isPlausible = false;
   const clock = {
     ...parts.clock,
     systemNow: () => 5,
-    trust: { timeBeforeStep: () => 5, isPlausible: () => isPlausible, compare: (time) => compared.push(time) },
+    trust: {
+      timeBeforeStep: () => 5,
+      isPlausible: () => isPlausible,
+      compare: (time) => compared.push(time),
+      noteDoubted: (time) => doubted.push(time),
+    },
   };
   const handlers = new Map();
   const peer = { url: 'ams', request: async ({ path }, message) => handlers.get(path)(message, peer) };
@@ -55,7 +60,7 @@ it('takes the system time of a peer as evidence only if that peer does not doubt
   await exchange.syncNow();
   isPlausible = true;
   await exchange.syncNow();
-  assert.deepEqual(compared, [5]);
+  assert.deepEqual({ compared, doubted }, { compared: [5], doubted: [5] });
 });
 
 it('fetches and sends what differs in one comparison, with a peer that cannot connect to this node', async (test) => {
