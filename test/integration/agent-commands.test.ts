@@ -41,7 +41,7 @@ async function errorOf(context: TestContext, check: object, port = 1): Promise<s
     failed() {},
   });
   context.after(() => backends.stop());
-  await until('the first result', () => backends.list()[0]?.checkedAt !== null);
+  await until('the first result', () => backends.list()[0]?.since !== null);
   return backends.list()[0]?.error;
 }
 
