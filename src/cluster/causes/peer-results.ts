@@ -8,6 +8,8 @@ import { backendKey } from '../../projections/agents/claims.ts';
 import { failsHereBy, type PeerResults } from '../../projections/causes/outside-evidence.ts';
 import { isAnyPassing } from '../../projections/decision/paths.ts';
 import { healthOf } from '../../projections/health/health.ts';
+import { hasOutsideChecks } from '../../projections/health/own-host.ts';
+import { announcedAddressesOf } from '../../projections/intent/peers.ts';
 import { hasCommonCause, isKept } from '../../projections/outliers/comparisons.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
@@ -21,6 +23,12 @@ const requestMsMax = 1_000;
 const ageMsMax = 2_000;
 /** A round without a response says nothing about a request that comes so much later. */
 const aloneMsMax = 30_000;
+
+interface Response {
+  readonly byService: ResultsByService;
+  /** With `outside_checks`, the addresses of the peer's host. */
+  readonly own: readonly string[];
+}
 
 interface Round {
   readonly at: number;
@@ -38,7 +46,10 @@ export function followPeerResults(
   let round: Round | undefined;
   async function ask(servers: readonly Server[], at: number): Promise<PeerResults> {
     const services = [...new Set(servers.map(({ service }) => service))];
-    const requests = channel.peers().map((peer) => requestCheckResults(peer, services, requestMsMax));
+    const requests = channel.peers().map(async (peer): Promise<Response | undefined> => {
+      const byService = await requestCheckResults(peer, services, requestMsMax);
+      return byService && { byService, own: hasOutsideChecks(state.configuration) ? announcedAddressesOf(state.intent, peer) : [] };
+    });
     const responses = (await Promise.all(requests)).filter((response) => response !== undefined);
     isAlone = responses.length === 0;
     return combine(state, servers, responses, at);
@@ -58,15 +69,19 @@ const isHealthy = ({ health }: State, { service, address, port }: Server): boole
   healthOf(health, service, address, port)?.status === 'healthy';
 
 /** Applies the third row of `projections/decision/paths.ts`. The success of one peer wins over the failures of others. */
-function combine(state: State, servers: readonly Server[], responses: readonly ResultsByService[], at: number): PeerResults {
+function combine(state: State, servers: readonly Server[], responses: readonly Response[], at: number): PeerResults {
   const passedAt = new Map<string, number>();
   const failing = new Set<string>();
-  for (const [service, results] of responses.flatMap((response) => [...response])) {
-    if (!isAnyPassing(results)) continue;
-    for (const { address, port, result, checkAgeMs } of results) {
-      const key = backendKey({ service, address, port });
-      if (result === 'passing') passedAt.set(key, Math.max(passedAt.get(key) ?? 0, at - checkAgeMs));
-      else if (result === 'failing') failing.add(key);
+  for (const { byService, own } of responses) {
+    for (const [service, results] of byService) {
+      if (!isAnyPassing(results)) continue;
+      // A peer reaches its own host also behind a closed firewall, so that alone does not show that visitors get in.
+      const isFromOutside = isAnyPassing(results.filter(({ address }) => !own.includes(address)));
+      for (const { address, port, result, checkAgeMs } of results) {
+        const key = backendKey({ service, address, port });
+        if (result === 'passing') passedAt.set(key, Math.max(passedAt.get(key) ?? 0, isFromOutside ? at - checkAgeMs : 0));
+        else if (result === 'failing') failing.add(key);
+      }
     }
   }
   const combined = new Map<string, 'reached' | 'fails-elsewhere'>();
@@ -74,7 +89,7 @@ function combine(state: State, servers: readonly Server[], responses: readonly R
     const key = backendKey(server);
     // A server that fails in part has no time since which it fails, so any success of a peer counts.
     const isInPart = hasCommonCause(state, server.service) && (isKept(state, server.service, server.address) || isHealthy(state, server));
-    if ((passedAt.get(key) ?? 0) > (isInPart ? 0 : failsHereBy(state, server))) combined.set(key, 'reached');
+    if (isInPart ? passedAt.has(key) : (passedAt.get(key) ?? 0) > failsHereBy(state, server)) combined.set(key, 'reached');
     else if (failing.has(key)) combined.set(key, 'fails-elsewhere');
   }
   return combined;

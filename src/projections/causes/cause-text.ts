@@ -11,6 +11,7 @@ import { answerOf } from '../answers/answers.ts';
 import { activeFallbackOf } from '../answers/client-answers.ts';
 import { isDrained } from '../decision/condition.ts';
 import { isSelected } from '../explain/candidates.ts';
+import { outlierOf } from '../outliers/comparisons.ts';
 import { firstThree } from '../problems/service-problems.ts';
 import { counted, detailsMark } from '../problems/words.ts';
 import { isUnread, type ServedZone, zoneOfName } from '../provider/served-zone.ts';
@@ -72,11 +73,13 @@ type Outcome = keyof typeof outcomes;
 
 const isBehind = (outcome: Outcome): boolean => outcome === 'unwritten' || outcome === 'lagging';
 
-function outcomeOf({ server, effect, remaining }: FailedServer, served: ServedZone | undefined): Outcome {
+function outcomeOf(state: State, { server, effect, remaining }: FailedServer, served: ServedZone | undefined): Outcome {
   if (isUnread(served && zoneOfName(served, server.service)) && outcomes[effect][0].includes('HOSTS')) return 'unread';
   const records = served?.names.get(server.service);
   if (effect === 'unwritten' && records?.lags.length && records.differsSince === undefined) return 'lagging';
   if (effect === 'no_healthy_server' && remaining.length > 0) return 'stranded';
+  // While the primary is held, its standby has the visitors.
+  if (effect === 'no_standby' && remaining.some((address) => outlierOf(state, server.service, address))) return 'last_server';
   if (remaining.length > 0 || !outcomes[effect][0].includes('HOSTS')) return effect;
   return effect === 'none' ? 'unknown' : 'waiting';
 }
@@ -148,7 +151,7 @@ function effectSentences(
   { factor, members, names: examples }: Facts,
   showsFamily: boolean,
 ): readonly string[] {
-  const byOutcome = groupBy(members, (member) => [outcomeOf(member, served)]);
+  const byOutcome = groupBy(members, (member) => [outcomeOf(state, member, served)]);
   const failed = new Set(members.map(({ server }) => hosts.nameAt(server.address)));
   const seen = new Set<string>();
   const groups = (Object.keys(outcomes) as Outcome[]).flatMap((outcome) => {

@@ -138,6 +138,9 @@ function viewFactors(state: State, failures: Failures, { node, reachedByPeers }:
     const checked = failures.failed.filter(
       ({ server, status }) => familyOf(server.address) === family && status.decidedBy === 'validation',
     );
+    // The healthy server of a peer may be on its own host, behind a closed firewall.
+    const evidence = new Set(checked.map((each) => each.evidence));
+    if (evidence.has('fails-elsewhere') && !evidence.has('reached')) return false;
     if (reachedByPeers !== undefined) return checked.length > 0 && reachedByPeers.includes(family);
     const silent = checked.filter(({ server }) => healthOf(state.health, server.service, server.address, server.port)?.confirmed === false);
     return new Set(silent.map(({ server }) => server.region)).size > 1;
