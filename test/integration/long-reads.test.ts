@@ -50,7 +50,9 @@ test('derives the same changes in a thread, also of events that are appended mea
   const changesOf = (position: number) => Promise.all(pasts.map((past) => past.changesOf(position)));
   for (let position = 1; position <= log.end.position; position += 1) {
     const [found, expected] = await changesOf(position);
-    assert.deepEqual([found, found?.after.length !== 0], [expected, true]);
+    assert.deepEqual(found, expected);
+    // The changes of a batch follow its last event.
+    if (position === log.end.position) assert.notEqual(found.after.length, 0);
   }
   const { first } = await log.append([cleared(a)], 3_000, { sync: true });
   const [found, expected] = await changesOf(first);
