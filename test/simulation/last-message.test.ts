@@ -217,3 +217,15 @@ test('a name that flaps is not called well while a peer sends its visitors elsew
   assert.match(chat().slice(length).join('\n'), /Some visitors of www\S+ are not served as usual yet.*ns2 works again/s);
   assert.doesNotMatch(chat().slice(length).join('\n'), /www\S+ are now served by ns1/);
 });
+
+test('no message says that a host works again while it fails for another name', async () => {
+  const { world, chat, fail } = await given();
+  const end = fail('ns1', www);
+  await world.pass(90_000);
+  fail('ns1', blog);
+  await world.pass(120_000);
+  end();
+  await world.pass(300_000);
+  assert.doesNotMatch(chat().join('\n'), /works again|Nothing needs to be done/);
+  assert.match(chat().at(-1), /Repair what still fails: ns1/);
+});

@@ -123,7 +123,7 @@ export const senderNote = (overwatch: string): string => ` (reported by ${overwa
 /** A phone shows only the heading, so it names two failed hosts if they fit. */
 function headingOf(titles: readonly string[]): string {
   const [first = '', second] = titles.map(withoutEffect);
-  const both = `${first}${titles.some((title) => /^(?:Resolved|Visitors|It is|No longer|Earlier)/.test(title)) ? ';' : ', and'} ${second}`;
+  const both = `${first}${titles.some((title) => /^(?:Resolved|Visitors|It is|The alert|No longer|Earlier)/.test(title)) ? ';' : ', and'} ${second}`;
   return titles.length === 2 && both.length < 140
     ? both
     : `${truncateWithEllipsis(first, 110)}; ${counted(titles.length - 1, 'more change')} below`;

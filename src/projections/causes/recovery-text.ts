@@ -4,7 +4,7 @@ import { answerOf } from '../answers/answers.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { counted } from '../problems/words.ts';
 import { isUnread, type ServedZone, zoneOfName } from '../provider/served-zone.ts';
-import { serversOf } from '../servers/registry.ts';
+import { serversOf, servicesAt } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { asText } from './cause-text.ts';
 import { effectOf, type NameEffect } from './effects.ts';
@@ -44,7 +44,10 @@ export function recoveryOf(
 ): Recovery {
   const hosts = hostWordsOf(state, names);
   const listed = (some: readonly string[]) => hosts.listed(some) ?? 'several servers';
-  const failed = names.flatMap((name) => serviceFailuresOf(state, name)?.failed ?? []);
+  const failuresOf = (name: string) => serviceFailuresOf(state, name)?.failed ?? [];
+  // A host does not work again while it fails for another name. The first hundred keep a large host cheap.
+  const beside = addresses.flatMap((address) => servicesAt(state.registry, address).slice(0, 100)).flatMap(failuresOf);
+  const failed = [...names.flatMap(failuresOf), ...beside.filter((each) => addresses.includes(each.server.address) && !each.isPlanned)];
   const effects = names.flatMap((name) => effectOfName(name) ?? []);
   const harmful = effects.flatMap(({ effect, blamed }) => (effect === 'harmed' ? blamed : []));
   const failing = [...failed.flatMap(({ server, isPlanned }) => (isPlanned ? [] : server.address)), ...harmful];
