@@ -7,9 +7,9 @@ import { getOrCreate } from '../../base/maps.ts';
 import { isSame } from '../../base/plain-data.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Event } from '../../events/event.ts';
+import { illnessEndsAt } from '../../projections/causes/server-harm.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { healthOf } from '../../projections/health/health.ts';
-import { recordOf } from '../../projections/outliers/server-records.ts';
 import { servedAnswersOf } from '../../projections/provider/observed-records.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
@@ -127,16 +127,13 @@ function revertedEditsIn(state: State, { type, data }: Event): readonly string[]
 }
 
 /** Returns the name whose failures the event may have changed, and how long ago that change has happened. A routine result changes none. */
-export function evidenceIn(
-  state: State,
-  { type, data, position }: Event,
-): { readonly service: string; readonly agoMs: number } | undefined {
+export function evidenceIn(state: State, { type, data }: Event): { readonly service: string; readonly agoMs: number } | undefined {
   if (type === 'vote.recorded') return { service: data.service, agoMs: 0 };
   if (type === 'validation.recorded' || type === 'look.recorded') {
     const { service, address, port, totalUs } = data;
     const isTurn = type === 'validation.recorded' && healthOf(state.health, service, address, port)?.run === 1;
-    const last = recordOf(state, data)?.results.at(-1);
-    return isTurn || (last?.position === position && last.harm > 0) ? { service, agoMs: Math.round(totalUs / 1_000) } : undefined;
+    // During an illness, a passed check is evidence too: it can make the failure before it a single one.
+    return isTurn || illnessEndsAt(state, data) > state.at ? { service, agoMs: Math.round(totalUs / 1_000) } : undefined;
   }
   if (type !== 'requests.counted') return undefined;
   // The first report of a pattern stands for all the time that it covers. Later reports overlap, so each stands for its middle.

@@ -13,7 +13,7 @@ import { isFailure } from '../decision/condition.ts';
 import { evidenceIn } from '../decision/evidence.ts';
 import { healthOf } from '../health/health.ts';
 import { isPassing } from '../health/votes.ts';
-import { recordOf } from '../outliers/server-records.ts';
+import { recordOf, type ServerKey } from '../outliers/server-records.ts';
 import { ownSourcesOf } from '../servers/read-sources.ts';
 import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
@@ -33,6 +33,6 @@ export function harmAt(state: State, server: Server, at = state.at): 'certain' |
   return isFailure(observed.operational) && observed.basis !== 'checks' && observed.basis !== 'fails-alone' ? 'possible' : undefined;
 }
 
-export function illnessEndsAt(state: State, server: Server): number {
+export function illnessEndsAt(state: State, server: ServerKey): number {
   return (recordOf(state, server)?.results.findLast(({ harm }) => harm > 0)?.at ?? -Infinity) + illnessEndsMs;
 }
