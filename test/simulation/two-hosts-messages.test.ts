@@ -89,7 +89,7 @@ function cutStandbyPower() {
 
 const stopped = (server) => () => world.servers.disturb([server], { kind: 'down' });
 const failedOver = `${service} now goes to ns2. Visitors are served there, after a short interruption. Repair ns1`;
-const noStandby = `${service} stays on ns1, with no standby left. Visitors are not affected by this failure. Repair ns2`;
+const noStandby = `${service} stays on ns1, with no standby left. Visitors are served there. Repair ns2`;
 
 test('reports a failover that is shorter than the default interval of checks', async () => {
   const { during } = await messagesOf(stopped(primary), 25_000);

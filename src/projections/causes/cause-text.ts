@@ -63,7 +63,7 @@ const outcomes = {
   blind: ['keeps its last healthy addresses, which work', 'keep their last healthy addresses, which work', 'are not affected'],
   failover: ['now goes to HOSTS', 'now go to HOSTS', 'are served there, after a short interruption'],
   united: ['goes to HOSTS', 'go to HOSTS', 'are served by the hosts that they reach'],
-  no_standby: ['stays on HOSTS, with no standby left', 'stay on HOSTS, with no standby left', 'are not affected by this failure'],
+  no_standby: ['stays on HOSTS, with no standby left', 'stay on HOSTS, with no standby left', 'are served there'],
   last_server: ['now goes only to HOSTS', 'now go only to HOSTS', mayHaveSeenErrors],
   ipv6_failed: ['goes to HOSTS, and still has a standby for IPv4', 'go to HOSTS, and still have a standby for IPv4', mayHaveSeenErrors],
   none: ['goes to HOSTS', 'go to HOSTS', mayHaveSeenErrors],

@@ -1,6 +1,7 @@
 /** The text about the end of a cause. It follows from the present state, because a cause also ends without a repair, or without a failback. */
 
 import { answerOf } from '../answers/answers.ts';
+import type { Candidate } from '../answers/candidate-tiers.ts';
 import { isSelected } from '../explain/candidates.ts';
 import { counted } from '../problems/words.ts';
 import { isUnread, type ServedZone, zoneOfName } from '../provider/served-zone.ts';
@@ -60,7 +61,10 @@ export function recoveryOf(
     if (answer === undefined) return [];
     if (isUnread(served && zoneOfName(served, name)))
       return { stays: false, isServed: false, text: `${shortened(name, 80)} has unknown DNS records` };
-    const healthy = answer.candidates.flatMap((each) => (each.tier === 'healthy' && isSelected(each, answer) ? each.address : []));
+    // A freeze keeps the tier of a server that has been repaired.
+    const works = ({ tier, servers }: Candidate) =>
+      tier === 'healthy' || (state.frozenServices.has(name) && servers.every(({ condition }) => condition.operational === 'working'));
+    const healthy = answer.candidates.flatMap((each) => (works(each) && isSelected(each, answer) ? each.address : []));
     const records = healthy.length === 0 ? undefined : served?.names.get(name);
     const received = records?.addresses ?? healthy;
     const isBack = hasMoved && received.some((address) => addresses.includes(address));

@@ -23,3 +23,12 @@ test('the failure of a standby affects visitors while the primary is held', asyn
   const { chat } = await play({ story: '', broken: [], hasLogs: true, duration: '5m', steps });
   assert.match(chat.at(-1).text, /ow-2 is down .* now goes only to ow-1\. Visitors are served, but some may have seen errors/);
 });
+
+test('a repair during a freeze ends with served visitors', async () => {
+  const steps = [
+    ...[primary, standby].map((down) => ({ at: '100s', for: '70s', down })),
+    { at: '140s', run: { on: 'ow-1', command: 'freeze --for 1h --reason work' } },
+  ];
+  const { chat } = await play({ story: '', broken: [], duration: '4m', steps });
+  assert.match(chat.at(-1).text, /🟢 ow-1 works again .* goes to ow-1\. Visitors are served\./);
+});

@@ -48,7 +48,7 @@ test('a failover names both hosts, and gives the evidence last', () => {
 });
 
 for (const [incident, told, text] of [
-  ['a lost standby', () => toldOf(pair(fails(b))), /^web2 is down .* stays on web1, with no standby left\. Visitors are not affected/],
+  ['a lost standby', () => toldOf(pair(fails(b))), /^web2 is down .* stays on web1, with no standby left\. Visitors are served there/],
   ['both hosts', () => toldOf(pair(fails(a, b))), /^web1 is down .* has no working server left\. Visitors get errors\. Repair web1\.$/],
   ['only IPv6', () => toldOf(dual(fails(a6))), /^IPv6 of web1 is down .* goes to web1 \(only by IPv4\).* Visitors who have only IPv6 /],
   ['the only IPv6', () => toldOf(site({ web1: [a, a6], web2: [b] })(fails(a6))), /Visitors who have only IPv6 probably cannot connect/],
