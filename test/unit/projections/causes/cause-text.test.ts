@@ -217,7 +217,7 @@ test('after a change, the text doubts the check and names the undo', () => {
 
 for (const [incident, records, zone, text] of [
   ['a standby that was served', servedName([a], [a], { former: [b], changedAt: 4_000 }), {}, /now goes to web1\. .*short interruption/],
-  ['a standby that was served long ago', servedName([a], [a], { former: [b], changedAt: -60_000 }), {}, /stays on web1, .*not affected/],
+  ['a standby that was served long ago', servedName([a], [a], { former: [b], changedAt: -60_000 }), {}, /stays on web1, .*served there\./],
   ['a dead address beside one that works', servedName([a, b], [a], { dead: [b] }), {}, /still goes to web2 in/],
   ['a record of a person', servedName([a, b6], [a], { unchecked: [b6] }), {}, /stays on web1, .*errors from records that have no failover/],
   ['a zone that was never read', servedName([a]), { readAt: undefined }, /has unknown DNS records\. Visitors may get errors/],
